@@ -9,7 +9,7 @@ import { ownProblems } from '#agent/features/cluster/status/health/problems.ts';
 import { verdictOf } from '#agent/features/cluster/status/health/verdict.ts';
 import { raftOf, SANDBOX } from '#agent/features/cluster/status/self-report.ts';
 import type { DrainView } from '#agent/features/work/tasks/contract.ts';
-import type { ApiHandlers, ApiMethod } from '#agent/platform/contract.ts';
+import type { ApiHandlers, ApiMethod } from '#agent/platform/contract/contract.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { IdentityDocument } from '#mesh/hcth/identity-document.ts';

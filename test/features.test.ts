@@ -116,8 +116,8 @@ test('features take their loops and semaphores from the platform', () => {
 
 test('agent code takes the time and its timers from the clock', () => {
   const ownWay = /\b(?:Date|performance)\.now\b|new Date\(\)|(?<![.\w])set(?:Timeout|Interval)(?:\(| as | \})/;
-  // The page runs in a browser, and the plugins' guest code in QuickJS.
-  const allowed = /^agent\/platform\/time\/|\/ui\/page\/|\/plugins\/host\/guest\.ts$|\.fixture\.ts$/;
+  // The page runs in a browser, and the plugins' guest code and templates in QuickJS.
+  const allowed = /^agent\/platform\/time\/|\/ui\/page\/|\/plugins\/(host\/guest|cli\/templates)\.ts$|\.fixture\.ts$/;
   const agent = tree.filter(([path]) => path.startsWith('agent/') && !isTest(path) && !allowed.test(path));
   expect(agent.filter(([, text]) => ownWay.test(text)).map(([path]) => path)).toEqual([]);
 });

@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { reportSchema } from '#agent/features/security/sentinel/model.ts';
-import { pack, unpack } from '#agent/platform/payload.ts';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import { concat, fromHex, hex, utf8 } from '#core/bytes/bytes.ts';
 import { genesisVoterKeys, makeMembershipRecord, verifyMembershipRecord } from '#mesh/admission/membership-record.ts';
 import { makeGenesis, verifyGenesis } from '#mesh/admission/genesis.ts';
@@ -39,7 +39,7 @@ import verdicts from '#test/vectors/admission/verdicts.json' with { type: 'json'
 import approvals from '#test/vectors/approvals/approvals.json' with { type: 'json' };
 import snapshots from '#test/vectors/consensus/snapshots.json' with { type: 'json' };
 import letters from '#test/vectors/federation/letters.json' with { type: 'json' };
-import { verifySession } from '#agent/platform/session.ts';
+import { verifySession } from '#agent/platform/authority/session.ts';
 import { createCredentials } from '#mesh/driver/credentials.ts';
 import byHand from '#test/vectors/hcth/by-hand.json' with { type: 'json' };
 import linkChain from '#test/vectors/hcth/link-chain.json' with { type: 'json' };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { ApiHandlers } from '#agent/platform/contract.ts';
+import type { ApiHandlers } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { fakeAuthority, fakeRouter } from '#test/kit/fake-agent.ts';

@@ -5,7 +5,7 @@
 import { type Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { dirname } from 'node:path';
-import type { ApiCaller, CallOptions } from '#agent/platform/contract.ts';
+import type { ApiCaller, CallOptions } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -1,8 +1,8 @@
 /** Calls the local API from inside the agent, with the same validation as over the socket. */
 import { Readable } from 'node:stream';
-import type { ApiCaller, ApiRouter, CallOptions } from '#agent/platform/contract.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { validate } from '#agent/platform/validate.ts';
+import type { ApiCaller, ApiRouter, CallOptions } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { authorize } from './roles.ts';
 

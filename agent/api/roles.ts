@@ -1,6 +1,6 @@
 /** Checks a principal's role against the role that a method declares. */
-import type { ApiMethodSpec, Role } from '#agent/platform/contract.ts';
-import { describePrincipal, type Principal } from '#agent/platform/principal.ts';
+import type { ApiMethodSpec, Role } from '#agent/platform/contract/contract.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 const RANK: Readonly<Record<Role, number>> = { viewer: 0, user: 1, admin: 2, local: 3 };

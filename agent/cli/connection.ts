@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
 import { endWords, lastEnd } from '#agent/api/last-end.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,5 +1,5 @@
 /** Makes a dry run fail for an operator whose role would fail the real command, even if the dry run itself only reads. */
-import type { ApiMethod } from '#agent/platform/contract.ts';
+import type { ApiMethod } from '#agent/platform/contract/contract.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import { clientFor } from './connection.ts';
 

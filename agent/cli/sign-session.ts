@@ -1,5 +1,5 @@
 /** Signs a session token with the user's operator key. It never prompts. */
-import { SESSION_MS, signSession } from '#agent/platform/session.ts';
+import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { loadOperatorKey } from '#mesh/driver/operator-key.ts';

@@ -3,9 +3,9 @@ import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import type { Log } from '#core/log/log.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { Activity, ActivityKind } from './activity.ts';
-import type { Announcement } from './announcer.ts';
-import type { Authority } from './authority.ts';
+import type { Activity, ActivityKind } from './contract/activity.ts';
+import type { Announcement } from './peers/announcer.ts';
+import type { Authority } from './authority/authority.ts';
 import type { FeatureConfig, LiveSettings } from './config/live-settings.ts';
 import type { Redactor } from './config/redactor.ts';
 import type {
@@ -20,27 +20,27 @@ import type {
   Provided,
   RpcContext,
   StreamHandlers,
-} from './contract.ts';
+} from './contract/contract.ts';
 import type { StartLoop } from './control/loops.ts';
-import type { DataDisk } from './data-disk.ts';
-import type { Health, HealthRegistry, Problem } from './health.ts';
-import type { InstrumentedIo } from './instrumented-io.ts';
-import type { Leader } from './leader.ts';
-import type { Members } from './members.ts';
-import type { Operations } from './operations.ts';
-import type { Panel } from './panel.ts';
-import type { Principal } from './principal.ts';
-import type { RpcClient } from './rpc.ts';
+import type { DataDisk } from './state/data-disk.ts';
+import type { Health, HealthRegistry, Problem } from './health/health.ts';
+import type { InstrumentedIo } from './host/instrumented-io.ts';
+import type { Leader } from './store/leader.ts';
+import type { Members } from './peers/members.ts';
+import type { Operations } from './calls/operations.ts';
+import type { Panel } from './contract/panel.ts';
+import type { Principal } from './contract/principal.ts';
+import type { RpcClient } from './calls/rpc.ts';
 import type { FeatureState, StateRegistry } from './state/state.ts';
-import type { StreamClient } from './streams.ts';
-import type { LogFeed, Spans } from './telemetry.ts';
+import type { StreamClient } from './calls/streams.ts';
+import type { LogFeed, Spans } from './health/telemetry.ts';
 import type { Clock, MeshClock } from './time/clock.ts';
-import type { TopicClient } from './topics.ts';
-import type { Vocabulary } from './vocabulary.ts';
-import type { Holding, Workloads } from './workloads.ts';
+import type { TopicClient } from './calls/topics.ts';
+import type { Vocabulary } from './contract/vocabulary.ts';
+import type { Holding, Workloads } from './workloads/workloads.ts';
 
 import type * as z from 'zod';
-import type { FeatureStore } from './store.ts';
+import type { FeatureStore } from './store/store.ts';
 
 /** The help topics in order: each heading, and its word in `robonet help TOPIC`. */
 export const HELP_TOPICS = {

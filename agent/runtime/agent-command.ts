@@ -1,10 +1,10 @@
 /** `robonet agent`: the node itself, in the foreground, until a signal. */
 import { isAbsolute, resolve } from 'node:path';
 import { forgetEnd, rememberEnd } from '#agent/api/last-end.ts';
-import { seedReport } from '#agent/platform/seed-report.ts';
+import { seedReport } from '#agent/platform/host/seed-report.ts';
 import { loadConfig } from '#agent/platform/config/load-config.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { createNotifier } from '#agent/service/notify.ts';
 import { shareSocket } from '#agent/service/socket-group.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

@@ -1,5 +1,5 @@
 /** Looks up what features declare, loading as few contracts as possible. */
-import type { Contract } from '#agent/platform/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { catalogue } from '#core/errors/catalogue.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';

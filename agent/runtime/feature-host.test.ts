@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import * as z from 'zod';
 import { features } from '#agent/features.ts';
-import { pack, unpack } from '#agent/platform/payload.ts';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';

@@ -2,24 +2,31 @@
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { inProcessCaller } from '#agent/api/in-process.ts';
-import { accountedTo, Activity } from '#agent/platform/activity.ts';
-import { Announcer } from '#agent/platform/announcer.ts';
-import { Authority } from '#agent/platform/authority.ts';
-import type { ApiRouter, Contract, Provided, Route, RpcContext, RpcMethodSpec } from '#agent/platform/contract.ts';
+import { accountedTo, Activity } from '#agent/platform/contract/activity.ts';
+import { Announcer } from '#agent/platform/peers/announcer.ts';
+import { Authority } from '#agent/platform/authority/authority.ts';
+import type {
+  ApiRouter,
+  Contract,
+  Provided,
+  Route,
+  RpcContext,
+  RpcMethodSpec,
+} from '#agent/platform/contract/contract.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
-import { DataDisk } from '#agent/platform/data-disk.ts';
-import { nextStepFor, type Problem } from '#agent/platform/health.ts';
+import { DataDisk } from '#agent/platform/state/data-disk.ts';
+import { nextStepFor, type Problem } from '#agent/platform/health/health.ts';
 import { createLoops } from '#agent/platform/control/loops.ts';
-import { createLeader } from '#agent/platform/leader.ts';
-import { Members } from '#agent/platform/members.ts';
-import { Operations } from '#agent/platform/operations.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { PeerRpc } from '#agent/platform/rpc.ts';
-import { PeerStreams } from '#agent/platform/streams.ts';
-import { PeerTopics } from '#agent/platform/topics.ts';
-import { lossProblem } from '#agent/platform/state-problems.ts';
-import { StoreQuotas } from '#agent/platform/store-quotas.ts';
-import { FeatureStore } from '#agent/platform/store.ts';
+import { createLeader } from '#agent/platform/store/leader.ts';
+import { Members } from '#agent/platform/peers/members.ts';
+import { Operations } from '#agent/platform/calls/operations.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { PeerRpc } from '#agent/platform/calls/rpc.ts';
+import { PeerStreams } from '#agent/platform/calls/streams.ts';
+import { PeerTopics } from '#agent/platform/calls/topics.ts';
+import { lossProblem } from '#agent/platform/health/state-problems.ts';
+import { StoreQuotas } from '#agent/platform/store/store-quotas.ts';
+import { FeatureStore } from '#agent/platform/store/store.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';

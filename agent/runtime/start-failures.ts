@@ -1,6 +1,6 @@
 /** Features that did not start: each is a problem, is announced to the members, and is retried with backoff. */
 import type { AgentEnvironment } from '#agent/platform/feature.ts';
-import { type Health, nextStepFor } from '#agent/platform/health.ts';
+import { type Health, nextStepFor } from '#agent/platform/health/health.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';

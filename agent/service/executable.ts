@@ -1,8 +1,8 @@
 /** Which executable the service runs, and how this program is copied there. */
 import { chmodSync, existsSync, lstatSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { UNIT_PATH } from '#agent/platform/paths.ts';
-import { selfCommand } from '#agent/platform/self-command.ts';
+import { UNIT_PATH } from '#agent/platform/host/paths.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';

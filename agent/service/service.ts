@@ -10,10 +10,10 @@ import {
   STATE_DIRECTORY,
   UNIT_NAME,
   UNIT_PATH,
-} from '#agent/platform/paths.ts';
+} from '#agent/platform/host/paths.ts';
 import { copyThisProgram, isThisProgram, serviceCommand } from '#agent/service/executable.ts';
 import { describeStep, planInstall, planUninstall, type ServiceFacts, type ServiceStep } from '#agent/service/plan.ts';
-import { selfCommand } from '#agent/platform/self-command.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { groupPlan, groupRemovalPlan } from '#agent/service/socket-group.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { previousPath } from '#provisioner/plan/gate.ts';

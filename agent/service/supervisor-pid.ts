@@ -1,6 +1,6 @@
 /** The supervisor's PID file. It counts only while that process really is a supervisor. */
 import { readFileSync } from 'node:fs';
-import { RUN_DIRECTORY } from '#agent/platform/paths.ts';
+import { RUN_DIRECTORY } from '#agent/platform/host/paths.ts';
 
 export const PID_PATH = `${RUN_DIRECTORY}/supervisor.pid`;
 

@@ -2,7 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';

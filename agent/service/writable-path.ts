@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { UNIT_PATH } from '#agent/platform/paths.ts';
+import { UNIT_PATH } from '#agent/platform/host/paths.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { systemctl } from './plan.ts';
 import { hasSystemd, isServiceRunning, perform, requireRoot, restartService } from './service.ts';

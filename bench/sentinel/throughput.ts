@@ -7,7 +7,7 @@ import { sentinel } from '#agent/features/security/sentinel/feature.ts';
 import { start } from '#agent/features/security/sentinel/service.ts';
 import { hardware } from '#agent/features/cluster/hardware/feature.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
-import type { Contract } from '#agent/platform/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';

@@ -1,7 +1,7 @@
 /** The methods of the API with their schemas, and how those are published as JSON Schema. */
 import * as z from 'zod';
 import { features } from '#agent/features.ts';
-import type { ApiMethodSpec } from '#agent/platform/contract.ts';
+import type { ApiMethodSpec } from '#agent/platform/contract/contract.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 
 export interface DescribedMethod extends ApiMethodSpec {

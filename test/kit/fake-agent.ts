@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { serveApi } from '#agent/api/server.ts';
 import { features } from '#agent/features.ts';
-import type { ApiHandlers, ApiMethod, ApiRouter } from '#agent/platform/contract.ts';
+import type { ApiHandlers, ApiMethod, ApiRouter } from '#agent/platform/contract/contract.ts';
 import { findDeclaration } from '#agent/runtime/declarations.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Printed, runRobonet } from './command-line.ts';

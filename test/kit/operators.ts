@@ -1,6 +1,6 @@
 /** Operators of a mesh of test agents. */
 import { randomBytes } from 'node:crypto';
-import { SESSION_MS, signSession } from '#agent/platform/session.ts';
+import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { OperatorRole } from '#mesh/approvals/operators.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';

@@ -3,7 +3,7 @@ import { features } from '#agent/features.ts';
 import { Lexicon } from '#agent/features/interfaces/language/lexicon.ts';
 import { interpret } from '#agent/features/interfaces/language/planner.ts';
 import type { Reading } from '#agent/features/interfaces/language/reading.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
 export const NOW = new Date(2026, 2, 5, 14, 30).getTime();
 

@@ -1,5 +1,5 @@
 /** A feature's state in a folder, without an agent. */
-import { type Health, HealthRegistry } from '#agent/platform/health.ts';
+import { type Health, HealthRegistry } from '#agent/platform/health/health.ts';
 import { type FeatureState, StateRegistry } from '#agent/platform/state/state.ts';
 import { type Clock, systemClock } from '#agent/platform/time/clock.ts';
 

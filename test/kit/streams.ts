@@ -2,7 +2,7 @@
 import { mergeOutputs } from '#agent/features/work/tasks/attach.ts';
 import { isOver } from '#agent/lib/tasks/task.ts';
 import type { TaskReading } from '#agent/features/work/tasks/tasks.ts';
-import type { StreamClient } from '#agent/platform/streams.ts';
+import type { StreamClient } from '#agent/platform/calls/streams.ts';
 
 /** A mesh whose other members run version 1 agents. */
 export const NO_STREAMS: StreamClient = {

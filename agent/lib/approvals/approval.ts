@@ -1,7 +1,7 @@
 /** High-risk commands at the command line: previews them, signs them, shows what they wait for, and cancels them on Ctrl-C. */
 import { existsSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
-import type { Api, InputOf } from '#agent/platform/contract.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,6 +1,6 @@
 /** Tells the owner what ends with an operator's or a node's rights, and what they must still change. */
 import type { AgentClient } from '#agent/api/client.ts';
-import type { Dependant, Holder } from '#agent/platform/dependants.ts';
+import type { Dependant, Holder } from '#agent/platform/authority/dependants.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

@@ -1,8 +1,8 @@
 /** Runs a feature's high-risk operation from its command: preview, confirmation, the operator's signature, and the wait. */
 import { createInterface } from 'node:readline/promises';
 import { clientFor } from '#agent/cli/connection.ts';
-import type { Declared, InputOf } from '#agent/platform/contract.ts';
-import type { OperationRequest } from '#agent/platform/operations.ts';
+import type { Declared, InputOf } from '#agent/platform/contract/contract.ts';
+import type { OperationRequest } from '#agent/platform/calls/operations.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { CHANGE_STATES } from './change-states.ts';
 import { CONFIG_LIMITS } from './limits.ts';
 

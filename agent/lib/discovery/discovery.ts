@@ -2,7 +2,7 @@
  * Advertises this node by mDNS on every usable interface, browses for other agents, and follows interface changes. Sightings are unauthenticated, and
  * serve only as address hints.
  */
-import type { Loop } from '#agent/platform/health.ts';
+import type { Loop } from '#agent/platform/health/health.ts';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 import type { Millis } from '#core/time/time.ts';

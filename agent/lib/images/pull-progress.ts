@@ -1,6 +1,6 @@
 /** Pulls images from a command, and shows the progress. */
 import type { AgentClient } from '#agent/api/client.ts';
-import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/container-spec.ts';
+import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

@@ -1,4 +1,4 @@
-import { momentWords } from '#agent/platform/answers.ts';
+import { momentWords } from '#agent/platform/contract/answers.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Line } from './line.ts';
 

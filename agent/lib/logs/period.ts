@@ -1,6 +1,6 @@
 /** Reads what the events within a period do not show: the events around it and the gaps of the log. */
-import { counted, listOf, momentWords } from '#agent/platform/answers.ts';
-import type { Answer, AnswerContext, Period } from '#agent/platform/vocabulary.ts';
+import { counted, listOf, momentWords } from '#agent/platform/contract/answers.ts';
+import type { Answer, AnswerContext, Period } from '#agent/platform/contract/vocabulary.ts';
 import { DAY } from '#core/time/time.ts';
 import type { Line } from './line.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';

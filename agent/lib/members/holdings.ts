@@ -1,6 +1,6 @@
 /** What a node holds, for the commands that take it out of the mesh. */
 import type { AgentClient } from '#agent/api/client.ts';
-import type { Holding } from '#agent/platform/workloads.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 

@@ -8,7 +8,7 @@ import {
   timingSafeEqual,
 } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { pack, unpack } from '#agent/platform/payload.ts';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import { update } from '#core/node/cipher-update.ts';
 import type { Pieces, SealedRecord } from './sealed-record.ts';
 import type { Version } from './version.ts';

@@ -1,5 +1,5 @@
 /** Judges each node's wall clock against those of its peers. Pure. */
-import type { Problem } from '#agent/platform/health.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { EARLIEST_WALL, majorityClocks, majorityWall, type WallClock } from '#core/time/majority.ts';
 import { HOUR, type Millis, MINUTE } from '#core/time/time.ts';

@@ -1,5 +1,5 @@
 /** For clients that show the health of the mesh. */
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { StatusAnswer } from './status-answer.ts';
 

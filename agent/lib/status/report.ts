@@ -1,6 +1,6 @@
 /** What a node tells the others about its own health. */
 import * as z from 'zod';
-import type { Problem } from '#agent/platform/health.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 
 const TEXT_MAX = 1000;
 export const SEVERITIES = ['critical', 'warning', 'notice'] as const;

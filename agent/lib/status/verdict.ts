@@ -1,4 +1,4 @@
-import type { Problem } from '#agent/platform/health.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { HealthReport } from './report.ts';
 

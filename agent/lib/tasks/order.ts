@@ -1,7 +1,7 @@
 /** The schema of a task order. It is checked on submission and again by the node that runs it. */
 import * as z from 'zod';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { imageReference } from '#agent/platform/container-spec.ts';
+import { imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 
 const plainText = z.string().refine((text) => !text.includes('\0'), { error: 'contains a zero byte' });

@@ -1,6 +1,6 @@
 /** Typed requests about tasks to other nodes. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
-import type { StreamClient } from '#agent/platform/streams.ts';
+import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';

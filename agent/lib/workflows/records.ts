@@ -1,7 +1,7 @@
 /** What the store holds about workflows and their runs. */
 import * as z from 'zod';
 import { scheduledGraph } from '#agent/lib/plans/graph-schema.ts';
-import { authorSchema } from '#agent/platform/author.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
 
 export const storedValue = z.object({ name: z.string(), version: z.string(), bytes: z.int() });
 export const skippedTimes = z.object({ count: z.int(), at: z.number().describe('the latest one'), why: z.string() });

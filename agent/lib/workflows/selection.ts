@@ -1,7 +1,7 @@
 /** The nodes that a step selects. */
 import type { QueryStep } from '#agent/lib/plans/graph.ts';
 import { selectNodes, selectorOf as selectorOfQuery } from '#agent/lib/plans/select.ts';
-import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { type Activity, listOf } from './definition.ts';
 

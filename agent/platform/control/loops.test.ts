@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { HealthRegistry } from '../health.ts';
+import { HealthRegistry } from '../health/health.ts';
 import { systemClock } from '../time/clock.ts';
 import { createLoops } from './loops.ts';
 

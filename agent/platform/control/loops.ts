@@ -1,6 +1,6 @@
 /** `platform.loop`: a feature's repeated work, with wake-ups, retries and a problem while it keeps failing. */
 import { type Millis, SECOND } from '#core/time/time.ts';
-import type { Health, LoopOptions } from '../health.ts';
+import type { Health, LoopOptions } from '../health/health.ts';
 import type { Clock } from '../time/clock.ts';
 import { ControlLoop } from './control-loop.ts';
 

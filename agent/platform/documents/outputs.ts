@@ -1,6 +1,6 @@
 /** Output schemas of API methods whose contract has only a type. They are kept in `documents.ts`, which the agent never loads. */
 import * as z from 'zod';
-import type { Api, ApiMethod, Immutable, OutputOf } from '#agent/platform/contract.ts';
+import type { Api, ApiMethod, Immutable, OutputOf } from '../contract/contract.ts';
 import { aid, fingerprint, name, text } from './shared.ts';
 
 /** Unlike `Immutable`, it also descends into tuples. */

@@ -2,11 +2,11 @@
 import type { IncomingMessage } from 'node:http';
 import { basename, join } from 'node:path';
 import * as z from 'zod';
-import { type Author, authorSchema } from '#agent/platform/author.ts';
-import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
+import { type Author, authorSchema } from '../authority/author.ts';
+import { type Dependant, dependsOn, type Holder } from '../authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { endOfHolders, withHolder } from '#agent/platform/key-holders.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import { endOfHolders, withHolder } from '../authority/key-holders.ts';
+import type { Principal } from '../contract/principal.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { systemClock } from '../time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';

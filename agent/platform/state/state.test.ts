@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
-import { lossProblem } from '../state-problems.ts';
+import { lossProblem } from '../health/state-problems.ts';
 import { Retention } from './retention.ts';
 import { StateRegistry } from './state.ts';
 

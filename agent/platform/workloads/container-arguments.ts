@@ -1,8 +1,8 @@
 /** Turns a container into arguments of `podman run`. Pure. Values are joined to their options, so that none is read as an option. */
 import { isIPv6 } from 'node:net';
 import { SECOND } from '#core/time/time.ts';
-import { type HealthCheck, type LoadedImage, localImage } from '../containers.ts';
-import type { ContainerSpec, ContainerValue } from '../container-spec.ts';
+import { type HealthCheck, type LoadedImage, localImage } from './containers.ts';
+import type { ContainerSpec, ContainerValue } from './container-spec.ts';
 
 /** Docker's defaults. */
 const CHECK = { intervalMs: 30 * SECOND, timeoutMs: 30 * SECOND, startPeriodMs: 0, retries: 3 };

@@ -3,11 +3,11 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync }
 import { dirname, join } from 'node:path';
 import { systemClock } from '../time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import type { ContainerEngine, ContainerGroup, ContainerStatus, ExecOptions } from '../containers.ts';
+import type { ContainerEngine, ContainerGroup, ContainerStatus, ExecOptions } from './containers.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
 import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
-import type { CommandResult, Driver, ProcessState, ServiceWorkload } from '../workloads.ts';
+import type { CommandResult, Driver, ProcessState, ServiceWorkload } from './workloads.ts';
 import { podmanName } from './container-arguments.ts';
 import {
   bindTo,

@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { SECOND } from '#core/time/time.ts';
-import { type BundledFile, type ContainerGroup, type HealthCheck } from '../containers.ts';
+import { type BundledFile, type ContainerGroup, type HealthCheck } from './containers.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
-import type { ServiceWorkload } from '../workloads.ts';
+import type { ServiceWorkload } from './workloads.ts';
 import {
   containerArguments,
   healthCheckOf,
@@ -13,7 +13,7 @@ import {
   resolverOf,
   RUN_OPTIONS,
 } from './container-arguments.ts';
-import { type PublishedPort, publishedPorts, startOrder } from '../container-spec.ts';
+import { type PublishedPort, publishedPorts, startOrder } from './container-spec.ts';
 import { bundlePath, file, MOUNT_FUNCTIONS, mountsOf } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
 import type { PortRange } from './listening.ts';

@@ -1,9 +1,9 @@
 /** A container's mounts, as options of `podman run` and the shell commands that prepare their sources. Pure. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import type { ContainerMount } from '../container-spec.ts';
-import { type BundledFile, type ContainerGroup, localImage } from '../containers.ts';
-import type { ServiceWorkload } from '../workloads.ts';
+import type { ContainerMount } from './container-spec.ts';
+import { type BundledFile, type ContainerGroup, localImage } from './containers.ts';
+import type { ServiceWorkload } from './workloads.ts';
 import { quoted, resolverOf } from './container-arguments.ts';
 import { CONTAINER_DATA } from './systemd-driver.ts';
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { hasEnded, launchErrorOf, serviceFiles } from './container-files.ts';
 import { isInTheWay, listenersIn, whyUnreachable } from './listening.ts';
-import { containerGrants, containerSpec, isBoundToNode, startOrder } from '../container-spec.ts';
+import { containerGrants, containerSpec, isBoundToNode, startOrder } from './container-spec.ts';
 
 const image = { digest: `sha256:${'a'.repeat(64)}`, volumes: [] };
 const placement = { service: 'web', name: 'main', hosts: [], hasMemoryController: true };

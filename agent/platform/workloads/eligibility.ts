@@ -3,9 +3,9 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
-import { hasFailedFeature } from '../health.ts';
+import { hasFailedFeature } from '../health/health.ts';
 import { factsOf } from '../peers/selection.ts';
-import type { WorkloadKind } from '../workloads.ts';
+import type { WorkloadKind } from './workloads.ts';
 
 const FEATURES: Readonly<Record<WorkloadKind, string>> = {
   task: 'tasks',

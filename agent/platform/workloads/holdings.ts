@@ -1,6 +1,6 @@
 /** What a node's workloads mean for a drain. Pure. */
 import * as z from 'zod';
-import type { Holding, WorkloadIdentity, WorkloadKind } from '../workloads.ts';
+import type { Holding, WorkloadIdentity, WorkloadKind } from './workloads.ts';
 
 export const holdingSchema = z.object({
   kind: z.string(),

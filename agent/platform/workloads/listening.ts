@@ -1,6 +1,6 @@
 /** The ports on which the programs of a network namespace listen, from /proc. */
 import { readFileSync } from 'node:fs';
-import type { PublishedPort } from '../container-spec.ts';
+import type { PublishedPort } from './container-spec.ts';
 
 type Protocol = 'tcp' | 'udp';
 

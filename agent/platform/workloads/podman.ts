@@ -2,7 +2,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { type ExecOptions, IMAGE_REPOSITORY, localImage } from '../containers.ts';
+import { type ExecOptions, IMAGE_REPOSITORY, localImage } from './containers.ts';
 import { outputOf } from '../sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
 import { carryOut, type Confined, memoryOf, type SandboxCommand, wordsOf } from '../sandbox/sandbox.ts';

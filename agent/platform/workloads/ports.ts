@@ -7,7 +7,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { selfCommand } from '#agent/platform/self-command.ts';
+import { selfCommand } from '../host/self-command.ts';
 import { PATH } from '../sandbox/sandbox.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 

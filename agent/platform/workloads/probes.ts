@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Execution } from '../sandbox/execution.ts';
-import type { CommandResult, DataFolder } from '../workloads.ts';
+import type { CommandResult, DataFolder } from './workloads.ts';
 
 const OUTPUT_CHARACTERS_MAX = 2_000;
 const LISTEN = '0A';

@@ -12,7 +12,7 @@ import type { GroupPlace } from '../sandbox/group-places.ts';
 import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
 import { inProcessGroup } from '../sandbox/process-group.ts';
 import { type Confined, grantWords, memoryOf, PATH } from '../sandbox/sandbox.ts';
-import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from '../workloads.ts';
+import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from './workloads.ts';
 import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { cpuSeconds, residentBytes, sessionMembers } from './processes.ts';
 

@@ -5,7 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Spawned } from '../sandbox/execution.ts';
 import { type Confinement, confinementHere, openSandbox } from '../sandbox/this-machine.ts';
-import type { Driver, Holding, Launch, StrictLaunch, WorkloadIdentity, Workloads } from '../workloads.ts';
+import type { Driver, Holding, Launch, StrictLaunch, WorkloadIdentity, Workloads } from './workloads.ts';
 import type { ContainerDriver } from './container-driver.ts';
 import { holdingsOf } from './holdings.ts';
 

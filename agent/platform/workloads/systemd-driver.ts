@@ -10,7 +10,7 @@ import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { sandboxedUnit, writePasswd } from '../sandbox/systemd-unit.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
-import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from '../workloads.ts';
+import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from './workloads.ts';
 import { podmanName } from './container-arguments.ts';
 import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { readProc, residentBytes } from './processes.ts';

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { failedFeatureSkill } from '../health.ts';
+import { failedFeatureSkill } from '../health/health.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import { eligibility } from './eligibility.ts';
 import { holdingsOf } from './holdings.ts';

@@ -9,7 +9,7 @@ import * as z from 'zod';
 import { hardware } from '#agent/features/cluster/hardware/feature.ts';
 import { sentinel } from '#agent/features/security/sentinel/feature.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
-import type { Contract } from '#agent/platform/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { LONG_RUN_FLAGS } from '#agent/runtime/engine-settings.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';

@@ -1,5 +1,5 @@
 /** Labelled episodes for the benchmark. Each draws its own strength and rhythm. */
-import type { ActivityKind } from '#agent/platform/activity.ts';
+import type { ActivityKind } from '#agent/platform/contract/activity.ts';
 import { ask, type Effect, HOUR, type Link, type World } from './world.ts';
 
 /** One voter lies. A majority of them would be a quorum. */

@@ -3,7 +3,7 @@ import type { Tally } from '#agent/features/security/sentinel/activity-profile.t
 import { SENTINEL_LIMITS as LIMITS } from '#agent/features/security/sentinel/limits.ts';
 import type { Notice, Report, Stage, Summary } from '#agent/features/security/sentinel/model.ts';
 import { Observer } from '#agent/features/security/sentinel/observer.ts';
-import type { ActivityKind } from '#agent/platform/activity.ts';
+import type { ActivityKind } from '#agent/platform/contract/activity.ts';
 import { createRng, type Rng } from '#core/random/random.ts';
 import type { MeshSample, PeerSample } from '#mesh/node/links/peer-monitor.ts';
 import { noTraffic } from '#mesh/node/state/traffic.ts';

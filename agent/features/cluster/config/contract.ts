@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { key, layer, value, changeView, delivery, changeRequest } from '#agent/lib/config/schemas.ts';
 import { errors } from '#agent/lib/config/errors.ts';
 
@@ -95,7 +95,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     config: typeof contract;
   }

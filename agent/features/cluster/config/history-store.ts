@@ -1,5 +1,5 @@
 /** Reads and writes the configuration history in the replicated store. */
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import { progressOf, slotOf } from './history.ts';
 import { CONFIG_LIMITS } from '#agent/lib/config/limits.ts';

@@ -1,5 +1,5 @@
 /** Settings and their history on the web page. */
-import type { Block, Panel } from '#agent/platform/panel.ts';
+import type { Block, Panel } from '#agent/platform/contract/panel.ts';
 import { diffLines, showValue } from '#agent/lib/config/diff-lines.ts';
 
 const TONES = { applied: 'good', running: 'active', reverted: 'critical', cancelled: 'muted' } as const;

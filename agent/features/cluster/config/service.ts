@@ -1,5 +1,5 @@
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { fixedName } from '#agent/platform/principal.ts';
+import { fixedName } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { findReflashed } from './boards.ts';

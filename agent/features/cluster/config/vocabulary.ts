@@ -1,6 +1,6 @@
 /** Sentences about settings. */
-import { isWithin, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { isWithin, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/contract/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
   type Answer,
   type AnyFrame,
@@ -11,7 +11,7 @@ import {
   type NameType,
   type TimeRange,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import type { ChangeView } from '#agent/lib/config/schemas.ts';
 
 /** Listed here, because the catalogue of settings loads the contract of every feature. `vocabulary.test.ts` of the language feature compares the two. */

@@ -1,5 +1,5 @@
 /** What the discovery feature offers to clients and other features. */
-import type { Contract } from '#agent/platform/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
@@ -22,7 +22,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     discovery: typeof contract;
   }

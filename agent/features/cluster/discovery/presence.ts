@@ -5,7 +5,7 @@
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import { Discovery } from '#agent/lib/discovery/discovery.ts';
 import type { OwnEvent } from '#agent/features/cluster/hardware/contract.ts';
-import type { Health } from '#agent/platform/health.ts';
+import type { Health } from '#agent/platform/health/health.ts';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';

@@ -1,9 +1,9 @@
 /** What the hardware feature offers to clients and other features. */
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import type { HardwareWatch } from './hardware-watch.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import type { HardwareWatch, OwnEvent } from './hardware-watch.ts';
 
-export type { HardwareWatch, OwnEvent } from './hardware-watch.ts';
+export type { HardwareWatch, OwnEvent };
 
 export interface HardwareInterface {
   readonly facts: FactsRoot;
@@ -23,7 +23,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     hardware: typeof contract;
   }

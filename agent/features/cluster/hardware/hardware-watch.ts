@@ -12,7 +12,7 @@ import { readConditions, readHardware } from './hardware.ts';
 import { compareHardware, type HardwareDifference, hardwareChangedCondition } from './judge/compare-hardware.ts';
 import { conditionChanges } from './judge/conditions.ts';
 import { identifyProfile } from '#agent/lib/hardware/profiles/identify-profile.ts';
-import type { Loop } from '#agent/platform/health.ts';
+import type { Loop } from '#agent/platform/health/health.ts';
 import type { Log } from '#core/log/log.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

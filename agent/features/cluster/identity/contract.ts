@@ -1,7 +1,7 @@
 /** What the identity feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import type { NextKeyWhere } from '#mesh/driver/identity-keeper.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
 import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument } from '#mesh/hcth/identity-document.ts';
@@ -106,7 +106,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     identity: typeof contract;
   }

@@ -1,5 +1,5 @@
 /** Sentences about bans. */
-import { frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const REASONS = { stolen: 'stolen', lost: 'lost', compromised: 'compromised, hacked' };
 

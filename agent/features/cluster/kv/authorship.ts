@@ -1,7 +1,7 @@
 /** Says which operator asked for a change of values. The store itself knows only the member that sent it. */
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { KV_OPERATOR_KEY as KEY } from '#agent/platform/store-quotas.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { KV_OPERATOR_KEY as KEY } from '#agent/platform/store/store-quotas.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { OPERATOR_NAME } from '#mesh/approvals/operators.ts';
 import type { Store } from '#mesh/driver/store/store.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { revertNodeMethod } from '#agent/platform/revert.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { errors } from './errors.ts';
 
@@ -100,7 +100,7 @@ export const contract = {
   errors,
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     kv: typeof contract;
   }

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Store } from '#mesh/driver/store/store.ts';
 import type { Check, Committed, Entry, Write } from '#mesh/store/types.ts';

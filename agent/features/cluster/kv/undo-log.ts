@@ -1,9 +1,9 @@
 /** The values that each member replaced or deleted, as this node saw it. It is private, so that member cannot erase it. */
 import type { DatabaseSync } from 'node:sqlite';
-import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { revertReport, type RevertReport } from '#agent/platform/revert.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
 import { DAY } from '#core/time/time.ts';
 import type { AppliedChange, Write } from '#mesh/store/types.ts';
 import { type Requester, requestersAfter, transactAs } from './authorship.ts';

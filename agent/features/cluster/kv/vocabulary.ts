@@ -1,6 +1,6 @@
 /** Sentences about the key-value store. */
-import { counted, listing } from '#agent/platform/answers.ts';
-import { frame, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { counted, listing } from '#agent/platform/contract/answers.ts';
+import { frame, type NameType, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const KEY: NameType = {
   isExact: true,

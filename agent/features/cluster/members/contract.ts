@@ -1,9 +1,9 @@
 /** What the members feature offers to clients and other features. */
 import * as z from 'zod';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { address, nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { address, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { HOUR } from '#core/time/time.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
@@ -148,7 +148,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     members: typeof contract;
   }

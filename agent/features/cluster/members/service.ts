@@ -2,7 +2,7 @@
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import type { Holding } from '#agent/platform/workloads.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 

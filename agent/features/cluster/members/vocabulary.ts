@@ -1,6 +1,6 @@
 /** Sentences about trust and invitations. */
-import { counted, listOf, momentWords } from '#agent/platform/answers.ts';
-import { commandFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { counted, listOf, momentWords } from '#agent/platform/contract/answers.ts';
+import { commandFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const MACHINE = 'node, machine, pi, raspberry pi, board, computer, member, device, raspberry, server';
 

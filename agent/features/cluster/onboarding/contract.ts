@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import { REPORT_CHARACTERS_MAX } from '#agent/lib/onboarding/limits.ts';
 import { SUBJECTS } from './reports/report.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 
 export const contract = {
   api: {
@@ -34,7 +34,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     onboarding: typeof contract;
   }

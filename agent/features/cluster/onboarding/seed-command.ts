@@ -1,7 +1,7 @@
 /** `seed check` and `seed apply`. A seed is the file on a card that configures a new board. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { followSeed, seedOrder } from './seed/apply.ts';
 import { describeSeedStep } from './seed/plan.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';

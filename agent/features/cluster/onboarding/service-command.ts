@@ -90,7 +90,7 @@ export async function stopAgent(invocation: Invocation, context: VerbContext): P
 export async function superviseAgent(_invocation: Invocation, { signal }: VerbContext): Promise<ExitCode> {
   const [{ supervise, superviseDefaults }, { selfCommand }] = await Promise.all([
     import('#agent/service/supervisor.ts'),
-    import('#agent/platform/self-command.ts'),
+    import('#agent/platform/host/self-command.ts'),
   ]);
   return supervise(superviseDefaults(selfCommand(), signal));
 }

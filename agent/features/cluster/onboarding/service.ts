@@ -5,7 +5,7 @@ import { Light } from './face/light.ts';
 import { CardWatch } from './reports/card-watch.ts';
 import { shareReports } from './reports/reports.ts';
 import { SeedJoiner } from './seed/seed-joiner.ts';
-import { seedReport } from '#agent/platform/seed-report.ts';
+import { seedReport } from '#agent/platform/host/seed-report.ts';
 import { destroyWish, openWish } from './seed/wish.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';

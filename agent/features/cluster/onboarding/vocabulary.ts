@@ -1,5 +1,5 @@
 /** Sentences that help to find a board. */
-import { type Answer, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { type Answer, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const slots = { node: { type: 'node', isRequired: true } } as const;
 const PURPOSE = 'node, its, so i can find it, so i can see it, so that i can find it, so i know which one it is';

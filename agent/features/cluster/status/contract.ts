@@ -3,9 +3,9 @@ import * as z from 'zod';
 import { EVENTS_MAX } from '#agent/api/limits.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { DoctorReport } from './doctor/report.ts';
-import type { Contract } from '#agent/platform/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
-import { address, nothing } from '#agent/platform/inputs.ts';
+import { address, nothing } from '#agent/platform/contract/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { MaxAge } from './health-checks.ts';
@@ -114,7 +114,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     status: typeof contract;
   }

@@ -1,5 +1,5 @@
 /** The status feature inside the running agent. It works while the features that it uses do not. */
-import type { Provided } from '#agent/platform/contract.ts';
+import type { Provided } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';

@@ -1,7 +1,7 @@
 /** Sentences about the mesh's roles and its diagnosis. */
-import { counted, listing, listOf, momentWords } from '#agent/platform/answers.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
-import { type Answer, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { counted, listing, listOf, momentWords } from '#agent/platform/contract/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { type Answer, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 function doctorAnswer({ findings }: OutputOf<Api['doctor']>): Answer {
   const rows = findings

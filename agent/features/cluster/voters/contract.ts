@@ -1,7 +1,7 @@
 /** What the voters feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
@@ -47,7 +47,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     voters: typeof contract;
   }

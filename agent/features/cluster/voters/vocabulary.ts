@@ -1,5 +1,5 @@
 /** Sentences that change the voters. */
-import { commandFrame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { commandFrame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const slots = { node: { type: 'node', isRequired: true } } as const;
 

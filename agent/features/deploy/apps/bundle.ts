@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { IMAGE_LIMITS } from '#agent/lib/images/limits.ts';
-import type { BundledFile } from '#agent/platform/containers.ts';
+import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';

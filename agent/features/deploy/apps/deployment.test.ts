@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
 

@@ -11,7 +11,7 @@ import {
   type ContainerMount,
   type Containers,
   isBoundToNode,
-} from '#agent/platform/container-spec.ts';
+} from '#agent/platform/workloads/container-spec.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,5 +1,10 @@
 /** Describes how the containers of an app change. Pure. */
-import type { ContainerMount, Containers, ContainerSpec, ContainerValue } from '#agent/platform/container-spec.ts';
+import type {
+  ContainerMount,
+  Containers,
+  ContainerSpec,
+  ContainerValue,
+} from '#agent/platform/workloads/container-spec.ts';
 
 type Port = NonNullable<ContainerSpec['ports']>[number];
 

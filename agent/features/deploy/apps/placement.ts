@@ -1,8 +1,8 @@
 /** Which nodes an app may run on. */
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { isBoundToNode, nodePathsOf } from '#agent/platform/container-spec.ts';
-import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { isBoundToNode, nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

@@ -1,8 +1,8 @@
 /** Sentences about apps. An app is also a service, so the services' sentences cover its state, logs, restart and rollback. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import { stateWord, stoppedServices } from '#agent/features/deploy/services/state-words.ts';
-import { listing, listOf, momentWords, troubleIn, unknownFor, withLead } from '#agent/platform/answers.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import { listing, listOf, momentWords, troubleIn, unknownFor, withLead } from '#agent/platform/contract/answers.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
@@ -15,7 +15,7 @@ import {
   type NameType,
   STATE_WORDS,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 
 const APPS = 'app, application, stack, compose app, compose stack, compose project, docker app';
 

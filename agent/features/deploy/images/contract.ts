@@ -1,9 +1,9 @@
 /** What the images feature offers to clients and other features. */
 import * as z from 'zod';
-import type { BundledFile, LoadedImage } from '#agent/platform/containers.ts';
-import type { ApiMethodSpec, Contract } from '#agent/platform/contract.ts';
-import { nothing } from '#agent/platform/inputs.ts';
-import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/container-spec.ts';
+import type { BundledFile, LoadedImage } from '#agent/platform/workloads/containers.ts';
+import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.ts';
+import { nothing } from '#agent/platform/contract/inputs.ts';
+import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { errors } from './errors.ts';
 
 export const bundle = z
@@ -131,7 +131,7 @@ export interface Images {
   files(digest: string): Promise<readonly BundledFile[]>;
 }
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     images: typeof contract;
   }

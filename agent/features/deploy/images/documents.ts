@@ -1,7 +1,7 @@
 /** What the image commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { imagePin } from '#agent/platform/container-spec.ts';
+import { imagePin } from '#agent/platform/workloads/container-spec.ts';
 import { imageView } from './contract.ts';
 
 export const documents = {

@@ -1,6 +1,6 @@
 /** Container images, kept in the object store and loaded into Podman on the nodes that need them. */
 import { existsSync } from 'node:fs';
-import { containerSkills } from '#agent/platform/containers.ts';
+import { containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { commands } from './commands.ts';

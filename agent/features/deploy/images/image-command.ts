@@ -2,7 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { runOperation } from '#agent/lib/approvals/run-operation.ts';
 import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
-import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -2,10 +2,10 @@
 import * as z from 'zod';
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import { systemName } from '#agent/lib/objects/store-types.ts';
-import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
-import type { ImagePin } from '#agent/platform/container-spec.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY } from '#core/time/time.ts';

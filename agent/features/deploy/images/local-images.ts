@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { type BundledFile, type LoadedImage, localImage } from '#agent/platform/containers.ts';
+import { type BundledFile, type LoadedImage, localImage } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fault } from '#core/errors/fault.ts';

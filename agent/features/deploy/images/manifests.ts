@@ -1,8 +1,8 @@
 /** The documents of the OCI image format and of Docker's, which differs in its media types. Pure. */
 import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
-import type { LoadedImage } from '#agent/platform/containers.ts';
-import { containerPath, digestSchema } from '#agent/platform/container-spec.ts';
+import type { LoadedImage } from '#agent/platform/workloads/containers.ts';
+import { containerPath, digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';

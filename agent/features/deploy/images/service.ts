@@ -1,9 +1,9 @@
 /** The images feature inside the running agent. */
 import { missingSupport } from '#agent/lib/volumes/support.ts';
-import { CONTAINERS_SKILL, containerSkills } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL, containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { describePrincipal } from '#agent/platform/principal.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { describePrincipal } from '#agent/platform/contract/principal.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { assert } from '#core/errors/assert.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';

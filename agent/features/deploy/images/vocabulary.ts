@@ -1,6 +1,6 @@
 /** Sentences about container images. */
-import { listing, listOf } from '#agent/platform/answers.ts';
-import { commandFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { listing, listOf } from '#agent/platform/contract/answers.ts';
+import { commandFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
 const IMAGE = { nouns: 'image, container image, docker image', list: () => Promise.resolve([]) };

@@ -1,5 +1,5 @@
 /** Refuses a name, port or address that is taken, and names its holder. */
-import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract.ts';
+import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { openPort } from '#agent/platform/workloads/ports.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,8 +1,8 @@
 /** What the ingress feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
 import type { OccupiedPort, Publication } from '#agent/lib/ingress/publication.ts';
 import { publishedName, publishSpec } from '#agent/lib/ingress/publish-spec.ts';
@@ -121,7 +121,7 @@ export interface Ingress {
   drain(service: string): Promise<void>;
 }
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     ingress: typeof contract;
   }

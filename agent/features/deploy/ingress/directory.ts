@@ -1,9 +1,9 @@
 /** The published names, and which nodes can serve each, from the local copy of the store. */
 import * as z from 'zod';
-import { authorSchema } from '#agent/platform/author.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { hasFailedFeature } from '#agent/platform/health.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import { hasFailedFeature } from '#agent/platform/health/health.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Backend, Candidate, OccupiedPort, Publication } from '#agent/lib/ingress/publication.ts';
 import { publishedName, publishSpec } from '#agent/lib/ingress/publish-spec.ts';
 

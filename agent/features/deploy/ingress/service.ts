@@ -1,5 +1,5 @@
 /** The ingress feature inside the running agent. */
-import { dependsOn } from '#agent/platform/dependants.ts';
+import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,5 +1,5 @@
 /** Sentences about published names. */
-import { listing, listOf } from '#agent/platform/answers.ts';
+import { listing, listOf } from '#agent/platform/contract/answers.ts';
 import {
   ABOUT_STATE,
   type Answer,
@@ -8,7 +8,7 @@ import {
   type NameType,
   STATE_WORDS,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import type { NameView } from './contract.ts';
 
 const HOST: NameType = {

@@ -1,6 +1,6 @@
 /** Answers about where services do not run. Pure. */
-import { listOf } from '#agent/platform/answers.ts';
-import type { Answer } from '#agent/platform/vocabulary.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 import type { ServiceView } from './contract.ts';
 
 /** Undefined if the service has a healthy replica on the node. */

@@ -1,8 +1,8 @@
 /** Accounts for changes of services: in the timeline, to Sentinel, and by undoing them. It keeps its own history, since a member can erase the replicated one. */
-import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
-import { DefinitionHistory } from '#agent/platform/definition-history.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { revertReport, type RevertReport } from '#agent/platform/revert.ts';
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import { DefinitionHistory } from '#agent/platform/definitions/definition-history.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { ServiceSpec } from './contract.ts';
 import type { Change } from './history.ts';

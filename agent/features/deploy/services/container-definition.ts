@@ -1,6 +1,6 @@
 /** Completes and checks the containers of a definition before it is stored. */
-import { isBoundToNode, startOrder, type ContainerSpec } from '#agent/platform/container-spec.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import { isBoundToNode, startOrder, type ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { effectiveContainers, imagesOf, secretValuesOf } from './containers.ts';

@@ -6,7 +6,7 @@ import {
   type ContainerSpec,
   type ContainerValue,
   publishedPorts,
-} from '#agent/platform/container-spec.ts';
+} from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 

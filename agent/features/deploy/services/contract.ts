@@ -1,14 +1,14 @@
 /** What the services feature offers to clients and other features. */
 import * as z from 'zod';
 import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
-import { CONTAINER_STATES } from '#agent/platform/containers.ts';
+import { CONTAINER_STATES } from '#agent/platform/workloads/containers.ts';
 import { publishSpec } from '#agent/lib/ingress/publish-spec.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
-import { revertNodeMethod } from '#agent/platform/revert.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { containerName, containerSpec, containersSchema } from '#agent/platform/container-spec.ts';
+import { containerName, containerSpec, containersSchema } from '#agent/platform/workloads/container-spec.ts';
 import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
@@ -378,7 +378,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     services: typeof contract;
   }

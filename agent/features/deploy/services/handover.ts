@@ -1,5 +1,5 @@
 /** Keeps a draining node from being called safe to unplug until the services that left it are healthy elsewhere. */
-import type { Holding } from '#agent/platform/workloads.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import type { NodeReport } from './contract.ts';
 import type { Parts } from './parts.ts';
 import { listServices } from './views.ts';

@@ -1,5 +1,5 @@
 /** A service's folder stays on its node. This names the data that a move leaves, or has left, behind. */
-import type { Holding } from '#agent/platform/workloads.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataFolder } from './contract.ts';
 import { errors } from './errors.ts';

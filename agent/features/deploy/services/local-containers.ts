@@ -1,10 +1,10 @@
 /** What containers need on this node besides their supervisor: images, and commands from outside. */
 import { stat } from 'node:fs/promises';
 import { PassThrough } from 'node:stream';
-import { CONTAINERS_SKILL, type ContainerGroup, type ExecOptions } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL, type ContainerGroup, type ExecOptions } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { onlyAdmins } from '#agent/platform/protected-services.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

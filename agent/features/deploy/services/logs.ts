@@ -1,6 +1,6 @@
 /** Merges the logs of a service's replicas. */
-import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
-import type { StreamClient } from '#agent/platform/streams.ts';
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';

@@ -1,7 +1,7 @@
 /** Which members can run a service, and what they report. */
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Demand } from '#agent/features/deploy/volumes/contract.ts';
-import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** Services on the web page. */
 import { stripVTControlCharacters } from 'node:util';
-import type { ApiCaller } from '#agent/platform/contract.ts';
-import type { Action, Block, Cell, Panel, Tone } from '#agent/platform/panel.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, Block, Cell, Panel, Tone } from '#agent/platform/contract/panel.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { describePrivileges, describeProgram } from './containers.ts';

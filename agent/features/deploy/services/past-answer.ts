@@ -1,8 +1,8 @@
 /** Whether a service had trouble in a period. Pure. */
 import type { Line } from '#agent/lib/logs/line.ts';
 import { episodeWords, outagesOf } from '#agent/lib/logs/outages.ts';
-import { listOf, mentions, momentWords, unknownFor } from '#agent/platform/answers.ts';
-import type { Answer, TimeRange } from '#agent/platform/vocabulary.ts';
+import { listOf, mentions, momentWords, unknownFor } from '#agent/platform/contract/answers.ts';
+import type { Answer, TimeRange } from '#agent/platform/contract/vocabulary.ts';
 
 const EPISODES_MAX = 4;
 const EARLIER_MAX = 3;

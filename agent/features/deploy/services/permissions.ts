@@ -1,11 +1,11 @@
 /** Whether a version may run: its author's current rights, and the approval of its grant and secrets. */
 import * as z from 'zod';
-import { type Author, authorSchema } from '#agent/platform/author.ts';
-import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
+import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { isProtected, PROTECTED_KEYS } from '#agent/platform/protected-services.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { isProtected, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';
 import type { Records } from './records.ts';

@@ -1,5 +1,5 @@
 /** What services add to the mesh-wide list of problems. */
-import type { Problem } from '#agent/platform/health.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { NodeReport } from './contract.ts';
 import { leftBehind, nextStepFor } from './left-data.ts';

@@ -12,7 +12,7 @@ import {
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { publishedPorts } from '#agent/platform/container-spec.ts';
+import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeReport, ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';

@@ -1,7 +1,7 @@
 /** The keys of services in the replicated store (docs/internals/services.md). Older agents ignore, and drop, the optional fields. */
 import * as z from 'zod';
-import { authorSchema } from '#agent/platform/author.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { Entry } from '#mesh/store/types.ts';

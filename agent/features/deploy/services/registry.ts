@@ -1,9 +1,9 @@
 /** Creates, changes and removes services. Each change is one transaction that also extends the history. */
-import type { Author } from '#agent/platform/author.ts';
-import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Author } from '#agent/platform/authority/author.ts';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { validate } from '#agent/platform/validate.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';

@@ -1,6 +1,6 @@
 /** One service on this node: starts the assigned version or adopts it from an earlier agent, checks its health, and stops it. */
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
-import type { AttachedVolumes } from '#agent/platform/workloads.ts';
+import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

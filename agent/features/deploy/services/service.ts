@@ -1,7 +1,7 @@
 /** The services feature inside the running agent. */
 import type { OverviewItem, Platform, Sample, Service } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/protected-services.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { Changes } from './changes.ts';

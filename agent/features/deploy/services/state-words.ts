@@ -1,5 +1,5 @@
 /** The state of a service, as people read it in lists, sentences and on the web page. */
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { ServiceView } from './contract.ts';
 
 /** The API calls a service that wants and has no replica healthy, although nothing runs. */

@@ -1,5 +1,5 @@
 /** Runs assigned replicas on `platform.workloads`. */
-import type { ContainerGroup } from '#agent/platform/containers.ts';
+import type { ContainerGroup } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type {
   AttachedVolumes,
@@ -8,7 +8,7 @@ import type {
   ProcessState as WorkloadState,
   ServiceWorkload,
   Workloads,
-} from '#agent/platform/workloads.ts';
+} from '#agent/platform/workloads/workloads.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { prepareGroup } from './local-containers.ts';
 import type { Publisher } from './publisher.ts';

@@ -1,6 +1,6 @@
 /** Ranks the services by what their replicas use. Pure. */
-import { listOf } from '#agent/platform/answers.ts';
-import type { Answer } from '#agent/platform/vocabulary.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { ServiceView } from './contract.ts';
 

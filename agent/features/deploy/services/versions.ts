@@ -1,6 +1,6 @@
 /** Identifies and compares service definitions. Pure. */
 import { createHash } from 'node:crypto';
-import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/container-spec.ts';
+import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { serviceSpec, type ServiceSpec } from './contract.ts';

@@ -1,5 +1,5 @@
 /** What `services.list` and `services.history` return. They read the local copy of the store, so they need no quorum. */
-import { describePrincipal } from '#agent/platform/principal.ts';
+import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Changes } from './changes.ts';
 import type { HistoryEntry, ReplicaStatus, ServiceView } from './contract.ts';

@@ -12,8 +12,8 @@ import {
   troubleIn,
   unknownFor,
   withLead,
-} from '#agent/platform/answers.ts';
-import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
+} from '#agent/platform/contract/answers.ts';
+import type { Api, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
@@ -34,7 +34,7 @@ import {
   STATE_WORDS,
   type TimeRange,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';

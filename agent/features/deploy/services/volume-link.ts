@@ -1,7 +1,7 @@
 /** Connects services to the volumes feature, which starts only once a service has volumes. A service runs where that feature puts them. */
 import type { Demand, Volumes } from '#agent/features/deploy/volumes/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { AttachedVolumes } from '#agent/platform/workloads.ts';
+import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { ServiceSpec } from './contract.ts';
 import type { Assignment, Records } from './records.ts';
 

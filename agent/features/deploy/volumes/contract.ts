@@ -1,8 +1,8 @@
 /** What the volumes feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { approvalReason, nodeReference } from '#agent/platform/inputs.ts';
-import type { AttachedVolumes } from '#agent/platform/workloads.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
+import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { errors } from '#agent/lib/volumes/errors.ts';
 import { loss, serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
 
@@ -294,7 +294,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     volumes: typeof contract;
   }

@@ -1,6 +1,6 @@
 /** The holder's side, for one epoch: it renews the lease, chooses standbys, and stops the service for a move, a restore or an import. */
 import { isDeepStrictEqual } from 'node:util';
-import type { AttachedVolumes } from '#agent/platform/workloads.ts';
+import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

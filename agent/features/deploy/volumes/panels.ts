@@ -1,5 +1,5 @@
 /** Volumes on the web page. */
-import type { Cell, Panel } from '#agent/platform/panel.ts';
+import type { Cell, Panel } from '#agent/platform/contract/panel.ts';
 import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
 
 const TONES = { ready: 'good', moving: 'active', waiting: 'critical', damaged: 'critical' } as const;

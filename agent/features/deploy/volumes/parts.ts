@@ -1,6 +1,6 @@
 /** What the components of the running feature share. */
 import type { Platform } from '#agent/platform/feature.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ChangeWatch } from './change-watch.ts';

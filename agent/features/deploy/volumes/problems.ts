@@ -1,6 +1,6 @@
 /** What volumes add to the mesh-wide list of problems, and to a drain. */
-import type { Problem } from '#agent/platform/health.ts';
-import type { Holding } from '#agent/platform/workloads.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';

@@ -1,7 +1,7 @@
 /** The commands that change or export volumes. Each checks the request, and passes it to the node that has the data. */
-import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { validate } from '#agent/platform/validate.ts';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { notFound, refused } from '#agent/lib/volumes/errors.ts';

@@ -1,6 +1,6 @@
 /** Who may read, replace and move the volumes of a protected service. */
-import type { Principal } from '#agent/platform/principal.ts';
-import { isProtected, onlyAdmins, protect } from '#agent/platform/protected-services.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { isProtected, onlyAdmins, protect } from '#agent/platform/definitions/protected-services.ts';
 import type { Parts } from './parts.ts';
 import { serviceName } from './records.ts';
 import { find } from './views.ts';

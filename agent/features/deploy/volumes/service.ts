@@ -1,6 +1,6 @@
 /** The volumes feature inside the running agent. */
 import { join } from 'node:path';
-import type { ApiContext } from '#agent/platform/contract.ts';
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

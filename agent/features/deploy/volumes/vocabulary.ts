@@ -1,6 +1,6 @@
 /** Sentences about volumes. */
-import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/contract/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
   ABOUT_STATE,
   type Answer,
@@ -9,7 +9,7 @@ import {
   LATEST_WORDS,
   type NameType,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import type { VolumeView } from './contract.ts';
 import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
 

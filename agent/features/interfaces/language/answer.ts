@@ -8,7 +8,7 @@ import type { Question, Row } from '#agent/lib/queries/question.ts';
 import { cell } from '#agent/lib/queries/values.ts';
 import { OUTDATED } from '#agent/lib/queries/watch.ts';
 import type { ListedProblem } from '#agent/lib/status/verdict.ts';
-import { counted, listOf } from '#agent/platform/answers.ts';
+import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { describeNodes } from './describe.ts';
 import { ONLY_PRESENT } from './tense.ts';
 import { filterWords, measureWords, predicateOf, valueWords } from './wording.ts';

@@ -1,9 +1,9 @@
 /** Sentences for voice, the web console and other clients. */
 import * as z from 'zod';
 import type { Graph } from '#agent/lib/plans/graph.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nothing } from '#agent/platform/inputs.ts';
-import type { Cell } from '#agent/platform/vocabulary.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nothing } from '#agent/platform/contract/inputs.ts';
+import type { Cell } from '#agent/platform/contract/vocabulary.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 
 export interface SentencePlan {
@@ -91,7 +91,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     language: typeof contract;
   }

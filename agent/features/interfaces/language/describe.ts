@@ -3,7 +3,7 @@ import { rankRows } from '#agent/lib/plans/findings.ts';
 import { named } from '#agent/lib/plans/verbs.ts';
 import type { Question, Row } from '#agent/lib/queries/question.ts';
 import { cell } from '#agent/lib/queries/values.ts';
-import { counted, listOf } from '#agent/platform/answers.ts';
+import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { measureWords } from './wording.ts';
 
 interface NodeRows {

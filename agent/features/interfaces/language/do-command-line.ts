@@ -2,7 +2,7 @@
 import { commandTree } from '#agent/cli/command-tree.ts';
 import { contextOption, socketOption } from '#agent/cli/connection.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import { optionWords } from '#agent/platform/vocabulary.ts';
+import { optionWords } from '#agent/platform/contract/vocabulary.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildCommand, type Chosen, ParseStop } from '#core/node/command-line/build.ts';

@@ -1,8 +1,8 @@
 /** The failures that the features record outside the timeline. Starts no feature that the mesh does not use. */
-import { listOf } from '#agent/platform/answers.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import type { Period } from '#agent/platform/vocabulary.ts';
+import type { Period } from '#agent/platform/contract/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 

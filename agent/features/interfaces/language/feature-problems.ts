@@ -1,8 +1,8 @@
 /** An answer about a feature includes what `robonet status` reports about that feature, and about the things that the sentence names. */
 import { readCheckedStatus } from '#agent/lib/status/read-status.ts';
-import { mentions } from '#agent/platform/answers.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
-import type { Answer } from '#agent/platform/vocabulary.ts';
+import { mentions } from '#agent/platform/contract/answers.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 
 const NAMED_MAX = 3;
 const DATA = /^(?:OBJECT|BACKUP|VOLUME)_/;

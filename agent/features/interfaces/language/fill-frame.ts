@@ -1,5 +1,5 @@
 /** Assigns every word of a sentence to a verb, noun or slot of one frame, in any order. Pure. */
-import type { NameType, TimeRange } from '#agent/platform/vocabulary.ts';
+import type { NameType, TimeRange } from '#agent/platform/contract/vocabulary.ts';
 import type { Utterance } from './courtesy.ts';
 import {
   ARTICLE,

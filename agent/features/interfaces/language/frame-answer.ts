@@ -1,6 +1,6 @@
 /** Runs a frame's answer, and says so if it does not cover the tense or a value of the sentence. */
-import { listOf, withLead } from '#agent/platform/answers.ts';
-import type { Answer, AnswerContext } from '#agent/platform/vocabulary.ts';
+import { listOf, withLead } from '#agent/platform/contract/answers.ts';
+import type { Answer, AnswerContext } from '#agent/platform/contract/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { withProblems } from './feature-problems.ts';
 import type { Fill, Said } from './fill-frame.ts';

@@ -6,7 +6,7 @@ import {
   type FrameSlot,
   type NameType,
   STATE_WORDS,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 
 /** The names of the types that have been loaded. */
 export type Names = ReadonlyMap<NameType, readonly string[]>;

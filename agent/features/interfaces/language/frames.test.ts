@@ -9,7 +9,7 @@ import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
 import { callWords } from '#agent/lib/plans/graph.ts';
 import { pastAnswer } from '#agent/features/deploy/services/past-answer.ts';
 import { errors as workflowErrors } from '#agent/lib/workflows/errors.ts';
-import { troubleIn } from '#agent/platform/answers.ts';
+import { troubleIn } from '#agent/platform/contract/answers.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { blindSentences, verdictOf } from '#test/kit/blind-sentences.ts';

@@ -1,6 +1,6 @@
-/** Chooses among the frames that features declare (agent/platform/vocabulary.ts), and makes the plan. Pure. */
+/** Chooses among the frames that features declare (agent/platform/contract/vocabulary.ts), and makes the plan. Pure. */
 import { phrases } from '#agent/lib/queries/question.ts';
-import type { NameType } from '#agent/platform/vocabulary.ts';
+import type { NameType } from '#agent/platform/contract/vocabulary.ts';
 import {
   type Candidate,
   candidatesOf,

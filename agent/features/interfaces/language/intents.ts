@@ -1,5 +1,5 @@
-/** Matches a sentence against the phrases that features declare (agent/platform/vocabulary.ts). Pure. */
-import type { AnyIntent, Slot } from '#agent/platform/vocabulary.ts';
+/** Matches a sentence against the phrases that features declare (agent/platform/contract/vocabulary.ts). Pure. */
+import type { AnyIntent, Slot } from '#agent/platform/contract/vocabulary.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Utterance } from './courtesy.ts';
 import { UNITS } from './english.ts';

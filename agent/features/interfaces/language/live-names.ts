@@ -1,8 +1,8 @@
 /** Loads the names of services, workflows and the like, without starting a feature that the mesh does not use. */
 import { once } from 'node:events';
 import { STRIKER_SKILL } from '#agent/lib/forge/names.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
-import type { NameType } from '#agent/platform/vocabulary.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { NameType } from '#agent/platform/contract/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Names } from './frame-words.ts';
 import type { Lexicon } from './lexicon.ts';

@@ -4,7 +4,7 @@ import type { StrikerView } from '#agent/features/work/forge/contract.ts';
 import { isRemote, serves } from '#agent/lib/forge/models.ts';
 import { streamChat } from '#agent/lib/forge/server-client.ts';
 import { checkedGraph } from '#agent/lib/plans/graph-schema.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

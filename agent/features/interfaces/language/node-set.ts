@@ -2,8 +2,8 @@
 import { stepOf } from '#agent/lib/plans/graph.ts';
 import { selectNodes } from '#agent/lib/plans/select.ts';
 import { planFault } from '#agent/lib/plans/type-check.ts';
-import { listOf } from '#agent/platform/answers.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';

@@ -2,10 +2,10 @@
 import { conditionsOf, stepOf } from '#agent/lib/plans/graph.ts';
 import { BUILT_IN } from '#agent/lib/plans/verbs.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';
-import type { AnyProgress, NameType } from '#agent/platform/vocabulary.ts';
+import type { AnyProgress, NameType } from '#agent/platform/contract/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { correctionIn } from './correction.ts';
 import { explained } from './explain.ts';

@@ -2,7 +2,7 @@
 import type { Graph } from '#agent/lib/plans/graph.ts';
 import type { ListedProblem } from '#agent/lib/status/verdict.ts';
 import { readCheckedStatus } from '#agent/lib/status/read-status.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { scopeOf } from './answer.ts';
 
 export async function problemsFor(stage: Graph, api: ApiCaller): Promise<readonly ListedProblem[]> {

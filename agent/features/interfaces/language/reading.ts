@@ -1,6 +1,6 @@
 /** The possible results of parsing a sentence. */
 import { type Graph, graphId, stepOf } from '#agent/lib/plans/graph.ts';
-import type { Answer, AnswerContext, AnyFrame, AnyProgress, Restatement } from '#agent/platform/vocabulary.ts';
+import type { Answer, AnswerContext, AnyFrame, AnyProgress, Restatement } from '#agent/platform/contract/vocabulary.ts';
 
 export interface PlanReading {
   readonly kind: 'graph';

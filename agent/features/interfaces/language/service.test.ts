@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { features } from '#agent/features.ts';
-import { intent } from '#agent/platform/vocabulary.ts';
+import { intent } from '#agent/platform/contract/vocabulary.ts';
 import { startAgents, type TestAgents } from '#test/kit/agents.ts';
 import type { SentencePlan } from './contract.ts';
 import { asSchedule } from './wait.ts';

@@ -2,7 +2,7 @@
 import { ERRANDS } from '#agent/lib/actions/errands.ts';
 import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/lib/plans/graph.ts';
 import { named } from '#agent/lib/plans/verbs.ts';
-import type { ApiCaller, ApiContext } from '#agent/platform/contract.ts';
+import type { ApiCaller, ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Interpretation, SentencePlan } from './contract.ts';

@@ -1,5 +1,5 @@
 /** Whether a question asks about the past, which a source that holds only the present cannot answer. Pure. */
-import type { AnyFrame } from '#agent/platform/vocabulary.ts';
+import type { AnyFrame } from '#agent/platform/contract/vocabulary.ts';
 import { textOf, type Word } from './tokenize.ts';
 
 /** What a question in a past tense means if it names no period. */

@@ -1,7 +1,7 @@
 /** Spans of the past, in local time: "last night", "since Tuesday", "in the last 6 hours". Pure. */
 import { WEEKDAYS } from '#agent/lib/plans/timing.ts';
-import { momentWords } from '#agent/platform/answers.ts';
-import type { TimeRange } from '#agent/platform/vocabulary.ts';
+import { momentWords } from '#agent/platform/contract/answers.ts';
+import type { TimeRange } from '#agent/platform/contract/vocabulary.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import { UNITS } from './english.ts';
 

@@ -4,7 +4,7 @@ import { timingWords } from '#agent/lib/plans/timing.ts';
 import { named, type Verbs } from '#agent/lib/plans/verbs.ts';
 import type { Row } from '#agent/lib/queries/question.ts';
 import { cell } from '#agent/lib/queries/values.ts';
-import { counted, listOf } from '#agent/platform/answers.ts';
+import { counted, listOf } from '#agent/platform/contract/answers.ts';
 
 const COMPARISONS = {
   '>': 'above',

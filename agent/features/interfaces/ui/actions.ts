@@ -3,7 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
 import { shortId, signIfAdmin } from '#agent/lib/approvals/approval.ts';
 import { failureWords } from '#agent/lib/approvals/command-words.ts';
-import type { Action } from '#agent/platform/panel.ts';
+import type { Action } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

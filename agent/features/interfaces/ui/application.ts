@@ -6,7 +6,7 @@ import * as z from 'zod';
 import type { Feature } from '#agent/platform/feature.ts';
 import { hasToken } from '#agent/platform/http/guards.ts';
 import type { HttpApplication, HttpEnv } from '#agent/platform/http/server.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';

@@ -1,5 +1,5 @@
 /** The page has no methods of its own. */
-import type { Contract } from '#agent/platform/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
 import { errors } from './errors.ts';
 
 export const contract = { errors } as const satisfies Contract;

@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { Invocation, type OptionValues } from '#core/node/command-line/invocation.ts';

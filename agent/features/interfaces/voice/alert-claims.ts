@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { DAY, HOUR, SECOND } from '#core/time/time.ts';

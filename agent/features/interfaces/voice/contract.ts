@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nothing } from '#agent/platform/contract/inputs.ts';
 import { attempt } from './common/attempt.ts';
 import { errors } from './common/errors.ts';
 import { VOICE_LIMITS } from './common/limits.ts';
@@ -120,7 +120,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     voice: typeof contract;
   }

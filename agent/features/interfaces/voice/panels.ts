@@ -1,4 +1,4 @@
-import type { Panel } from '#agent/platform/panel.ts';
+import type { Panel } from '#agent/platform/contract/panel.ts';
 
 export const panels: readonly Panel[] = [
   {

@@ -4,7 +4,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { fromBytes, SAMPLES_PER_MS, toBytes } from './audio/pcm.ts';
 import { type Grammar, grammar as grammarSchema } from './common/grammar.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { hasPocketsphinx, hasProgram } from './engines/installed.ts';
 import { localSkills, type Skill } from './engines/offer.ts';
 import { recognize } from './engines/pocketsphinx.ts';

@@ -1,5 +1,5 @@
 /** Sentences about voice control. */
-import { frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import { VOICE_LIMITS } from './common/limits.ts';
 import { MESSAGES } from './dialogue/messages.ts';
 

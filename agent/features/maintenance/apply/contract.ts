@@ -1,7 +1,7 @@
 /** What `robonet apply` needs from the nodes for packages and files. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { digest, machineDifference, machineState } from './machine-state.ts';
 
 export const contract = {
@@ -31,7 +31,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     apply: typeof contract;
   }

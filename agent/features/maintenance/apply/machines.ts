@@ -9,7 +9,7 @@ import { approved } from '#agent/lib/approvals/approval.ts';
 import { invalid } from '#agent/lib/config/catalog.ts';
 import { unusable } from '#agent/lib/files/command-support.ts';
 import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
-import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { findMember, membersOf, select } from '#agent/platform/peers/selection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -6,7 +6,7 @@ import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/depl
 import { isMap } from '#agent/platform/config/values.ts';
 import { MAIN_CONTAINER } from '#agent/features/deploy/services/containers.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { imageReference } from '#agent/platform/container-spec.ts';
+import { imageReference } from '#agent/platform/workloads/container-spec.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
 import { parseDuration } from '#core/terminal/duration.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
 import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
@@ -175,7 +175,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     backups: typeof contract;
   }

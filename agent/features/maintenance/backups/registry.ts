@@ -1,10 +1,10 @@
 /** Schedules and the results of runs, in the replicated store, so that every node can report them. */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { authorSchema } from '#agent/platform/author.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { describePrincipal, type Principal } from '#agent/platform/principal.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { type Destination, failure, good, type Outcome, scheduleSettings } from './contract.ts';

@@ -1,7 +1,7 @@
 /** What `status` says about the backups. Pure. */
 import { counted } from '#agent/lib/objects/wording.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
-import type { Problem } from '#agent/platform/health.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 import type { Destination } from './contract.ts';

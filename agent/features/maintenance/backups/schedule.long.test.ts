@@ -7,7 +7,7 @@ import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 
 // The test runner is not the program.
-vi.mock('#agent/platform/self-command.ts', () => ({
+vi.mock('#agent/platform/host/self-command.ts', () => ({
   selfCommand: () => [process.execPath, resolve(import.meta.dirname, '#agent/main.ts')],
 }));
 

@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
-import { SOCKET_NAME } from '#agent/platform/paths.ts';
-import { selfCommand } from '#agent/platform/self-command.ts';
+import { SOCKET_NAME } from '#agent/platform/host/paths.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

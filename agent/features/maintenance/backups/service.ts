@@ -1,6 +1,6 @@
-import { dependsOn } from '#agent/platform/dependants.ts';
+import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { describePrincipal } from '#agent/platform/principal.ts';
+import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Place } from './contract.ts';

@@ -1,6 +1,6 @@
 /** Sentences about backups of the object store. */
-import { isWithin, listOf, momentWords, withLead } from '#agent/platform/answers.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import { isWithin, listOf, momentWords, withLead } from '#agent/platform/contract/answers.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import {
   ABOUT_STATE,
   type Answer,
@@ -14,7 +14,7 @@ import {
   restatedFrame,
   type TimeRange,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { MINUTE } from '#core/time/time.ts';

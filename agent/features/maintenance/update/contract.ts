@@ -1,7 +1,7 @@
 /** What the update feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import type { OfferBy } from './offer.ts';
@@ -70,7 +70,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     update: typeof contract;
   }

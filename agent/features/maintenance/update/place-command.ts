@@ -1,7 +1,7 @@
 /** `robonet agent place` (hidden): installs a release that the mesh ordered and the agent downloaded. Runs with full privileges before the agent starts. */
 import { rm } from 'node:fs/promises';
-import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
-import { selfCommand } from '#agent/platform/self-command.ts';
+import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { incomingPath, releaseInUse } from './kept.ts';
 import { refuseOlder, signedAt } from './offer.ts';
 import { freshPath, placeRelease } from './place.ts';

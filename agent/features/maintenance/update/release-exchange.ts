@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
 import { Peers, type TaskMesh } from '#agent/lib/tasks/peers.ts';
-import type { StreamClient } from '#agent/platform/streams.ts';
+import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { concat } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';

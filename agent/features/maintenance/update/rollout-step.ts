@@ -1,7 +1,7 @@
 /** This node's step in a rollout: downloads the release, restarts with it, and reports only after the trial. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { selfCommand } from '#agent/platform/self-command.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';

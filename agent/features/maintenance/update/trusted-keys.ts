@@ -1,6 +1,6 @@
 /** The release keys that this machine trusts. */
 import { join } from 'node:path';
-import { CONFIG_DIRECTORY } from '#agent/platform/paths.ts';
+import { CONFIG_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readPublicKeys, type ReleaseKey } from '#core/node/minisign.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { answering } from '#agent/cli/connection.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { isServiceRunning, restartService } from '#agent/service/service.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';

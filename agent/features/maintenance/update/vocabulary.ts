@@ -1,6 +1,6 @@
 /** Sentences about releases of roboNet. Packages of the operating system are a query and an action. */
-import { listOf } from '#agent/platform/answers.ts';
-import { commandFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import { commandFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const ROBONET = 'robonet, agent';
 

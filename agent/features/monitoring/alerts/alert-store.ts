@@ -1,5 +1,5 @@
 /** Alerts, silences and settings in the replicated store. Changes to alerts stay in memory until the store accepts them. */
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import {
   type Alert,

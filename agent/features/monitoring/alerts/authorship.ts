@@ -1,12 +1,12 @@
 /** Who set the rules and receivers, what they replaced, and what a receiver may therefore do. */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { type Author, authorSchema } from '#agent/platform/author.ts';
-import { attribution, DefinitionHistory } from '#agent/platform/definition-history.ts';
-import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
+import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
+import { attribution, DefinitionHistory } from '#agent/platform/definitions/definition-history.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import type { RevertReport } from '#agent/platform/revert.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { RevertReport } from '#agent/platform/contract/revert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import type { Entry } from '#mesh/store/types.ts';

@@ -1,9 +1,9 @@
 /** What the alerts feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
-import { revertNodeMethod } from '#agent/platform/revert.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
@@ -215,7 +215,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     alerts: typeof contract;
   }

@@ -1,6 +1,6 @@
 /** Runs on every node, and evaluates and delivers alerts while the node is the coordinator. */
 import { hash, randomBytes } from 'node:crypto';
-import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract.ts';
+import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -2,7 +2,7 @@ import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { features } from '#agent/features.ts';
-import { hasFailedFeature } from '#agent/platform/health.ts';
+import { hasFailedFeature } from '#agent/platform/health/health.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { startWebhook } from '#test/kit/webhook.ts';
 

@@ -1,6 +1,6 @@
 /** What alerts keep in the replicated store. */
 import * as z from 'zod';
-import { authorSchema } from '#agent/platform/author.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 

@@ -1,6 +1,6 @@
 /** Tells the coordinator which thresholds this node exceeds, and when its problems change. A healthy node sends nothing. */
 import type { Platform } from '#agent/platform/feature.ts';
-import { hasFailedFeature } from '#agent/platform/health.ts';
+import { hasFailedFeature } from '#agent/platform/health/health.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { AlertStore } from './alert-store.ts';
 import type { MeshWatch } from './mesh-watch.ts';

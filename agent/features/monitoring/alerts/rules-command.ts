@@ -2,7 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { isPluginMetric } from '#agent/lib/metrics/catalog.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** Sends an alert from this node and, if this node cannot, from another: its clock, network or disk may be what the alert is about. */
-import type { OutputOf, Rpc } from '#agent/platform/contract.ts';
+import type { OutputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { hasFailedFeature } from '#agent/platform/health.ts';
+import { hasFailedFeature } from '#agent/platform/health/health.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { AlertView } from './contract.ts';

@@ -1,8 +1,8 @@
 /** The alerts feature inside the running agent. */
 import { randomBytes } from 'node:crypto';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { fixedName, type Principal } from '#agent/platform/principal.ts';
+import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';

@@ -1,6 +1,14 @@
 /** Sentences about alerts. */
-import { counted, droppedBefore, listing, listOf, momentWords, rangeWords, withLead } from '#agent/platform/answers.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import {
+  counted,
+  droppedBefore,
+  listing,
+  listOf,
+  momentWords,
+  rangeWords,
+  withLead,
+} from '#agent/platform/contract/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
   type Answer,
   type AnyFrame,
@@ -11,7 +19,7 @@ import {
   restatedFrame,
   type TimeRange,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { AlertView } from './contract.ts';
 import { ALERT_LIMITS } from './limits.ts';

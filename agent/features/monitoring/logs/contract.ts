@@ -1,7 +1,7 @@
 /** What the logs feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { level, line } from '#agent/lib/logs/line.ts';
 import { errors } from './errors.ts';
 import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
@@ -149,7 +149,7 @@ export const contract = {
   errors,
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     logs: typeof contract;
   }

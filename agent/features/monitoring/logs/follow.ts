@@ -1,7 +1,7 @@
 /** Follows the logs of all members, including those that come up later. */
 import { once } from 'node:events';
 import { addAbortSignal, PassThrough } from 'node:stream';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';

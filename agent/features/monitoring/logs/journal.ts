@@ -1,5 +1,5 @@
 /** `robonet logs --unit`: the systemd journal of one unit on each node. */
-import type { Api, Declared, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Api, Declared, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

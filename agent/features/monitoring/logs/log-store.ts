@@ -2,7 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Loop } from '#agent/platform/health.ts';
+import type { Loop } from '#agent/platform/health/health.ts';
 import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
 import type { Line } from '#agent/lib/logs/line.ts';
 import type { Scan } from './contract.ts';

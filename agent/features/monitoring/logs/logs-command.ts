@@ -1,6 +1,6 @@
 /** `robonet logs` and `robonet timeline`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import type { Api, InputOf } from '#agent/platform/contract.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';

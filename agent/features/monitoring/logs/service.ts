@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { addAbortSignal, PassThrough } from 'node:stream';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
-import type { LogLine } from '#agent/platform/telemetry.ts';
+import type { LogLine } from '#agent/platform/health/telemetry.ts';
 import type { Line } from '#agent/lib/logs/line.ts';
 import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

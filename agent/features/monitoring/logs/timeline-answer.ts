@@ -1,7 +1,7 @@
 /** A timeline in a few sentences, with each outage as one episode. Pure. */
 import { formatLocal } from '#agent/cli/moment.ts';
-import { counted, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
-import type { Answer, TimeRange } from '#agent/platform/vocabulary.ts';
+import { counted, listOf, momentWords, unknownFor } from '#agent/platform/contract/answers.ts';
+import type { Answer, TimeRange } from '#agent/platform/contract/vocabulary.ts';
 import { START_MS, type Outage, textOf, outagesOf, episodeWords } from '#agent/lib/logs/outages.ts';
 import type { Line } from '#agent/lib/logs/line.ts';
 import { mergeShared } from './lines.ts';

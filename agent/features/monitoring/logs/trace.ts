@@ -1,5 +1,5 @@
 /** Assembles the trace of one command from the spans and events of all members. */
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,6 +1,6 @@
 /** Sentences about the timeline and the logs of the past. */
-import { counted, rangeWords, unknownFor, withLead } from '#agent/platform/answers.ts';
-import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
+import { counted, rangeWords, unknownFor, withLead } from '#agent/platform/contract/answers.ts';
+import type { Api, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
   type Answer,
   type AnswerContext,
@@ -8,7 +8,7 @@ import {
   LATEST_WORDS,
   type TimeRange,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { timelineAnswer } from './timeline-answer.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { MINUTE } from '#core/time/time.ts';

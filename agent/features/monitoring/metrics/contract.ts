@@ -1,9 +1,9 @@
 /** What the metrics feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
-import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import type { Parts, Reading, Values } from '#agent/lib/metrics/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
@@ -162,7 +162,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     metrics: typeof contract;
   }

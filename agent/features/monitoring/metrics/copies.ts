@@ -1,5 +1,5 @@
 /** Copies this node's samples to its holders and accepts theirs. A holder that was away or is new receives what it lacks. */
-import type { ParsedInputOf, Rpc } from '#agent/platform/contract.ts';
+import type { ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

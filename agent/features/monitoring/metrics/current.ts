@@ -1,5 +1,5 @@
 /** The current values of all nodes, requested only while somebody asks for them. */
-import type { OutputOf, Rpc } from '#agent/platform/contract.ts';
+import type { OutputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';

@@ -1,5 +1,5 @@
 /** Assembles a node's history from the node and its holders, each of which may fill the others' gaps. */
-import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -2,7 +2,7 @@
 import type { OverviewItem, Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import type { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
-import { describePrincipal } from '#agent/platform/principal.ts';
+import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import { countWorkloads } from './workloads.ts';

@@ -1,5 +1,5 @@
 /** Sentences about the metrics history. */
-import { isWithin, listOf, momentWords } from '#agent/platform/answers.ts';
+import { isWithin, listOf, momentWords } from '#agent/platform/contract/answers.ts';
 import {
   type Answer,
   type AnswerContext,
@@ -7,7 +7,7 @@ import {
   frame,
   type TimeRange,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
@@ -32,7 +32,7 @@ export const contract = {
   events: { MEMBER_VERIFIED: 'the owner verified a member; it may start work on other nodes' },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     access: typeof contract;
   }

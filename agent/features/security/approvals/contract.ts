@@ -1,8 +1,8 @@
 /** What the approvals feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { approvalReason, nodeReference, nothing, requestNumber } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { approvalReason, nodeReference, nothing, requestNumber } from '#agent/platform/contract/inputs.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
@@ -168,7 +168,7 @@ export const contract = {
   events: { COMMAND_PENDING: 'a high-risk command is running, or waits for approval, a node or another command' },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     approvals: typeof contract;
   }

@@ -1,6 +1,6 @@
 /** What the approvals commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, text } from '#agent/platform/documents/shared.ts';
 import { command, risk } from '#agent/platform/documents/waiting.ts';

@@ -1,5 +1,5 @@
 /** The approvals feature inside the running agent. */
-import type { Dependant, Holder } from '#agent/platform/dependants.ts';
+import type { Dependant, Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { encodeOperator } from '#mesh/approvals/operators.ts';

@@ -1,6 +1,6 @@
 /** Sentences about the audit, the policy and the operators. */
-import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
-import { type Answer, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/contract/answers.ts';
+import { type Answer, frame, type TimeRange, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 const OPERATIONS = {

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { key, reader, envelope } from '#agent/lib/secrets/schemas.ts';
 import { errors } from './errors.ts';
 import { READERS_MAX } from '#agent/lib/secrets/limits.ts';
@@ -84,7 +84,7 @@ export interface Secrets {
   readers(name: string): readonly string[];
 }
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     secrets: typeof contract;
   }

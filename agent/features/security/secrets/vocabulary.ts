@@ -1,6 +1,6 @@
 /** Sentences about secrets. No sentence shows or sets a value. */
-import { listing } from '#agent/platform/answers.ts';
-import { frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { listing } from '#agent/platform/contract/answers.ts';
+import { frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 export const vocabulary: Vocabulary = {
   topic: 'secrets',

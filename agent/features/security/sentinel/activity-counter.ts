@@ -1,5 +1,5 @@
 /** Adds up recorded activities until the observer takes them. This is all that runs for each call. */
-import type { ActivityDetails, ActivityKind } from '#agent/platform/activity.ts';
+import type { ActivityDetails, ActivityKind } from '#agent/platform/contract/activity.ts';
 import type { Tally } from './activity-profile.ts';
 
 export class ActivityCounter {

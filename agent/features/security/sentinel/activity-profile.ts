@@ -1,5 +1,5 @@
 /** What one peer asks of this node, what is usual for it, and what is new. Pure. */
-import type { ActivityKind } from '#agent/platform/activity.ts';
+import type { ActivityKind } from '#agent/platform/contract/activity.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { ActivityRecord, Notice } from './model.ts';
 import { RecentSum } from './recent.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
-import { includeUnverified, revertReportSchema } from '#agent/platform/revert.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { includeUnverified, revertReportSchema } from '#agent/platform/contract/revert.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { activityEntrySchema, findingSchema, historySchema, modeSchema, stageSchema, summarySchema } from './model.ts';
 
@@ -155,7 +155,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     sentinel: typeof contract;
   }

@@ -1,6 +1,6 @@
 /** The data that Sentinel shares and stores. */
 import * as z from 'zod';
-import { ACTIVITY_KINDS } from '#agent/platform/activity.ts';
+import { ACTIVITY_KINDS } from '#agent/platform/contract/activity.ts';
 
 export const STAGES = ['normal', 'alert', 'quarantine', 'disconnect'] as const;
 export type Stage = (typeof STAGES)[number];

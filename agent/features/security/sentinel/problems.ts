@@ -1,5 +1,5 @@
 /** What Sentinel adds to this node's health. Status lists restricted peers by itself, as suspended. */
-import type { Problem } from '#agent/platform/health.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import { RESTRICTED_BY_MAJORITY } from '#agent/platform/workloads/eligibility.ts';
 import type { Observer } from './observer.ts';
 import { sharedNotices } from './summaries.ts';

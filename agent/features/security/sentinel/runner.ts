@@ -1,10 +1,10 @@
 /** Connects the pure observer to the node: samples, restrictions, signed reports, events and the disk. */
 import * as z from 'zod';
-import type { ActivityDetails, ActivityKind } from '#agent/platform/activity.ts';
+import type { ActivityDetails, ActivityKind } from '#agent/platform/contract/activity.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { pack, unpack } from '#agent/platform/payload.ts';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { pack } from '#agent/platform/payload.ts';
+import { pack } from '#agent/platform/codec/payload.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });

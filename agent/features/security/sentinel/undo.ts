@@ -1,6 +1,6 @@
 /** Reverts one node's changes through every feature that declares `FEATURE.revert-node`. */
 import type { Platform } from '#agent/platform/feature.ts';
-import type { RevertReport } from '#agent/platform/revert.ts';
+import type { RevertReport } from '#agent/platform/contract/revert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { UndoResult } from './contract.ts';

@@ -1,6 +1,12 @@
 /** Sentences about Sentinel. */
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
-import { type Answer, type AnyFrame, frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import {
+  type Answer,
+  type AnyFrame,
+  frame,
+  STATE_WORDS,
+  type Vocabulary,
+} from '#agent/platform/contract/vocabulary.ts';
 import { describeStage } from './wording.ts';
 
 const node = { type: 'node', isRequired: true } as const;

@@ -1,5 +1,5 @@
 /** Sentinel's decisions in words, for events, problems and commands. */
-import type { ActivityKind } from '#agent/platform/activity.ts';
+import type { ActivityKind } from '#agent/platform/contract/activity.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { windowsToEscalation, windowsToRelease } from './ladder.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';

@@ -1,6 +1,6 @@
 /** Tells Sentinel what other nodes delete and overwrite here, and puts purges and restores in the timeline. */
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Change } from './engine/record-log.ts';

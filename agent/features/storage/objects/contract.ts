@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { revertNodeMethod } from '#agent/platform/revert.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 import { metadata, count, objectInfo } from '#agent/lib/objects/object-info.ts';
@@ -487,7 +487,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     objects: typeof contract;
   }

@@ -1,5 +1,5 @@
 /** Frames on a byte stream: the lengths of header and data (32 bits each, big-endian), a MessagePack header, and raw data. */
-import { pack, unpack } from '#agent/platform/payload.ts';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { lengthOf } from './engine/protocol.ts';
 import type { Pieces } from '#agent/lib/objects/sealed-record.ts';

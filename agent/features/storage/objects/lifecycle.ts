@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { agentEnvironment } from './agent-environment.ts';

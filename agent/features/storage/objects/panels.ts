@@ -1,4 +1,4 @@
-import type { Block, Cell, Panel, PanelRequest } from '#agent/platform/panel.ts';
+import type { Block, Cell, Panel, PanelRequest } from '#agent/platform/contract/panel.ts';
 import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { redundancy, repairState, STATE_WORDS } from './wording.ts';
 

@@ -5,7 +5,7 @@ import { basename, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';

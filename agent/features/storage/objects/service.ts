@@ -1,6 +1,6 @@
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
-import { describePrincipal, type Principal } from '#agent/platform/principal.ts';
-import { revertReport } from '#agent/platform/revert.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import { revertReport } from '#agent/platform/contract/revert.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -59,7 +59,7 @@ export interface Objects {
   soleHoldings(): Promise<ReturnType<StorageNode['soleHoldings']> | undefined>;
 }
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Provided {
     objects: Objects;
   }

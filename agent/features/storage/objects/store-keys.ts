@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { KeyRing } from './engine/key-ring.ts';

@@ -1,8 +1,8 @@
 /** Requests between storage nodes, multiplexed over one stream per node and access right. */
 import * as z from 'zod';
-import type { StreamContext } from '#agent/platform/contract.ts';
+import type { StreamContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -8,8 +8,8 @@ import {
   rangeWords,
   unknownFor,
   withLead,
-} from '#agent/platform/answers.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+} from '#agent/platform/contract/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
   ABOUT_STATE,
   type Answer,
@@ -22,7 +22,7 @@ import {
   restatedFrame,
   STATE_WORDS,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Listing, ScrubReport, StoreStatus } from './contract.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
@@ -106,7 +106,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     s3: typeof contract;
   }

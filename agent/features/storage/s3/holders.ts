@@ -1,11 +1,11 @@
 /** Who was shown the mesh's S3 credentials. They are refused once any of these has lost their rights, until they are rotated. */
 import * as z from 'zod';
-import { type Author, authorSchema } from '#agent/platform/author.ts';
-import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
+import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { endOfHolders, withHolder } from '#agent/platform/key-holders.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import { endOfHolders, withHolder } from '#agent/platform/authority/key-holders.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 
 const SUBJECT = 'S3 credentials';
 const NEXT = 'robonet store s3 --rotate';

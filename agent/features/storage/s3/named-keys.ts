@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { Objects } from '#agent/lib/objects/interface.ts';
-import { authorSchema } from '#agent/platform/author.ts';
-import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { endOfHolders } from '#agent/platform/key-holders.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import { endOfHolders } from '#agent/platform/authority/key-holders.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors, type KeyView } from './contract.ts';
 import type { Key } from './credentials.ts';

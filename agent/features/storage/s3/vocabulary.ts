@@ -1,6 +1,6 @@
 /** Sentences about the S3 endpoint. No sentence shows a secret. */
-import { listing, listOf } from '#agent/platform/answers.ts';
-import { ABOUT_STATE, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { listing, listOf } from '#agent/platform/contract/answers.ts';
+import { ABOUT_STATE, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 export const vocabulary: Vocabulary = {
   topic: 'stored files',

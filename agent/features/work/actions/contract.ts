@@ -1,7 +1,7 @@
 /** What the actions feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { approvalReason, nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { ActAnswer } from '#agent/lib/actions/request.ts';
 
 export const contract = {
@@ -28,7 +28,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     actions: typeof contract;
   }

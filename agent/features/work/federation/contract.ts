@@ -1,8 +1,8 @@
 /** What the federation feature offers to clients and other features. */
 import * as z from 'zod';
 import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import { address, nothing, requestNumber } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { address, nothing, requestNumber } from '#agent/platform/contract/inputs.ts';
 import type { AskedView, FederationView, SiteView } from '#mesh/driver/federation.ts';
 import { JOB_NAME } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
@@ -81,7 +81,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     federation: typeof contract;
   }

@@ -1,6 +1,6 @@
 /** Sentences about other meshes. */
-import { listing } from '#agent/platform/answers.ts';
-import { frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { listing } from '#agent/platform/contract/answers.ts';
+import { frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 export const vocabulary: Vocabulary = {
   topic: 'the mesh',

@@ -1,7 +1,7 @@
 /** What the files feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { StagingArea } from './staging-area.ts';
 import { FILE_LIMITS } from '#agent/lib/files/limits.ts';
 import type { Transfers } from './transfers.ts';
@@ -112,7 +112,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     files: typeof contract;
   }

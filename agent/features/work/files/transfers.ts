@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
-import type { StreamClient } from '#agent/platform/streams.ts';
+import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';

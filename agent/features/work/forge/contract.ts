@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
-import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { count, modelReport } from '#agent/lib/forge/model-report.ts';
 import { errors } from '#agent/lib/forge/errors.ts';
 import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
@@ -284,7 +284,7 @@ export const contract = {
   events: { STRIKER_DOWN: 'a model server that is registered on this node does not answer' },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     forge: typeof contract;
   }

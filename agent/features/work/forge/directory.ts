@@ -1,7 +1,7 @@
 /** The strikers of the whole mesh, with their load and rank. */
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';

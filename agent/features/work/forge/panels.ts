@@ -1,4 +1,4 @@
-import type { Panel } from '#agent/platform/panel.ts';
+import type { Panel } from '#agent/platform/contract/panel.ts';
 import { STRIKER_COLUMNS, strikerRows, USAGE_COLUMNS, usageRow } from './tables.ts';
 
 export const panels: readonly Panel[] = [

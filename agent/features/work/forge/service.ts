@@ -1,8 +1,8 @@
 import type { Server } from 'node:http';
-import type { ApiContext } from '#agent/platform/contract.ts';
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
-import { fixedName } from '#agent/platform/principal.ts';
+import { fixedName } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { keyFor, userOfKey } from './api-keys.ts';
 import { Batches } from './batch.ts';

@@ -1,5 +1,5 @@
 /** Sentences about language models. */
-import { counted, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
+import { counted, listOf, momentWords, unknownFor } from '#agent/platform/contract/answers.ts';
 import {
   ABOUT_STATE,
   type Answer,
@@ -8,7 +8,7 @@ import {
   STATE_WORDS,
   type TimeRange,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { DAY } from '#core/time/time.ts';
 import type { StrikerList, UsageReport } from './contract.ts';
 

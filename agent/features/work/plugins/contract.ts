@@ -1,8 +1,8 @@
 /** What the plugins feature offers to clients and to other nodes. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from './model/limits.ts';
 import { manifestSchema, pluginName as name } from './model/manifest.ts';
@@ -183,7 +183,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     plugins: typeof contract;
   }

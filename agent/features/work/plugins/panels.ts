@@ -1,5 +1,5 @@
 /** Plugins on the web page. */
-import type { Action, Block, Panel } from '#agent/platform/panel.ts';
+import type { Action, Block, Panel } from '#agent/platform/contract/panel.ts';
 import type { PluginView } from './model/schemas.ts';
 import { describePlugin } from './model/describe.ts';
 

@@ -1,9 +1,9 @@
 /** Installs, upgrades, rolls back and removes plugins, by changing their records in the store. */
 import { randomBytes } from 'node:crypto';
 import { QUESTIONS } from '#agent/lib/queries/registry.ts';
-import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';

@@ -1,5 +1,5 @@
 /** The state of plugins: on this node, gathered from all nodes, and as problems and metrics. */
-import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -1,6 +1,6 @@
 /** Sentences about plugins. Their queries reach sentences through `queries.installed`. */
-import { isWithin, listing, listOf, rangeWords, troubleIn, withLead } from '#agent/platform/answers.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { isWithin, listing, listOf, rangeWords, troubleIn, withLead } from '#agent/platform/contract/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
@@ -13,7 +13,7 @@ import {
   type NameType,
   optionWords,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 
 const PLUGIN: NameType = {
   nouns: 'plugin, plug-in, extension, add-on, addon',

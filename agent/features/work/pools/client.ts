@@ -1,7 +1,7 @@
 /** Submits jobs and waits for their results, from any node. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';

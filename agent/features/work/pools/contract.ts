@@ -1,9 +1,9 @@
 /** What the pools feature offers to clients and other features. */
 import * as z from 'zod';
 import { privileges } from '#agent/lib/tasks/order.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
 import { JOB_STATES } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
@@ -380,7 +380,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     pools: typeof contract;
   }

@@ -1,6 +1,6 @@
 /** Finds the coordinator, and repeats requests while it changes. */
 import { setMaxListeners } from 'node:events';
-import type { InputOf, OutputOf, Rpc } from '#agent/platform/contract.ts';
+import type { InputOf, OutputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

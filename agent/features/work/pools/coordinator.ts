@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import type { Leadership } from '#agent/platform/leader.ts';
+import type { Leadership } from '#agent/platform/store/leader.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';

@@ -5,10 +5,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
-import type { Leadership } from '#agent/platform/leader.ts';
-import { pack, unpack } from '#agent/platform/payload.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
-import { validate } from '#agent/platform/validate.ts';
+import type { Leadership } from '#agent/platform/store/leader.ts';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import type { Check, Write } from '#mesh/store/types.ts';

@@ -1,6 +1,6 @@
 /** Pools on the web page. */
-import type { ApiCaller } from '#agent/platform/contract.ts';
-import type { Block, Panel, Table, Tone } from '#agent/platform/panel.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Block, Panel, Table, Tone } from '#agent/platform/contract/panel.ts';
 import type { JobView, PoolView, WorkerView } from './contract.ts';
 import { JOB_STATES } from './job-states.ts';
 import { describeFailure, preview } from './job-text.ts';

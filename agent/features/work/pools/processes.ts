@@ -7,7 +7,7 @@ import { spawnConfined, type Spawned } from '#agent/platform/sandbox/execution.t
 import { SANDBOX_LIMITS } from '#agent/platform/sandbox/limits.ts';
 import { inProcessGroup } from '#agent/platform/sandbox/process-group.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
-import type { Launch as LaunchWorkload } from '#agent/platform/workloads.ts';
+import type { Launch as LaunchWorkload } from '#agent/platform/workloads/workloads.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Deployment } from './contract.ts';
 import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';

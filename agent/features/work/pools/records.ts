@@ -1,10 +1,10 @@
 /** What pools keep in the store besides the journal. */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { type Author, authorSchema } from '#agent/platform/author.ts';
+import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
 import type { Problem } from '#agent/platform/feature.ts';
-import { leaderKey } from '#agent/platform/leader.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import { leaderKey } from '#agent/platform/store/leader.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { type Deployment, deployment, type PoolView } from './contract.ts';
 
 /** The name of the election, and the key that its winner holds. */

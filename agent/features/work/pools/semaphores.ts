@@ -1,9 +1,9 @@
 /** Mesh-wide semaphores: the first `limit` entries of a wait list hold the slots. */
 import { Readable } from 'node:stream';
 import * as z from 'zod';
-import type { ApiContext } from '#agent/platform/contract.ts';
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { fixedName } from '#agent/platform/principal.ts';
+import { fixedName } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';

@@ -1,10 +1,10 @@
 /** The pools feature inside the running agent. */
 import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
-import { dependsOn } from '#agent/platform/dependants.ts';
+import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
-import { fixedName } from '#agent/platform/principal.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { fixedName } from '#agent/platform/contract/principal.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -1,5 +1,5 @@
 /** Sentences about pools. */
-import { counted, listing, listOf } from '#agent/platform/answers.ts';
+import { counted, listing, listOf } from '#agent/platform/contract/answers.ts';
 import {
   ABOUT_STATE,
   type Answer,
@@ -9,7 +9,7 @@ import {
   restatedFrame,
   STATE_WORDS,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { PoolView } from './contract.ts';

@@ -1,5 +1,5 @@
 /** A leased key in a list that is ordered by arrival. Semaphores and barriers are built on it, and need no coordinator. */
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Lease } from '#mesh/driver/store/store.ts';

@@ -6,7 +6,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import { runOperation } from '#agent/lib/approvals/run-operation.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

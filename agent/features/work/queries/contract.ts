@@ -1,7 +1,7 @@
 /** What the queries feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
 import type { Question } from '#agent/lib/queries/question.ts';
 import type { Outcome } from '#agent/lib/queries/outcome.ts';
@@ -37,7 +37,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     queries: typeof contract;
   }

@@ -1,7 +1,7 @@
 /** What the tasks feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
 import type { SharedOutput, TaskResult } from './attach.ts';
@@ -251,7 +251,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     tasks: typeof contract;
   }

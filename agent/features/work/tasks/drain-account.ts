@@ -1,6 +1,6 @@
 /** What only a draining node holds, as it reports to the other members. */
 import * as z from 'zod';
-import type { Holding } from '#agent/platform/workloads.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { DrainStage } from '#mesh/node/state/views.ts';

@@ -5,7 +5,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { approved, dryRun, shortId } from '#agent/lib/approvals/approval.ts';
 import { holdingLine, holdingsOn, wouldLeave } from '#agent/lib/members/holdings.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { Holding } from '#agent/platform/workloads.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';

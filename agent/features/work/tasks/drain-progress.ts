@@ -4,7 +4,7 @@
  * `done`.
  */
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
-import type { Holding } from '#agent/platform/workloads.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';

@@ -1,7 +1,7 @@
 /** Tracks draining nodes: this one, with a marker file that survives restarts, and others, from their reports. The code that drains is loaded on demand. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ApiHandlers } from '#agent/platform/contract.ts';
+import type { ApiHandlers } from '#agent/platform/contract/contract.ts';
 import type { WireHandler } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';

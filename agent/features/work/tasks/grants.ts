@@ -1,6 +1,6 @@
 /** The approved grants on this node: for a skill until revoked, or for one run. */
 import { isDeepStrictEqual } from 'node:util';
-import { accountedTo } from '#agent/platform/activity.ts';
+import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.ts';

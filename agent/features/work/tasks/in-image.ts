@@ -2,7 +2,7 @@
 import { PassThrough } from 'node:stream';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Spawned } from '#agent/platform/sandbox/execution.ts';
-import type { Launch } from '#agent/platform/workloads.ts';
+import type { Launch } from '#agent/platform/workloads/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { TaskOrder } from '#agent/lib/tasks/task.ts';

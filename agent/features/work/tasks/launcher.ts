@@ -1,5 +1,5 @@
 /** Starts a task on a local or remote node and follows it. It knows nothing about queues. */
-import type { Spans } from '#agent/platform/telemetry.ts';
+import type { Spans } from '#agent/platform/health/telemetry.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';

@@ -1,7 +1,7 @@
 /** Persists the queue as a journal, which is compacted when most of it is obsolete. The file is created when the first task has to wait. */
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
-import type { Loop } from '#agent/platform/health.ts';
+import type { Loop } from '#agent/platform/health/health.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readdirSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Loop } from '#agent/platform/health.ts';
+import type { Loop } from '#agent/platform/health/health.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';

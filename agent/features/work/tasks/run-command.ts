@@ -11,7 +11,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { endNow, exitOf } from '#agent/lib/tasks/collect.ts';
 import { replay, waitWords } from './replay.ts';
 import { filesAt, given, interpreterOf, isNullDevice, sendInput } from '#agent/lib/tasks/task-input.ts';
-import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

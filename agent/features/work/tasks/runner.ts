@@ -2,7 +2,7 @@
 import { availableParallelism, loadavg } from 'node:os';
 import type { Readable } from 'node:stream';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
-import type { Launch } from '#agent/platform/workloads.ts';
+import type { Launch } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';

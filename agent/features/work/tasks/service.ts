@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isStoreInUse } from '#agent/lib/objects/usage.ts';
-import { accountedTo } from '#agent/platform/activity.ts';
+import { accountedTo } from '#agent/platform/contract/activity.ts';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';

@@ -1,5 +1,5 @@
 /** What the queue and the results need from the platform. */
-import type { Health } from '#agent/platform/health.ts';
+import type { Health } from '#agent/platform/health/health.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 
 export interface TaskStorage {

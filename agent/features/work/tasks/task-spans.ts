@@ -1,5 +1,5 @@
 /** Records the phases of a task for `robonet trace`. */
-import type { Spans } from '#agent/platform/telemetry.ts';
+import type { Spans } from '#agent/platform/health/telemetry.ts';
 import { isOver, type Task, type TaskView } from '#agent/lib/tasks/task.ts';
 
 export function traceTask(spans: Spans, task: Task, self: string): void {

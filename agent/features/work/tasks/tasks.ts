@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { factsOf, select } from '#agent/platform/peers/selection.ts';
-import type { StreamClient } from '#agent/platform/streams.ts';
-import type { Spans } from '#agent/platform/telemetry.ts';
+import type { StreamClient } from '#agent/platform/calls/streams.ts';
+import type { Spans } from '#agent/platform/health/telemetry.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
@@ -43,7 +43,7 @@ import {
   type TaskOrder,
   type TaskView,
 } from '#agent/lib/tasks/task.ts';
-import type { Launch } from '#agent/platform/workloads.ts';
+import type { Launch } from '#agent/platform/workloads/workloads.ts';
 
 export interface TasksOptions {
   readonly mesh: TaskMesh;

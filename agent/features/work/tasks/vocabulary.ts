@@ -1,6 +1,6 @@
 /** Sentences about tasks and draining. */
-import { isWithin, listOf } from '#agent/platform/answers.ts';
-import { ABOUT_STATE, type AnyFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { isWithin, listOf } from '#agent/platform/contract/answers.ts';
+import { ABOUT_STATE, type AnyFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import type { DrainView } from './contract.ts';
 
 const node = { type: 'node', isRequired: true } as const;

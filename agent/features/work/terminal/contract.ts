@@ -1,7 +1,7 @@
 /** What the terminal feature offers to clients. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { terminalInput, terminalOutput, terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -107,7 +107,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     terminal: typeof contract;
   }

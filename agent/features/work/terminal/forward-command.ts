@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
-import { publishedPorts } from '#agent/platform/container-spec.ts';
+import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

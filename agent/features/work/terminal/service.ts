@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { describePrincipal } from '#agent/platform/principal.ts';
+import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { findAccount } from '#agent/platform/sandbox/accounts.ts';
 import { drivePipes, driveTerminal, inTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,5 +1,5 @@
 /** Sentences that open a shell or forward a port. */
-import { commandFrame, optionWords, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { commandFrame, optionWords, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const node = { type: 'node', isRequired: true, isSingle: true } as const;
 const slots = {

@@ -2,10 +2,10 @@
 import type { DatabaseSync } from 'node:sqlite';
 import type { Listing } from '#agent/features/storage/objects/contract.ts';
 import { isFolderMarker } from '#agent/lib/objects/file-attributes.ts';
-import type { CallOptions } from '#agent/platform/contract.ts';
+import type { CallOptions } from '#agent/platform/contract/contract.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';

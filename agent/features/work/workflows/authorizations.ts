@@ -4,10 +4,10 @@
  */
 import type { DatabaseSync } from 'node:sqlite';
 import { isDeepStrictEqual } from 'node:util';
-import type { Author } from '#agent/platform/author.ts';
+import type { Author } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
-import { SESSION_MS } from '#agent/platform/session.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { SESSION_MS } from '#agent/platform/authority/session.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { defaultsOf } from '#agent/lib/workflows/check.ts';
 import type { AttemptRequest } from './contract.ts';

@@ -1,7 +1,7 @@
 /** The needs of a workflow that this mesh cannot meet. A node that is only offline is no mistake: steps wait for it. */
 import { graphFault } from '#agent/lib/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { activitiesOf, suggest } from '#agent/lib/workflows/check.ts';
 import type { WorkflowProblem } from '#agent/lib/workflows/schemas.ts';

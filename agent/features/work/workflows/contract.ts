@@ -2,11 +2,11 @@
 import * as z from 'zod';
 import { scheduledGraph } from '#agent/lib/plans/graph-schema.ts';
 import { SCHEDULE_LIMITS } from '#agent/lib/plans/limits.ts';
-import { authorSchema } from '#agent/platform/author.ts';
-import type { Contract } from '#agent/platform/contract.ts';
-import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { nothing } from '#agent/platform/inputs.ts';
-import { revertNodeMethod } from '#agent/platform/revert.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { nothing } from '#agent/platform/contract/inputs.ts';
+import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { problem, versions, outcome } from '#agent/lib/workflows/schemas.ts';
 import { activity, ROLES, workflowSchema } from '#agent/lib/workflows/definition.ts';
 import { errors } from '#agent/lib/workflows/errors.ts';
@@ -349,7 +349,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-declare module '#agent/platform/contract.ts' {
+declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     workflows: typeof contract;
   }

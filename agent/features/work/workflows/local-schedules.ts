@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Authorizations } from './authorizations.ts';

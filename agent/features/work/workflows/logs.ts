@@ -3,7 +3,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { ResultFiles } from '#agent/lib/tasks/result-files.ts';
 import { isOver } from '#agent/lib/tasks/task.ts';
 import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { suggest } from '#agent/lib/workflows/check.ts';

@@ -1,5 +1,5 @@
 /** The API methods and operations that steps can use. */
-import type { ApiMethodSpec, Contract } from '#agent/platform/contract.ts';
+import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { suggest } from '#agent/lib/workflows/check.ts';
 import { type Activity, isGranted } from '#agent/lib/workflows/definition.ts';

@@ -1,5 +1,5 @@
 /** The workflows page: saved workflows and runs, and the live graph of one run. */
-import type { Action, Block, Cell, Panel, PanelRequest, Tone } from '#agent/platform/panel.ts';
+import type { Action, Block, Cell, Panel, PanelRequest, Tone } from '#agent/platform/contract/panel.ts';
 import type { ApprovalView, RunView, StepView } from './contract.ts';
 import { detailOf, isItem, reportLines, stateOf } from './run-text.ts';
 

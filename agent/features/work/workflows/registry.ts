@@ -1,6 +1,6 @@
 /** Accepts definitions, and manages the saved workflows. */
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations, Permit } from './authorizations.ts';

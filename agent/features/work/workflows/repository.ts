@@ -1,8 +1,8 @@
 /** The layout of workflows in the store. Reads use this node's copy; writes are built here and committed as transactions. */
 import { createHash, randomBytes } from 'node:crypto';
 import type * as z from 'zod';
-import { type Author, authorSchema } from '#agent/platform/author.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Check, Entry, Write } from '#mesh/store/types.ts';

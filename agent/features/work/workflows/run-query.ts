@@ -5,7 +5,7 @@ import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
 import { SCHEDULE_LIMITS } from '#agent/lib/plans/limits.ts';
 import { graphFault } from '#agent/lib/plans/type-check.ts';
 import { BUILT_IN, named, type Verbs } from '#agent/lib/plans/verbs.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Outcome } from '#agent/lib/workflows/schemas.ts';
 import type { Activity } from '#agent/lib/workflows/definition.ts';

@@ -1,5 +1,5 @@
 /** A run as text: its graph, and the report of attempts and compensations. Pure. */
-import type { Progress } from '#agent/platform/vocabulary.ts';
+import type { Progress } from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Palette } from '#core/terminal/palette.ts';
 import { printable, renderTable, visibleWidth } from '#core/terminal/table.ts';

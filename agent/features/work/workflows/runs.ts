@@ -1,8 +1,8 @@
 /** Starts, reads and steers runs from any node. The coordinator picks the changes up from the store. */
-import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { fixedName, type Principal } from '#agent/platform/principal.ts';
+import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { suggest } from '#agent/lib/workflows/check.ts';

@@ -4,7 +4,7 @@ import { SCHEDULE_LIMITS as LIMITS } from '#agent/lib/plans/limits.ts';
 import { timingWords } from '#agent/lib/plans/timing.ts';
 import { graphFault } from '#agent/lib/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Millis } from '#core/time/time.ts';

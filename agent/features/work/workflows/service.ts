@@ -1,6 +1,6 @@
 /** The workflows feature inside the running agent. */
 import { Readable } from 'node:stream';
-import { dependsOn } from '#agent/platform/dependants.ts';
+import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { isLink } from '#agent/lib/objects/file-attributes.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';

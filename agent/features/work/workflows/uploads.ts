@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { ResultFile, ResultSink } from '#agent/lib/tasks/result-files.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { encodePath } from '#core/node/local-path.ts';
 
 interface Upload {

@@ -9,7 +9,7 @@ import {
   rangeWords,
   troubleIn,
   withLead,
-} from '#agent/platform/answers.ts';
+} from '#agent/platform/contract/answers.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
@@ -24,7 +24,7 @@ import {
   STATE_WORDS,
   type TimeRange,
   type Vocabulary,
-} from '#agent/platform/vocabulary.ts';
+} from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
 import { isScheduledSentence, nextRuns } from './next-runs.ts';

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { features } from '#agent/features.ts';
 import { sentinel } from '#agent/features/security/sentinel/feature.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
-import { pack } from '#agent/platform/payload.ts';
+import { pack } from '#agent/platform/codec/payload.ts';
 import { startAgent } from '#agent/runtime/runtime.ts';
 import { Links } from '#mesh/node/links/links.ts';
 

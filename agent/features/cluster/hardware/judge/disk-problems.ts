@@ -1,6 +1,6 @@
 /** The problems of the file systems that hold data. Pure. */
 import { type Filesystem, percentUsed } from '#agent/lib/facts/filesystems.ts';
-import type { Problem } from '#agent/platform/health.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
 const FULL_PERCENT = 95;

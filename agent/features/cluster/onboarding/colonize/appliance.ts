@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { UNIT_NAME } from '#agent/platform/paths.ts';
+import { UNIT_NAME } from '#agent/platform/host/paths.ts';
 import { hasSystemd } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';

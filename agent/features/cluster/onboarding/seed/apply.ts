@@ -24,7 +24,7 @@ import { readTextFile } from '#core/node/read-text-file.ts';
 import { withoutInvitation } from '#provisioner/seed/erase-invitation.ts';
 import { readSeed, SEED_BYTES_MAX, seedComplaint } from '#provisioner/seed/seed.ts';
 import { describeSeedStep, isNeededToJoin, planReachability, planSeed, type SeedStep } from './plan.ts';
-import { followed, leaveSeedReport, type SeedReport } from '#agent/platform/seed-report.ts';
+import { followed, leaveSeedReport, type SeedReport } from '#agent/platform/host/seed-report.ts';
 import { isInvitedAlready, rememberWish } from './wish.ts';
 
 /** Time limits for the attempts at one command. A first boot from a slow card can stall systemd for minutes. */

@@ -3,7 +3,7 @@
  * between loses nothing.
  */
 import { stringify } from 'yaml';
-import { CONFIG_DIRECTORY } from '#agent/platform/paths.ts';
+import { CONFIG_DIRECTORY } from '#agent/platform/host/paths.ts';
 import type { JoinOptions } from '#mesh/node/state/views.ts';
 import type { Reachability, Seed } from '#provisioner/seed/seed.ts';
 import { wpaSupplicantConfig } from '#provisioner/seed/wifi.ts';

@@ -10,7 +10,7 @@ import { SECOND, type Millis } from '#core/time/time.ts';
 import { parseToken } from '#mesh/admission/token.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { JoinOptions } from '#mesh/node/state/views.ts';
-import type { SeedReport } from '#agent/platform/seed-report.ts';
+import type { SeedReport } from '#agent/platform/host/seed-report.ts';
 
 /** How often the join state is checked, and the delay before retrying after a temporary refusal. */
 const LOOK_MS: Millis = 2 * SECOND;

@@ -12,7 +12,7 @@ import { readSeed } from '#provisioner/seed/seed.ts';
 import { followSeed, seedOrder } from './apply.ts';
 import { SeedJoiner } from './seed-joiner.ts';
 import { describeSeedStep, planSeed } from './plan.ts';
-import { seedReport } from '#agent/platform/seed-report.ts';
+import { seedReport } from '#agent/platform/host/seed-report.ts';
 import { destroyWish, openWish, rememberWish } from './wish.ts';
 
 const meshId = new Uint8Array(32).fill(7);

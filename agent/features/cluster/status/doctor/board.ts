@@ -1,7 +1,7 @@
 /** What `doctor` says about sensors and the seed. A sensor that cannot be read raises no condition, which must not pass for health. */
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { Sensors } from '#agent/lib/facts/sensors.ts';
-import type { SeedReport } from '#agent/platform/seed-report.ts';
+import type { SeedReport } from '#agent/platform/host/seed-report.ts';
 import type { Finding } from './report.ts';
 
 export function sensorFindings(facts: FactsRoot): readonly Finding[] {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { LastEnd } from '#agent/api/last-end.ts';
 import type { Discovery } from '#agent/lib/discovery/discovery.ts';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
-import { seedReport } from '#agent/platform/seed-report.ts';
+import { seedReport } from '#agent/platform/host/seed-report.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { seedFindings, sensorFindings } from './board.ts';
 import { pluginsFinding } from './plugins.ts';

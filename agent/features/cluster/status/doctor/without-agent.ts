@@ -4,7 +4,7 @@ import { Discovery } from '#agent/lib/discovery/discovery.ts';
 import { runDoctor } from './doctor.ts';
 import type { DoctorReport } from './report.ts';
 import { loadConfig } from '#agent/platform/config/load-config.ts';
-import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 
 /** Examine this machine from the command line's own process. */
 export async function doctorWithoutAgent(peers: readonly string[]): Promise<DoctorReport> {

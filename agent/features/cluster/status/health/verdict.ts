@@ -1,5 +1,5 @@
 /** The one list of problems behind `status`, `doctor`, alerts, the web page and sentences. Pure. */
-import type { Problem } from '#agent/platform/health.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';

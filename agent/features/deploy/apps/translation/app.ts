@@ -1,6 +1,6 @@
 /** A Compose project as a service. Pure, apart from what it reads through `Host`. */
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/contract.ts';
-import { containerName, type Containers, reachablePorts } from '#agent/platform/container-spec.ts';
+import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, textOf, toJson } from '../compose/field.ts';
 import type { Project } from '../compose/project.ts';
 import { type Host, RESOURCES } from '../compose/sources.ts';

@@ -1,5 +1,5 @@
 /** What a translation collects besides the containers, and which keys of the model it has used. */
-import type { ContainerValue } from '#agent/platform/container-spec.ts';
+import type { ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, isOmitted, itemsOf, textOf } from '../compose/field.ts';
 import type { Project } from '../compose/project.ts';
 import type { Host } from '../compose/sources.ts';

@@ -1,7 +1,7 @@
 /** Decides what each mount becomes: a volume, files that travel with the app, a host path, a tmpfs or a text. */
 import { createHash } from 'node:crypto';
 import { basename, relative } from 'node:path';
-import type { ContainerMount, ContainerValue } from '#agent/platform/container-spec.ts';
+import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '../compose/field.ts';
 import { bytesOf, cleanPath } from '../compose/short-forms.ts';

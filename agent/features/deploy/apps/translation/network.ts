@@ -1,5 +1,5 @@
 /** Ports, names and network modes. All containers of an app share one private network. */
-import type { ContainerSpec } from '#agent/platform/container-spec.ts';
+import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '../compose/field.ts';
 import { portRange } from '../compose/short-forms.ts';
 import type { Draft } from './draft.ts';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { Cell } from '#agent/platform/panel.ts';
+import type { Cell } from '#agent/platform/contract/panel.ts';
 import { textOf } from './format.ts';
 import { hrefOf } from './route.ts';
 

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import type { Chart, Unit } from '#agent/platform/panel.ts';
+import type { Chart, Unit } from '#agent/platform/contract/panel.ts';
 import { formatValue } from './format.ts';
 
 const HEIGHT = 170;

@@ -1,5 +1,5 @@
 /** Numbers and times as text. */
-import type { Cell, Unit } from '#agent/platform/panel.ts';
+import type { Cell, Unit } from '#agent/platform/contract/panel.ts';
 
 const SPANS = [
   ['d', 86_400_000],

@@ -1,6 +1,6 @@
 /** Steps and their dependencies. */
 import type { JSX } from 'preact';
-import type { Graph } from '#agent/platform/panel.ts';
+import type { Graph } from '#agent/platform/contract/panel.ts';
 import { layOutSteps } from './layout.ts';
 
 const WIDTH = 180;

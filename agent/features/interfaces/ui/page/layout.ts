@@ -1,5 +1,5 @@
 /** Positions for the step graph and the mesh map. */
-import type { Graph } from '#agent/platform/panel.ts';
+import type { Graph } from '#agent/platform/contract/panel.ts';
 
 export interface Place {
   readonly column: number;

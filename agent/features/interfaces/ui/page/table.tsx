@@ -1,7 +1,7 @@
 /** A table that sorts, filters and paginates in the browser. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Cell, Table } from '#agent/platform/panel.ts';
+import type { Cell, Table } from '#agent/platform/contract/panel.ts';
 import type { Button } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { CellView, Prose } from './cell.tsx';

@@ -1,6 +1,6 @@
 /** Firing and past alerts, and silences. */
 import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
-import type { Action, Cell } from '#agent/platform/panel.ts';
+import type { Action, Cell } from '#agent/platform/contract/panel.ts';
 import { HOUR } from '#core/time/time.ts';
 import { type CorePanel, SEVERITY_TONES, time } from './shared.ts';
 

@@ -1,6 +1,6 @@
 /** Machines that ask to join, and high-risk requests. */
 import { shortId } from '#agent/lib/approvals/approval.ts';
-import type { Action, Table } from '#agent/platform/panel.ts';
+import type { Action, Table } from '#agent/platform/contract/panel.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import { type CorePanel, type Snapshot, time } from './shared.ts';

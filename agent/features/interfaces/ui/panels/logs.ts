@@ -1,6 +1,6 @@
 /** The events and log lines of all nodes. */
 import type { Line } from '#agent/lib/logs/line.ts';
-import type { Tone } from '#agent/platform/panel.ts';
+import type { Tone } from '#agent/platform/contract/panel.ts';
 import { type Blocks, type CorePanel, nodeLink, time } from './shared.ts';
 
 const LINES = 200;

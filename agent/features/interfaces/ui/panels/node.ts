@@ -3,7 +3,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { machineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
 import { describeMetric, isPluginMetric, type SeriesName } from '#agent/lib/metrics/catalog.ts';
 import type { History } from '#agent/features/monitoring/metrics/contract.ts';
-import type { Action, Chart, Details, PanelRequest, Unit } from '#agent/platform/panel.ts';
+import type { Action, Chart, Details, PanelRequest, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Blocks, failureBlock, SEVERITY_TONES, type Snapshot, stateOf, time } from './shared.ts';
 

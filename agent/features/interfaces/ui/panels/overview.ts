@@ -2,7 +2,7 @@
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
 import { quorumWords } from '#agent/lib/status/quorum-text.ts';
 import { uncheckedText } from '#agent/lib/status/verdict.ts';
-import type { Cell, Figures, Unit } from '#agent/platform/panel.ts';
+import type { Cell, Figures, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { waitingCount } from './approvals.ts';
 import { nodePage } from './node.ts';

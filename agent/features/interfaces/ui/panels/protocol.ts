@@ -1,5 +1,5 @@
 /** What the server sends to the browser. */
-import type { Block, Field, Graph, Link, Table, Tone } from '#agent/platform/panel.ts';
+import type { Block, Field, Graph, Link, Table, Tone } from '#agent/platform/contract/panel.ts';
 
 /** An action without its method and input, which stay on the server. */
 export interface Button {

@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { TaskView } from '#agent/lib/tasks/task.ts';
 import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
 /** The end of a task's output that the page shows. */
 const OUTPUT_BYTES_MAX = 64 * 1024;

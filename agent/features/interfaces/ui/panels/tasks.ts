@@ -1,7 +1,7 @@
 /** Recent tasks, and the output of one. */
 import { isInterrupted, isOver, type TaskView } from '#agent/lib/tasks/task.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
-import type { Action, Cell } from '#agent/platform/panel.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, Cell } from '#agent/platform/contract/panel.ts';
 import { type Blocks, type CorePanel, nodeLink, time } from './shared.ts';
 import { readOutput } from './task-output.ts';
 

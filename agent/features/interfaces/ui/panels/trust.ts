@@ -1,8 +1,8 @@
 /** Trust scores and Sentinel's findings, as the answering node sees them. */
 import { trustWords } from '#agent/cli/node-text.ts';
 import type { PeerView } from '#agent/features/security/sentinel/contract.ts';
-import type { ApiCaller } from '#agent/platform/contract.ts';
-import type { Action, Cell, Table } from '#agent/platform/panel.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, Cell, Table } from '#agent/platform/contract/panel.ts';
 import { type Blocks, type CorePanel, time } from './shared.ts';
 
 const STAGE_TONES = { normal: 'good', alert: 'warning', quarantine: 'critical', disconnect: 'critical' } as const;

@@ -3,7 +3,7 @@
  * length and CRC-32 of its body, and a MessagePack body. A reader skips damage by searching for the next marker.
  */
 import { crc32 } from 'node:zlib';
-import { pack, unpack } from '#agent/platform/payload.ts';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import type { Database } from './database.ts';
 import type { Environment, JournalFile } from './environment.ts';
 import type { SealedRecord } from '#agent/lib/objects/sealed-record.ts';

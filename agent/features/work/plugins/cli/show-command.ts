@@ -1,7 +1,7 @@
 /** `robonet plugin list`, `show` and `logs`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import type { Api, InputOf } from '#agent/platform/contract.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

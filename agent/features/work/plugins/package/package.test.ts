@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import { pack } from '#agent/platform/payload.ts';
+import { pack } from '#agent/platform/codec/payload.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { pack, unpack } from '#agent/platform/payload.ts';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';

@@ -1,5 +1,5 @@
 /** Reads the text of plugin.yaml. */
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { decodeText } from '#core/node/text-encoding.ts';

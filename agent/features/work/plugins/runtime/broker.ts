@@ -5,7 +5,7 @@ import { isOver } from '#agent/lib/tasks/task.ts';
 import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { validate } from '#agent/platform/validate.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';

@@ -5,7 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import { type Mechanism, strictMechanism } from '#agent/platform/sandbox/strict/mechanism.ts';
 import type { Mount } from '#agent/platform/sandbox/strict/strict-sandbox.ts';
-import type { StrictLaunch, Workloads } from '#agent/platform/workloads.ts';
+import type { StrictLaunch, Workloads } from '#agent/platform/workloads/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { errors } from '../model/errors.ts';

@@ -1,8 +1,8 @@
 /** The plugins' keys in the replicated store. */
 import * as z from 'zod';
-import { authorSchema } from '#agent/platform/author.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { FeatureStore } from '#agent/platform/store.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { Entry } from '#mesh/store/types.ts';

@@ -1,16 +1,16 @@
 /** `platform.authority`: establishes principals, signs definitions, and says what their authors may do now (docs/internals/authority.md). */
 import { randomUUID } from 'node:crypto';
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
-import type { Clock } from '#agent/platform/time/clock.ts';
+import type { Clock } from '../time/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { Author } from './author.ts';
-import type { Role } from './contract.ts';
-import type { Members } from './members.ts';
-import { describePrincipal, type Principal } from './principal.ts';
+import type { Role } from '../contract/contract.ts';
+import type { Members } from '../peers/members.ts';
+import { describePrincipal, type Principal } from '../contract/principal.ts';
 import { type Session, verifySession } from './session.ts';
 
 const CACHED_MAX = 1_024;

@@ -3,19 +3,19 @@
  * feature is loaded, and an error arrives with its code and next step.
  */
 import { randomBytes } from 'node:crypto';
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { bytesMethod } from '#mesh/wire/rpc-method.ts';
-import type { Authority } from './authority.ts';
-import type { Access, InputOf, OutputOf, Route, Rpc, RpcContext, RpcMethodSpec } from './contract.ts';
-import type { Members } from './members.ts';
-import { pack, unpack } from './payload.ts';
-import { ANY_VALUE, type Codec, listCodec } from './plain-payload.ts';
-import type { Principal } from './principal.ts';
-import { codecOf, validate } from './validate.ts';
+import type { Authority } from '../authority/authority.ts';
+import type { Access, InputOf, OutputOf, Route, Rpc, RpcContext, RpcMethodSpec } from '../contract/contract.ts';
+import type { Members } from '../peers/members.ts';
+import { pack, unpack } from '../codec/payload.ts';
+import { ANY_VALUE, type Codec, listCodec } from '../codec/plain-payload.ts';
+import type { Principal } from '../contract/principal.ts';
+import { codecOf, validate } from '../codec/validate.ts';
 
 const TIMEOUT_MS_DEFAULT = 10_000;
 const ACCESS_LEVELS: readonly Access[] = ['member', 'read', 'work', 'site'];

@@ -1,13 +1,13 @@
 /** `platform.leader`: runs a function on one node of the mesh at a time, under a lease in the store. */
 import { once } from 'node:events';
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Lease, Store } from '#mesh/driver/store/store.ts';
 import type { Check } from '#mesh/store/types.ts';
 import { validateMutation } from '#mesh/store/validate.ts';
-import type { Health } from './health.ts';
+import type { Health } from '../health/health.ts';
 
 /** Outlasts an election of the log's leader on SD cards. */
 const DEFAULT_TTL_MS = 15_000;

@@ -1,6 +1,6 @@
 /** The problems that `robonet status` shows for lost files. */
 import type { Problem } from './health.ts';
-import type { Loss } from './state/state.ts';
+import type { Loss } from '../state/state.ts';
 
 /** By file or by feature: what a lost file held, and how it comes back. */
 const ADVICE: Readonly<Record<string, readonly [lost: string, next: string]>> = {

@@ -1,7 +1,7 @@
 /** What depends on an operator's or a node's rights. `operator revoke`, `node bar`, `node forget` and `leave` ask each feature's `FEATURE.dependants`. */
 import * as z from 'zod';
 import type { Author } from './author.ts';
-import type { ApiMethodSpec } from './contract.ts';
+import type { ApiMethodSpec } from '../contract/contract.ts';
 
 const holder = z.strictObject({
   key: z.string().max(64).optional().describe("an operator's public key in hexadecimal"),

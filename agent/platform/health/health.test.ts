@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { HealthRegistry } from './health.ts';
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 
 function setUp() {
   vi.useFakeTimers();

@@ -4,9 +4,9 @@ import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Publisher, SubscribeOptions, Subscription, TopicListener, Topics } from '#mesh/driver/streams/topics.ts';
 import type { TopicStats } from '#mesh/pubsub/topic-log.ts';
-import type { Declared, MessageOf, SentMessageOf, TopicSpec } from './contract.ts';
-import { pack, unpack } from './payload.ts';
-import { validate } from './validate.ts';
+import type { Declared, MessageOf, SentMessageOf, TopicSpec } from '../contract/contract.ts';
+import { pack, unpack } from '../codec/payload.ts';
+import { validate } from '../codec/validate.ts';
 
 type Specs = Declared<'topics'>;
 

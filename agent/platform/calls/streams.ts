@@ -1,18 +1,26 @@
 /** Typed streams between members, as declared in the features' contracts. */
 import type * as z from 'zod';
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { StreamEnd } from '#mesh/driver/streams/stream.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
-import type { Authority } from './authority.ts';
-import type { Declared, InputOf, MessageOf, Route, SentMessageOf, StreamContext, StreamSpec } from './contract.ts';
-import type { Members } from './members.ts';
-import { pack, unpack } from './payload.ts';
-import type { Principal } from './principal.ts';
-import { validate } from './validate.ts';
+import type { Authority } from '../authority/authority.ts';
+import type {
+  Declared,
+  InputOf,
+  MessageOf,
+  Route,
+  SentMessageOf,
+  StreamContext,
+  StreamSpec,
+} from '../contract/contract.ts';
+import type { Members } from '../peers/members.ts';
+import { pack, unpack } from '../codec/payload.ts';
+import type { Principal } from '../contract/principal.ts';
+import { validate } from '../codec/validate.ts';
 
 /** The field of a stream's input that carries the principal's proof. Older agents ignore it. */
 const PROOF = '$proof';

@@ -1,7 +1,7 @@
 /** Who was given a shared credential. Each of them knows it, so it is refused once any of them has lost their rights. */
 import type { Author } from './author.ts';
 import type { Authority } from './authority.ts';
-import type { Principal } from './principal.ts';
+import type { Principal } from '../contract/principal.ts';
 
 /** Why the credential must be refused, or null. */
 export function endOfHolders(

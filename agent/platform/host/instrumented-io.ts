@@ -1,6 +1,6 @@
 /** The mesh node's network and disk, wrapped to count traffic and to let a drill inject faults. */
 import fs from 'node:fs';
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import type { Address, Connection, ConnectionEvents, Transport } from '#mesh/transport/transport.ts';
 

@@ -9,7 +9,7 @@ import type { Store } from '#mesh/driver/store/store.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { chargeOf } from '#mesh/store/rules.ts';
 import { STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
-import type { Health } from './health.ts';
+import type { Health } from '../health/health.ts';
 
 const KIB = 1_024;
 

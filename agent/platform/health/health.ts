@@ -3,7 +3,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { Clock } from '#agent/platform/time/clock.ts';
+import type { Clock } from '../time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 /** Something a person should act on. A critical problem sends an alert. */

@@ -1,6 +1,6 @@
 /** `platform.workloads.containers()`: Podman on this node (docs/internals/containers.md). */
 import { existsSync } from 'node:fs';
-import type { Spawned } from './sandbox/execution.ts';
+import type { Spawned } from '../sandbox/execution.ts';
 import type { ContainerSpec } from './container-spec.ts';
 
 /** What a node with Podman announces. */

@@ -1,5 +1,5 @@
 /** High-risk operations that features declare: requests them from the voters, and runs their handlers after approval. */
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Risk, RISKS } from '#mesh/approvals/catalogue.ts';
@@ -9,8 +9,8 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { HighRiskCommand } from '#mesh/node/state/step.ts';
-import type { OperationContext, OperationSpec, Route } from './contract.ts';
-import { validate } from './validate.ts';
+import type { OperationContext, OperationSpec, Route } from '../contract/contract.ts';
+import { validate } from '../codec/validate.ts';
 
 const POLL_MS = 100;
 

@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { MINUTE, type Millis } from '#core/time/time.ts';
-import type { ActivityKind } from './activity.ts';
-import { type Author, authorSchema } from './author.ts';
-import type { Change } from './authority.ts';
-import type { Platform } from './feature.ts';
-import type { Principal } from './principal.ts';
-import { revertReport, type RevertReport } from './revert.ts';
+import type { ActivityKind } from '../contract/activity.ts';
+import { type Author, authorSchema } from '../authority/author.ts';
+import type { Change } from '../authority/authority.ts';
+import type { Platform } from '../feature.ts';
+import type { Principal } from '../contract/principal.ts';
+import { revertReport, type RevertReport } from '../contract/revert.ts';
 
 const FOLDER = 'history';
 /** For each name. */

@@ -5,8 +5,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
-import type { FeatureState } from './state/state.ts';
-import type { StateFile } from './state/state-file.ts';
+import type { FeatureState } from './state.ts';
+import type { StateFile } from './state-file.ts';
 
 const MARKER = 'data-disk';
 

@@ -1,9 +1,9 @@
 /** `platform.workloads`: starts what this node runs for the mesh, and lists it (docs/internals/workloads.md). */
 import type { ContainerEngine, ContainerGroup, ContainerStatus } from './containers.ts';
-import type { Principal } from './principal.ts';
-import type { Spawned } from './sandbox/execution.ts';
-import type { SandboxCommand } from './sandbox/sandbox.ts';
-import type { StrictCommand } from './sandbox/strict/strict-sandbox.ts';
+import type { Principal } from '../contract/principal.ts';
+import type { Spawned } from '../sandbox/execution.ts';
+import type { SandboxCommand } from '../sandbox/sandbox.ts';
+import type { StrictCommand } from '../sandbox/strict/strict-sandbox.ts';
 
 export const WORKLOAD_KINDS = ['task', 'worker', 'service', 'plugin', 'voice', 'action', 'backup'] as const;
 export type WorkloadKind = (typeof WORKLOAD_KINDS)[number];

@@ -1,8 +1,8 @@
 /** The services whose definition and data need an admin's key or an approval (docs/internals/authority.md#protected-services). */
 import { Fault } from '#core/errors/fault.ts';
-import type { Platform } from './feature.ts';
-import { pack } from './payload.ts';
-import { describePrincipal, type Principal } from './principal.ts';
+import type { Platform } from '../feature.ts';
+import { pack } from '../codec/payload.ts';
+import { describePrincipal, type Principal } from '../contract/principal.ts';
 
 /** Among the keys of the services feature, followed by the name. It outlives the service, as its data does. */
 export const PROTECTED_KEYS = 'trusted/protected/';

@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
-import type { LiveSettings } from './config/live-settings.ts';
-import type { EffectiveSettings } from './config/load-config.ts';
-import { failedFeatureSkill } from './health.ts';
+import type { LiveSettings } from '../config/live-settings.ts';
+import type { EffectiveSettings } from '../config/load-config.ts';
+import { failedFeatureSkill } from '../health/health.ts';
 
 export interface Announcement {
   /** The machine itself. Nothing is announced until a feature has given it. */

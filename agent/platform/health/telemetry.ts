@@ -1,5 +1,5 @@
 /** What the agent records about itself for `robonet logs`, `trace` and `metrics`. All of it is in memory and bounded. */
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 import type { LogData, LogLevel } from '#core/log/log.ts';
 
 const SPANS_MAX = 2_000;

@@ -22,9 +22,9 @@ import {
   type Transaction,
   type Write,
 } from '#mesh/store/types.ts';
-import { pack, unpack } from './payload.ts';
+import { pack, unpack } from '../codec/payload.ts';
 import type { QuotaStore } from './store-quotas.ts';
-import { validate } from './validate.ts';
+import { validate } from '../codec/validate.ts';
 
 /**
  * Keys are relative to the feature's name. Any member that holds data can write them, except under `trusted/` (members that may

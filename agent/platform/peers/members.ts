@@ -1,8 +1,8 @@
 /** The member list, cached: building a full status for every call is too slow for hot paths. */
-import { systemClock } from './time/clock.ts';
+import { systemClock } from '../time/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { findMember, membersOf } from './peers/selection.ts';
+import { findMember, membersOf } from './selection.ts';
 
 /** Capabilities and trust change without an event, so the cache also expires. */
 const CACHE_MS = 250;
