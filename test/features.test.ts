@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { catalogue } from '#core/errors/catalogue.ts';
+import { featureText } from '#mesh/approvals/order-text.ts';
 import { importsOf } from '#scripts/tidy/imports.ts';
 import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
 
@@ -120,4 +121,14 @@ test('agent code takes the time and its timers from the clock', () => {
   const allowed = /^agent\/platform\/time\/|\/ui\/page\/|\/plugins\/(host\/guest|cli\/templates)\.ts$|\.fixture\.ts$/;
   const agent = tree.filter(([path]) => path.startsWith('agent/') && !isTest(path) && !allowed.test(path));
   expect(agent.filter(([, text]) => ownWay.test(text)).map(([path]) => path)).toEqual([]);
+});
+
+test('an approver can read about every operation and every protected write', () => {
+  const operations = contracts.flatMap((contract) => Object.keys(contract.operations ?? {}));
+  expect(operations.filter((name) => featureText({ name, input: '{}' }, '').includes('CANNOT EXPLAIN'))).toEqual([]);
+  const requesting = sources
+    .filter(([, text]) => text.includes('.requestApproval('))
+    .map(([path]) => path.split('/')[3]);
+  const silent = features.filter(({ name, requestText }) => requesting.includes(name) && requestText === undefined);
+  expect(silent.map(({ name }) => name)).toEqual([]);
 });

@@ -30,6 +30,7 @@ import type { Members } from './peers/members.ts';
 import type { Operations } from './calls/operations.ts';
 import type { Panel } from './contract/panel.ts';
 import type { Principal } from './contract/principal.ts';
+import type { WriteRule } from './contract/request-text.ts';
 import type { RpcClient } from './calls/rpc.ts';
 import type { FeatureState, StateRegistry } from './state/state.ts';
 import type { StreamClient } from './calls/streams.ts';
@@ -73,6 +74,8 @@ export interface Feature {
   }>;
   /** Phrases for `robonet do`, voice and the web console. */
   readonly vocabulary?: () => Promise<{ readonly vocabulary: Vocabulary }>;
+  /** Explains to an approver each write that the feature passes to `store.requestApproval`. */
+  readonly requestText?: () => Promise<{ readonly rules: readonly WriteRule[] }>;
   /** Its pages in `robonet ui`; loaded only by that command. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */

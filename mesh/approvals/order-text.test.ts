@@ -25,8 +25,10 @@ test('unexpected input is shown, and user text cannot pass for other fields', ()
   expect(feature('tasks.grant-run', { command: 'id on shed (grant: {digest}', grant: { user: 'root' } })).toBe(
     'run "id on shed (grant: {digest}" on attic (grant: user=root)',
   );
-  expect(feature('tasks.grant-run', ['x'])).toBe('run tasks.grant-run ["x"] on attic');
-  expect(featureText({ name: 'tasks.grant-run', input: '{' }, '')).toBe('run tasks.grant-run {');
+  expect(feature('tasks.grant-run', ['x'])).toBe('run tasks.grant-run ["x"] on attic, which this node CANNOT EXPLAIN');
+  expect(featureText({ name: 'tasks.grant-run', input: '{' }, '')).toBe(
+    'run tasks.grant-run {, which this node CANNOT EXPLAIN',
+  );
 });
 
 test.each([
@@ -44,7 +46,7 @@ test.each([
     '2 writes: put config/approved/changes/00000001, put secrets/approved/db',
     'change the configuration, set the secret db',
   ],
-  ['put valves/approved/$&', 'change a protected key: put valves/approved/$&'],
+  ['put valves/approved/$&', 'change protected data of valves'],
 ])('the writes "%s" read "%s"', (summary, text) => {
   expect(storeWriteText(summary)).toBe(text);
 });

@@ -10,6 +10,12 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, { readonly text: string; readonly 
     ['tasks.grant-skill', { text: 'grant rights to the skill {skill}' }],
     ['tasks.revoke-skill', { text: 'revoke the rights of the skill {skill}' }],
     ['plugins.run-script', { text: 'run the script {digest}' }],
+    ['terminal.grant-shell', { text: 'open a shell as {user}', omitted: ['digest'] }],
+    ['pools.grant', { text: "grant rights to a pool's workers" }],
+    ['workflows.grant', { text: "grant rights to a workflow's steps" }],
+    ['apply.provide', { text: 'install packages and write files as root', omitted: ['manifest'] }],
+    ['images.setup', { text: 'install Podman and btrfs-progs' }],
+    ['objects.free-unreferenced', { text: 'delete the stored data that no known file uses' }],
     ['drills.inject', { text: 'run the drill {fault}', omitted: ['id', 'observer'] }],
   ]);
 
@@ -26,14 +32,22 @@ const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^put plugins\/approved\/authors\/.*$/, 'change the trust in a plugin author'],
   [/^put sentinel\/approved\/mode$/, "set Sentinel's mode"],
   [/^put sentinel\/approved\/release\/.*$/, "release a node from Sentinel's restrictions"],
+  [/^\S+ alerts\/.*$/, 'change the alert rules'],
+  [/^put backups\/approved\/schedules\/.*$/, 'schedule a backup'],
+  [/^delete backups\/approved\/schedules\/.*$/, 'end a scheduled backup'],
+  [/^\S+ objects\/approved\/free\/.*$/, 'permanently delete stored versions'],
+  [/^\S+ objects\/approved\/retention\/.*$/, 'change how long earlier versions are kept'],
+  [/^(?:put volumes\/approved\/removed|delete volumes\/trusted\/sets)\/.*$/, 'delete volumes'],
 ];
+
+const OTHER_WRITE = [/^\S+ ([^/]*).*$/s, 'change protected data of $1'] as const;
 
 /** For example `run id on attic (grant: user=pi)`. `targets` may be empty. */
 export function featureText({ name, input }: FeatureArgs, targets: string): string {
   const on = targets === '' ? '' : ` on ${targets}`;
   const known = FEATURE_OPERATIONS.get(name);
   const fields = fieldsOf(input);
-  if (known === undefined || fields === undefined) return `run ${name} ${input}${on}`;
+  if (known === undefined || fields === undefined) return `run ${name} ${input}${on}, which this node CANNOT EXPLAIN`;
   const text = known.text.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) => valueText(fields[field]));
   const rest = Object.entries(fields)
     .filter(([field]) => !known.text.includes(`{${field}}`) && known.omitted?.includes(field) !== true)
@@ -69,7 +83,7 @@ export function storeWriteText(summary: string): string {
   const writes = list.split(', ');
   const isCut = list.endsWith('...') && writes.length > 1;
   const texts = (isCut ? writes.slice(0, -1) : writes).map((write) => {
-    const [pattern, text] = STORE_WRITES.find(([each]) => each.test(write)) ?? [/^/, 'change a protected key: '];
+    const [pattern, text] = STORE_WRITES.find(([each]) => each.test(write)) ?? OTHER_WRITE;
     return write.replace(pattern, text);
   });
   return `${[...new Set(texts)].join(', ')}${isCut ? ` (${count ?? 'several'} writes, not all shown)` : ''}`;

@@ -34,6 +34,8 @@ export interface CommandView {
   readonly operation: string;
   /** The full description. */
   readonly what: string;
+  /** The parts of `what`, most dangerous first. The agent adds them while a store transaction waits. */
+  readonly effects?: readonly { readonly danger: string; readonly text: string }[] | undefined;
   readonly risk: string;
   readonly targets: readonly NamedView[];
   /** The total number of members. */

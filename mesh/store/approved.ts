@@ -22,13 +22,27 @@ const outcomeKey = (id: string): string => `store/approved/${id}`;
 export function approvalWords(crypto: Hash, id: string, staged: Uint8Array): readonly string[] {
   const mutation = decodeMutation(staged);
   const writes = mutation?.kind === 'transaction' ? mutation.writes : [];
-  const whole = `${writes.length > 1 ? `${writes.length} writes: ` : ''}${writes.map(describe).join(', ')}`;
+  const whole = `${writes.length > 1 ? `${writes.length} writes: ` : ''}${writes.map(describeWrite).join(', ')}`;
   const shown = Array.from(whole).slice(0, SUMMARY_BYTES_MAX);
   while (keyBytes(shown.join('')) > SUMMARY_BYTES_MAX) shown.pop();
   return [shown.join('') === whole ? whole : `${shown.join('')}...`, id, hex(crypto.sha256(staged))];
 }
 
-function describe(write: Write): string {
+/** The writes that a request would apply; undefined unless `staged` is exactly what its `words` name. */
+export function stagedWrites(
+  crypto: Hash,
+  words: readonly string[],
+  staged: Uint8Array | undefined,
+): readonly Write[] | undefined {
+  const mutation = staged !== undefined && isNamedBy(crypto, words, staged) ? decodeMutation(staged) : undefined;
+  return mutation?.kind === 'transaction' ? mutation.writes : undefined;
+}
+
+function isNamedBy(crypto: Hash, words: readonly string[], staged: Uint8Array): boolean {
+  return approvalWords(crypto, words[1] ?? '', staged).every((word, index) => word === words[index]);
+}
+
+export function describeWrite(write: Write): string {
   if (write.kind === 'rule')
     return `rule ${write.prefix} writers=${write.writers} quota=${write.quotaBytes ?? 'default'}`;
   return `${write.kind} ${write.kind === 'delete-prefix' ? write.prefix : write.key}`;
@@ -38,8 +52,7 @@ function describe(write: Write): string {
 export function applyApproved(crypto: Hash, state: StoreState, words: readonly string[]): void {
   const [, id = ''] = words;
   const staged = state.get(stagedKey(id));
-  if (staged === undefined || approvalWords(crypto, id, staged.value).some((word, index) => word !== words[index]))
-    return;
+  if (staged === undefined || !isNamedBy(crypto, words, staged.value)) return;
   const write = (only: Write): void => {
     const bytes = encodeMutation({ kind: 'transaction', writes: [only] });
     if (bytes instanceof Uint8Array) state.apply(bytes, APPROVED);

@@ -8,7 +8,6 @@ import { printable } from '#core/terminal/table.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { cancel, shortId } from './approval.ts';
-import { describeOrder } from './intent.ts';
 import { currentAdmin, sign } from './signing.ts';
 
 const CANCEL_WAIT_MS = 10_000;
@@ -48,8 +47,8 @@ export async function answerRequest(
     return sayWould(context, `${approves ? 'approve' : 'deny'} the request from ${before.by.name}: ${before.what}`);
   }
   if (signs)
-    await sign(client, admin, 'confirm', before.id, (order) => {
-      output.note(printable(`Signing: ${describeOrder(order)}`));
+    await sign(client, admin, 'confirm', before.id, (order, text) => {
+      output.note(printable(`Signing: ${text}`));
       return (
         order.operation === before.operation &&
         order.targets.map(aidText).join() === before.targets.map(({ aid }) => aid).join()
@@ -58,9 +57,9 @@ export async function answerRequest(
   const view = await (signs
     ? client.call('request', { request: before.id })
     : client.call('answer', answer, { signal }));
-  output.document('answered', { approves, command: view });
+  output.document('answered', { approves, command: { ...view, what: before.what } });
   output.line(
-    printable(`${approves ? 'approved' : 'denied'}: ${view.what} (${shortId(view)}, requested by ${view.by.name}).`),
+    printable(`${approves ? 'approved' : 'denied'}: ${before.what} (${shortId(view)}, requested by ${view.by.name}).`),
   );
   if (approves && !signs && view.phase === 'open')
     output.note(`${String(view.given)} of ${String(view.needed)} approvals so far`);

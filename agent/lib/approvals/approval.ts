@@ -12,7 +12,7 @@ import { isPending } from '#mesh/approvals/state.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { commandText, failureWords, nextOf } from './command-words.ts';
-import { compareOrder, describeOrder } from './intent.ts';
+import { compareOrder } from './intent.ts';
 import { missingQuorum, quorumAdvice } from './quorum.ts';
 import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts';
 
@@ -136,9 +136,9 @@ export async function signIfAdmin(client: AgentClient, request: string, context:
   const admin = await currentAdmin(client, context);
   if (admin === null || context.signal.aborted) return admin;
   try {
-    await sign(client, admin, 'confirm', request, (order) => {
+    await sign(client, admin, 'confirm', request, (order, text) => {
       const verdict = compareOrder(order, origin);
-      if (verdict === 'unverified') context.output.note(printable(`Signing: ${describeOrder(order)}`));
+      if (verdict === 'unverified') context.output.note(printable(`Signing: ${text}`));
       return verdict !== 'different';
     });
     return admin;

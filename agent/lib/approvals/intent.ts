@@ -1,6 +1,7 @@
 /** The agent builds a request, so the client compares it with the call that asked for it before it signs. */
 import type { SentCall } from '#agent/api/client.ts';
 import { bytesEqual } from '#core/bytes/bytes.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
 import { type OperationName, operationOf } from '#mesh/approvals/catalogue.ts';
 import { decodeFeatureArgs, encodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
 import { decodeOperator } from '#mesh/approvals/operators.ts';
@@ -13,6 +14,7 @@ import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { aidText, fingerprintOf, parseAid } from '#mesh/hcth/identity-text.ts';
 import { changeOf } from '#mesh/ledger/governed.ts';
 import { readPushArgs } from '#mesh/ledger/push-args.ts';
+import { describeWrite, stagedWrites } from '#mesh/store/approved.ts';
 
 type Input = Readonly<Record<string, unknown>>;
 type Check = (order: Order, input: Input) => boolean;
@@ -98,11 +100,15 @@ function hasOnlyNamedTargets({ targets }: Order, { on, nodes, node }: Input): bo
 }
 
 /** Describes an order from its own bytes, without relying on the agent. */
-export function describeOrder({ operation, args, targets }: Order): string {
+export function describeOrder({ operation, args, targets }: Order, transaction?: Uint8Array): string {
   const nodes = targets.map(fingerprintOf).join(', ');
   const feature = operation.startsWith('feature-') ? decodeFeatureArgs(args) : undefined;
   if (feature !== undefined) return featureText(feature, nodes);
-  if (operation === 'store-write') return storeWriteText(readWords(args)?.[0] ?? '');
+  if (operation === 'store-write') {
+    const words = readWords(args) ?? [];
+    const writes = stagedWrites(createNodeCrypto(), words, transaction);
+    return storeWriteText(writes?.map(describeWrite).join(', ') ?? words[0] ?? '');
+  }
   const operator = decodeOperator(args);
   const detail =
     operator === undefined

@@ -44,23 +44,27 @@ export function predatesOperators(error: unknown): boolean {
   return isFault(error, 'RN-AGENT-008') || isFault(error, 'RN-MESH-110');
 }
 
-/** `isIntended` sees the order that the signature would cover. */
+/** `isIntended` sees the order that the signature would cover, and a summary that does not rely on the agent. */
 export async function sign(
   client: AgentClient,
   admin: Admin,
   action: Endorsement['action'],
   request: string,
-  isIntended: (order: Order) => boolean,
+  isIntended: (order: Order, text: string) => boolean,
 ): Promise<void> {
-  const { entry } = await client.call('approvals.entry', { request });
+  const { entry, transaction } = await client.call('approvals.entry', { request });
   const decoded = decodeRequestEntry(createNodeCrypto(), new Uint8Array(Buffer.from(entry, 'base64url')));
   if (decoded === undefined || hex(decoded.request.id) !== request)
     throw new Fault('RN-MESH-134', 'the agent returned a different request to sign');
   const { digest, meshId } = decoded.request;
   const expectedMesh = (await client.remote())?.meshId ?? (await client.call('status', {})).mesh?.id;
   if (hex(meshId) !== expectedMesh) throw new Fault('RN-MESH-134', 'the request to sign belongs to another mesh');
-  if (!isIntended(decoded.order))
-    throw new Fault('RN-MESH-134', `the request to sign is not what you asked for: ${describeOrder(decoded.order)}`);
+  const text = describeOrder(
+    decoded.order,
+    transaction === undefined ? undefined : Buffer.from(transaction, 'base64url'),
+  );
+  if (!isIntended(decoded.order, text))
+    throw new Fault('RN-MESH-134', `the request to sign is not what you asked for: ${text}`);
   const signer = await admin.unlock();
   const endorsement = encodeEndorsement({
     action,

@@ -34,6 +34,10 @@ export const command = z.strictObject({
   id: text.describe('32 hexadecimal digits; the first eight identify it'),
   operation: text.describe('`member-remove`, `reboot`, …: `robonet policy` lists them'),
   what: text.describe('a description of the command'),
+  effects: z
+    .array(z.strictObject({ danger: text.describe('`unexplained`, `access`, `loss` or `change`'), text }))
+    .optional()
+    .describe('the parts of `what`, most dangerous first, while a change of stored settings or data waits'),
   risk: text.describe('its risk class: `none`, `service`, `membership`, `policy` or `irreversible`'),
   targets: z.array(named).describe('in rollout order'),
   members: count.describe('total number of members in the mesh'),

@@ -7,6 +7,7 @@ export const config: Feature = {
   name: 'config',
   requires: ['approvals', 'members', 'status', 'tasks'],
   commands: () => commands,
+  requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),

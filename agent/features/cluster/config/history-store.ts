@@ -5,8 +5,8 @@ import { progressOf, slotOf } from './history.ts';
 import { CONFIG_LIMITS } from '#agent/lib/config/limits.ts';
 import { type Change, changeSchema, entrySchema, type History, type Outcome, outcomeSchema } from './records.ts';
 
-const BASELINE = 'approved/baseline/';
-const CHANGES = 'approved/changes/';
+export const BASELINE = 'approved/baseline/';
+export const CHANGES = 'approved/changes/';
 const changeKey = (version: number): string => CHANGES + String(version).padStart(8, '0');
 const reportKey = (aid: string, version: number): string => `nodes/${aid}/${version}`;
 

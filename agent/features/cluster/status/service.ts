@@ -1,4 +1,5 @@
 /** The status feature inside the running agent. It works while the features that it uses do not. */
+import type { StatusView } from '#mesh/node/state/views.ts';
 import type { Provided } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -19,6 +20,12 @@ import { locateProblems, type Ports, verdictOf } from './health/verdict.ts';
 const FRESH_MS = SECOND;
 /** Without a new check, older answers are left out. */
 const VALID_MS = 10 * SECOND;
+
+async function withExplainedRequests(platform: Platform, status: StatusView): Promise<StatusView> {
+  if (status.approvals.length === 0) return status;
+  const { explainRequest } = await import('#agent/lib/approvals/explain-request.ts');
+  return { ...status, approvals: await Promise.all(status.approvals.map((view) => explainRequest(platform, view))) };
+}
 
 export function start(platform: Platform): Service<'status'> {
   const { node, settings, stateDirectory, clock } = platform;
@@ -56,8 +63,8 @@ export function start(platform: Platform): Service<'status'> {
   };
   const checks: HealthChecks = new HealthChecks(platform, ownReport);
   const offlinePorts = new OfflinePorts(platform);
-  const answer = (maxAgeMs: number, ports?: Ports): StatusAnswer => {
-    const status = node.status();
+  const answer = async (maxAgeMs: number, ports?: Ports): Promise<StatusAnswer> => {
+    const status = await withExplainedRequests(platform, node.status());
     return {
       ...status,
       raft: raftOf(status, { wall: systemClock.wall(), leftMs: node.leaseMs() }),

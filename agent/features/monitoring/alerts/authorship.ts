@@ -22,9 +22,9 @@ import {
 } from './records.ts';
 import { NO_SETTINGS } from './rules.ts';
 
-const SETTINGS = 'trusted/settings/current';
+export const SETTINGS = 'trusted/settings/current';
 /** Written with the settings, in one approved transaction. The approval holds while both keys have the same revision. */
-const APPROVAL = 'approved/receivers';
+export const APPROVAL = 'approved/receivers';
 const NAME = 'alert rules';
 /** In the history, a silence has this name followed by its id. */
 const SILENCE = 'silence ';

@@ -6,6 +6,7 @@ export const alerts: Feature = {
   name: 'alerts',
   requires: ['approvals', 'metrics', 'plugins', 'secrets', 'status', 'tasks'],
   commands: () => commands,
+  requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),

@@ -75,7 +75,7 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       input: z.strictObject({ request: requestNumber }),
-      output: z.custom<{ readonly entry: string }>(),
+      output: z.custom<{ readonly entry: string; readonly transaction?: string }>(),
     },
     'approvals.endorse': {
       summary: "Submit an admin's signed confirmation or cancellation.",

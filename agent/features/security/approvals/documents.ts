@@ -73,7 +73,10 @@ export const outputs = defineOutputs({
     waitingFor: text.nullable().describe('what it would wait for after approval'),
   }),
   'approvals.request': z.strictObject({ request: text }),
-  'approvals.entry': z.strictObject({ entry: text }),
+  'approvals.entry': z.strictObject({
+    entry: text,
+    transaction: z.string().optional().describe('the store transaction that it names'),
+  }),
   'approvals.endorse': z.null(),
   'approvals.cancel': z.null(),
   'approvals.operators': z.array(operator),

@@ -147,7 +147,7 @@ test("Q-32: a feature's operation is previewed, confirmed, signed and run on eac
   expect(await openValve(3, '--yes')).toMatchObject({ code: 0 });
   expect(opened).toEqual(['b 3', 'a 3']);
   expect(await lastCommand()).toMatchObject({
-    what: 'run valves.open {"valve":3} on b, a',
+    what: 'run valves.open {"valve":3} on b, a, which this node CANNOT EXPLAIN',
     risk: 'policy',
     operators: [expect.any(String)],
   });

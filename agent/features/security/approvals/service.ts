@@ -1,4 +1,5 @@
 /** The approvals feature inside the running agent. */
+import { explainRequest, stagedFor } from '#agent/lib/approvals/explain-request.ts';
 import type { Dependant, Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -17,9 +18,14 @@ export function start(platform: Platform): Service<'approvals'> {
         return node.approvals.preview('operator' in command ? operatorOrder(command.kind, command.operator) : command);
       },
       'approvals.request': async (operation) => ({ request: await approvals.request(operation) }),
-      'approvals.entry': async ({ request }) => ({
-        entry: Buffer.from(await node.approvals.entry(request)).toString('base64url'),
-      }),
+      'approvals.entry': async ({ request }) => {
+        const entry = await node.approvals.entry(request);
+        const { bytes } = stagedFor(platform, entry);
+        return {
+          entry: Buffer.from(entry).toString('base64url'),
+          ...(bytes && { transaction: Buffer.from(bytes).toString('base64url') }),
+        };
+      },
       'approvals.endorse': ({ endorsement }) =>
         node.approvals.endorse(new Uint8Array(Buffer.from(endorsement, 'base64url'))).then(() => null),
       'approvals.cancel': ({ request }) => node.approvals.cancel(request).then(() => null),
@@ -31,7 +37,7 @@ export function start(platform: Platform): Service<'approvals'> {
       'set-admission': ({ admission }) => node.setAdmission(admission),
       'set-quorum': ({ command, quorum }) => node.setQuorum(command, quorum),
       answer: ({ request, approves, reason }) => node.answerRequest(request, approves, reason),
-      request: ({ request }) => node.highRiskRequest(request),
+      request: ({ request }) => explainRequest(platform, node.highRiskRequest(request)),
       policy: () => node.policy(),
       log: () => node.log().map((entry) => Buffer.from(entry).toString('base64url')),
     },

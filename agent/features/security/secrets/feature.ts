@@ -8,6 +8,7 @@ export const secrets: Feature = {
   name: 'secrets',
   requires: ['approvals'],
   commands: () => commands,
+  requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),

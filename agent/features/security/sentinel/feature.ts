@@ -6,6 +6,7 @@ export const sentinel: Feature = {
   name: 'sentinel',
   requires: ['approvals', 'status'],
   commands: () => commands,
+  requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),

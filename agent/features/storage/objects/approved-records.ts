@@ -5,8 +5,10 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { PendingWrite } from '#mesh/driver/store/store.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 
-const listsOf = ({ store }: Platform) => store.at('approved/free/', z.array(z.string()));
-const retentionOf = ({ store }: Platform) => store.at('approved/retention/', z.int().min(0));
+export const KEYS = { lists: 'approved/free/', retention: 'approved/retention/' } as const;
+
+const listsOf = ({ store }: Platform) => store.at(KEYS.lists, z.array(z.string()));
+const retentionOf = ({ store }: Platform) => store.at(KEYS.retention, z.int().min(0));
 
 /** Digests of the lists of versions that may be freed. */
 export function approvedLists(platform: Platform): string[] {

@@ -7,6 +7,7 @@ export const objects: Feature = {
   name: 'objects',
   requires: ['approvals', 'hardware'],
   commands: () => commands,
+  requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),

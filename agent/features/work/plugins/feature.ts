@@ -7,6 +7,7 @@ export const plugins: Feature = {
   name: 'plugins',
   requires: ['approvals', 'queries', 'status', 'tasks'],
   commands,
+  requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -17,7 +17,7 @@ export const KEYS = {
   data: 'data/',
 } as const;
 
-const installation = z.object({
+export const installation = z.object({
   /** Random. Grants of an earlier installation under the same name do not apply. */
   id: z.string().regex(/^[0-9a-f]{16}$/),
   /** The current version first. */

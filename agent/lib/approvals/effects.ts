@@ -1,0 +1,83 @@
+/** Derives what a store transaction would do from its writes. Pure. */
+import { unpack } from '#agent/platform/codec/payload.ts';
+import {
+  DANGERS,
+  type Effect,
+  type Explanation,
+  type WriteContext,
+  type WriteRule,
+} from '#agent/platform/contract/request-text.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { Write } from '#mesh/store/types.ts';
+
+export interface ApproverView {
+  /** By feature. */
+  readonly rules: ReadonlyMap<string, readonly WriteRule[]>;
+  readonly stored: (key: string) => Uint8Array | undefined;
+  readonly nameOf: (node: string) => string;
+}
+
+const keyOf = (write: Write): string => ('key' in write ? write.key : write.prefix);
+
+export const featureOf = (write: Write): string => keyOf(write).split('/')[0] ?? '';
+
+export const unexplained = (subject: string): Effect => ({
+  danger: 'unexplained',
+  text: `make a change that this node CANNOT EXPLAIN (${subject})`,
+});
+
+/** Most dangerous first, each once. */
+export function effectsOf(writes: readonly Write[], view: ApproverView): readonly Effect[] {
+  const effects = writes
+    .flatMap(
+      (write) => explain(write, writes, view) ?? [unexplained(`to the data of ${featureOf(write) || 'all features'}`)],
+    )
+    .map(({ danger, text }) => ({ danger, text: printable(text) }));
+  if (effects.length === 0) return [unexplained('it has no visible effect')];
+  const distinct = new Map(effects.map((effect) => [effect.text, effect]));
+  return [...distinct.values()].toSorted((a, b) => DANGERS.indexOf(a.danger) - DANGERS.indexOf(b.danger));
+}
+
+function explain(write: Write, writes: readonly Write[], { rules, stored, nameOf }: ApproverView): Explanation {
+  // The key would be deleted later, without another approval.
+  const expires = write.kind === 'put' && ((write.lease ?? 0) !== 0 || write.ttlMs !== undefined);
+  if (expires) return undefined;
+
+  const feature = featureOf(write);
+  const key = keyOf(write).slice(feature.length + 1);
+  const [rule] = (rules.get(feature) ?? [])
+    .filter(({ kind, prefix }) => kind === write.kind && key.startsWith(prefix))
+    .toSorted((a, b) => b.prefix.length - a.prefix.length);
+  const context: WriteContext = {
+    current: (other) => decoded(stored(`${feature}/${other}`)),
+    after: (other) => decoded(valueAfter(`${feature}/${other}`, writes, stored)),
+    names: (prefix) => namesUnder(`${feature}/${prefix}`, writes),
+    nameOf,
+  };
+  try {
+    return rule?.explain(
+      key.slice(rule.prefix.length),
+      write.kind === 'put' ? unpack(write.value) : undefined,
+      context,
+    );
+  } catch {
+    // The value is not in a format that this node knows.
+    return undefined;
+  }
+}
+
+const namesUnder = (prefix: string, writes: readonly Write[]): readonly string[] =>
+  writes
+    .map(keyOf)
+    .filter((key) => key.startsWith(prefix))
+    .map((key) => key.slice(prefix.length));
+
+const decoded = (bytes: Uint8Array | undefined): unknown => (bytes === undefined ? undefined : unpack(bytes));
+
+function valueAfter(key: string, writes: readonly Write[], stored: ApproverView['stored']): Uint8Array | undefined {
+  const last = writes.findLast((write) =>
+    'key' in write ? write.key === key : write.kind === 'delete-prefix' && key.startsWith(write.prefix),
+  );
+  if (last === undefined) return stored(key);
+  return last.kind === 'put' ? last.value : undefined;
+}

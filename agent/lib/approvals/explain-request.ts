@@ -1,0 +1,48 @@
+/** Completes the description of a waiting request from this node's copy of its transaction. */
+import type { Effect, WriteRule } from '#agent/platform/contract/request-text.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import { decodeRequestEntry } from '#mesh/approvals/request.ts';
+import { readWords } from '#mesh/approvals/word-args.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
+import { stagedKey, stagedWrites } from '#mesh/store/approved.ts';
+import { effectsOf, featureOf, unexplained } from './effects.ts';
+
+type Approver = Pick<Platform, 'node' | 'features' | 'members'>;
+
+interface Staged {
+  /** The signed arguments, which name the transaction by its digest. */
+  readonly words: readonly string[];
+  /** Not yet compared with that digest. */
+  readonly bytes: Uint8Array | undefined;
+}
+
+export function stagedFor({ node }: Pick<Platform, 'node'>, entry: Uint8Array): Staged {
+  const order = decodeRequestEntry(createNodeCrypto(), entry)?.order;
+  const words = order?.operation === 'store-write' ? (readWords(order.args) ?? []) : [];
+  return { words, bytes: node.store.local.get(stagedKey(words[1] ?? ''))?.value };
+}
+
+export async function explainRequest(approver: Approver, view: CommandView): Promise<CommandView> {
+  if (view.operation !== 'store-write' || view.phase !== 'open') return view;
+  const effects = await effectsOfRequest(approver, view.id);
+  // An approved transaction is no longer staged.
+  const latest = approver.node.highRiskRequest(view.id);
+  if (latest.phase !== 'open') return latest;
+  return { ...view, effects, what: effects.map(({ text }) => text).join('; ') };
+}
+
+async function effectsOfRequest({ node, features, members }: Approver, id: string): Promise<readonly Effect[]> {
+  const { words, bytes } = stagedFor({ node }, await node.approvals.entry(id));
+  const writes = stagedWrites(createNodeCrypto(), words, bytes);
+  if (writes === undefined) return [unexplained('its content is missing or was replaced')];
+  const touched = new Set(writes.map(featureOf));
+  const rules = new Map<string, readonly WriteRule[]>();
+  for (const { name, requestText } of features)
+    if (touched.has(name) && requestText !== undefined) rules.set(name, (await requestText()).rules);
+  return effectsOf(writes, {
+    rules,
+    stored: (key) => node.store.local.get(key)?.value,
+    nameOf: (aid) => members.list().find((member) => member.aid === aid)?.name ?? `the unknown node ${aid}`,
+  });
+}
