@@ -13,7 +13,7 @@ import { writeMaterials } from '#scripts/executable/materials.ts';
 import type { Made } from '#scripts/executable/stamp.ts';
 import { buildPackages, type PackagesOptions } from '#scripts/packages/packages.ts';
 
-const usage = `usage: npm run build -- [--only UNIT[,UNIT…]] [--release] [--packages] [--laptop] [--out DIR] [--quiet]\nunits: ${unitNames.join(', ')}`;
+const usage = `usage: npm run build -- [--only UNIT[,UNIT…]] [--release] [--packages] [--laptop] [--client] [--out DIR] [--quiet]\nunits: ${unitNames.join(', ')}`;
 
 function isUnit(name: string): name is UnitName {
   return unitNames.some((unit) => unit === name);
@@ -27,6 +27,7 @@ async function main(words: readonly string[]): Promise<number> {
       release: { type: 'boolean', default: false },
       packages: { type: 'boolean', default: false },
       laptop: { type: 'boolean', default: false },
+      client: { type: 'boolean', default: false },
       out: { type: 'string', default: 'dist' },
       'agent-entry': { type: 'string', default: 'agent/main.ts' },
       'provision-entry': { type: 'string', default: 'provisioner/main.ts' },
@@ -49,6 +50,11 @@ async function main(words: readonly string[]): Promise<number> {
   const progress = (line: string): void => {
     if (!values.quiet) process.stderr.write(`build: ${line}\n`);
   };
+  if (values.client) {
+    const { packClient } = await import('#scripts/packages/npm-client.ts');
+    progress(await packClient(root, output));
+    return 0;
+  }
   const startedAt = performance.now();
   const options = {
     root,

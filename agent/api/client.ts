@@ -59,6 +59,8 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
   /** Records a change that no response shows, such as a local file that was written. */
   noteChange(): void;
   /** Past events (at most `limit`, oldest first), then new ones until the signal or the agent ends the stream. */
+  events(limit: number, signal?: AbortSignal): AsyncIterable<EventRecord>;
+  /** Passes `events` to a callback. */
   follow(limit: number, onEvent: (event: EventRecord) => void, signal: AbortSignal): Promise<void>;
 }
 
@@ -121,9 +123,17 @@ export function createClient(
     originOf: (id) => origins.get(id),
     hasChanged: () => hasChanged,
     noteChange,
+    async *events(limit, signal) {
+      for await (const line of exchange(
+        target,
+        `/v1/events?limit=${String(limit)}`,
+        undefined,
+        signal ? { signal } : {},
+      ))
+        yield eventOf(line as Record<string, unknown>);
+    },
     async follow(limit, onEvent, signal) {
-      for await (const line of exchange(target, `/v1/events?limit=${String(limit)}`, undefined, { signal }))
-        onEvent(eventOf(line as Record<string, unknown>));
+      for await (const event of this.events(limit, signal)) onEvent(event);
     },
   };
 }

@@ -1,12 +1,12 @@
 import { execFile } from 'node:child_process';
-import { copyFileSync, createReadStream, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { updateContexts } from '#mesh/driver/operator/contexts.ts';
-import { writeClient } from '#scripts/packages/npm-client.ts';
+import { packClient } from '#scripts/packages/npm-client.ts';
 import { eventually } from '#test/kit/agents.ts';
 import { followApiGuide, startOperatedAgent } from '#test/kit/api-guide.ts';
 import { connect } from './index.ts';
@@ -21,18 +21,19 @@ beforeAll(async () => {
 });
 afterAll(() => agent.remove());
 
-// test/bin/npm-install.long.test.ts does the same with the package that npm builds and installs.
+// test/bin/npm-install.long.test.ts does the same with the package `robonet`.
 test('the examples of the guide work outside the checkout', { timeout: 240_000 }, async () => {
   const project = mkdtempSync(join(tmpdir(), 'api-guide-'));
   onTestFinished(() => rmSync(project, { recursive: true }));
-  const installed = join(project, 'node_modules/robonet');
-  mkdirSync(join(installed, 'dist/npm'), { recursive: true });
-  copyFileSync(join(root, 'package.json'), join(installed, 'package.json'));
-  await writeClient(root, join(installed, 'dist/npm'));
-  await followApiGuide(project, agent);
-  expect(readFileSync(join(installed, 'dist/npm/client.js'), 'utf8').match(NEWER_THAN_NODE_20)).toBeNull();
+  const installed = join(project, 'node_modules/robonet-client');
+  writeFileSync(join(project, 'package.json'), '{}');
+  await promisify(execFile)('npm', ['install', '--offline', '--no-audit', await packClient(root, project)], {
+    cwd: project,
+  });
+  await followApiGuide(project, agent, 'robonet-client');
+  expect(readFileSync(join(installed, 'client.js'), 'utf8').match(NEWER_THAN_NODE_20)).toBeNull();
   const upload =
-    "await (await import('robonet')).connect().call('objects.put', { name: 'large' }, { body: Buffer.alloc(100_000) })";
+    "await (await import('robonet-client')).connect().call('objects.put', { name: 'large' }, { body: Buffer.alloc(100_000) })";
   writeFileSync(join(project, 'node-20.mjs'), `delete ArrayBuffer.prototype.transfer; console.log((${upload}).size)`);
   expect(
     (await promisify(execFile)(process.execPath, ['node-20.mjs'], { cwd: project, env: agent.operator })).stdout,

@@ -1,9 +1,9 @@
 /** What the npm package exports (docs/guides/api.md). It runs on the user's own Node, version 20.15 or newer. */
 import { PassThrough, pipeline, Readable } from 'node:stream';
-import type { ClientOptions } from '#agent/api/client.ts';
+import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { Connections } from './connections.ts';
-import type { CallOptions, Connect, IsRobonetError } from './types.ts';
+import type { CallOptions, Connect, EventOptions, IsRobonetError, MeshEvent } from './types.ts';
 
 const usedBodies = new WeakSet<object>();
 
@@ -23,18 +23,32 @@ export const connect: Connect = (options = {}) => {
         lease.release();
       }
     },
-    async *stream(method: never, input: unknown = {}, callOptions?: CallOptions): AsyncIterable<never> {
-      const lease = connections.acquire();
-      try {
-        yield* lease.client.stream(method, input as never, clientOptions(callOptions));
-      } catch (error) {
-        throw lease.failed(error);
-      } finally {
-        lease.release();
-      }
-    },
+    stream: (method: never, input: unknown = {}, callOptions?: CallOptions): AsyncIterable<never> =>
+      leased(connections, (client) => client.stream(method, input as never, clientOptions(callOptions))),
+    events: (eventOptions = {}) => leased(connections, (client) => followEvents(client, eventOptions)),
   };
 };
+
+/** Holds a connection while the items are read. */
+async function* leased<Item>(
+  connections: Connections,
+  open: (client: AgentClient) => AsyncIterable<Item>,
+): AsyncIterable<Item> {
+  const lease = connections.acquire();
+  try {
+    yield* open(lease.client);
+  } catch (error) {
+    throw lease.failed(error);
+  } finally {
+    lease.release();
+  }
+}
+
+async function* followEvents(client: AgentClient, options: EventOptions): AsyncIterable<MeshEvent> {
+  checkKeys(options, ['limit', 'signal'], 'the options of events');
+  yield* client.events(options.limit ?? 0, options.signal);
+  if (options.signal?.aborted !== true) throw new Fault('RN-AGENT-001', 'the agent stopped sending events');
+}
 
 /** Plain JavaScript has no type check, and an ignored `dryRun` or a misspelt `context` would change the wrong data. */
 function checkKeys(options: unknown, known: readonly string[], what: string): void {

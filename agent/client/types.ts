@@ -20,6 +20,26 @@ export interface CallOptions {
   readonly body?: string | Uint8Array | AsyncIterable<Uint8Array> | undefined;
 }
 
+export interface EventOptions {
+  /** How many past events come first, at most 1,000. The default is none. */
+  readonly limit?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface MeshEvent {
+  /** Milliseconds since 1970, by the member's clock. */
+  readonly at: number;
+  /** `robonet explain CODE` describes it. */
+  readonly code: string;
+  readonly severity: 'info' | 'notice' | 'warning' | 'critical';
+  readonly text: string;
+  /** The identity of the node that it concerns. */
+  readonly aid: string | null;
+  /** The network address that caused it. */
+  readonly source: string | null;
+  readonly data: Readonly<Record<string, string | number | boolean | null>>;
+}
+
 export type StreamingMethod = {
   [Method in keyof Methods]: Methods[Method] extends { streams: unknown } ? Method : never;
 }[keyof Methods];
@@ -39,6 +59,8 @@ export interface Client {
     method: Method,
     ...rest: CallArguments<Input<Method>>
   ): AsyncIterable<Output<Method>>;
+  /** Follows the events that the connected member sees. It throws RN-AGENT-001 when that member stops or fails. */
+  events(options?: EventOptions): AsyncIterable<MeshEvent>;
 }
 
 /** What a failed call throws. Codes are stable; messages are not. */

@@ -21,9 +21,14 @@ export async function writeNotices(options: MaterialsOptions): Promise<readonly 
   const folders = [
     ...new Set([`node_modules/node-linux-${process.arch}`, ...bundles.flatMap((item) => item.packages)]),
   ].sort();
+  await writeNoticesOf(root, folders, output);
+  return folders;
+}
+
+/** `folders` are those of packages, relative to `root`. */
+export async function writeNoticesOf(root: string, folders: readonly string[], output: string): Promise<void> {
   const notices = await Promise.all(folders.map((folder) => notice(root, folder)));
   await writeFile(join(output, 'THIRD-PARTY-NOTICES.txt'), notices.join(`\n${'-'.repeat(80)}\n\n`));
-  return folders;
 }
 
 async function notice(root: string, folder: string): Promise<string> {

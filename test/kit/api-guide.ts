@@ -65,6 +65,7 @@ export async function startOperatedAgent() {
 export async function followApiGuide(
   project: string,
   { local, operator }: Awaited<ReturnType<typeof startOperatedAgent>>,
+  name = 'robonet',
 ): Promise<void> {
   // The machine's own Node (20 or newer) comes before the project's.
   const PATH = `/usr/local/bin:/usr/bin:${process.env['PATH']}`;
@@ -79,8 +80,8 @@ export async function followApiGuide(
   );
   expect(await run(local, 'python3', '-c', example('python'))).toBe('attic done 0 Linux\n\n');
 
-  writeFileSync(join(project, 'example.mts'), example('ts'));
-  writeFileSync(join(project, 'mistakes.mts'), MISTAKES);
+  writeFileSync(join(project, 'example.mts'), example('ts').replace('robonet-client', name));
+  writeFileSync(join(project, 'mistakes.mts'), MISTAKES.replace('robonet', name));
   await run(
     {},
     process.execPath,
@@ -93,6 +94,6 @@ export async function followApiGuide(
   );
   for (const env of [local, operator])
     expect(await run(env, 'node', 'example.mjs')).toMatch(
-      /^attic is up\n[^]*exit 0: Linux\n\ngarden\/valve became open\nRN-KV-002: .+\n$/,
+      /^attic is up\n[^]*exit 0: Linux\n\ngarden\/valve became open\nevent [A-Z_]+: .+\nRN-KV-002: .+\n$/,
     );
 }
