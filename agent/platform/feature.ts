@@ -108,6 +108,15 @@ export interface OverviewItem {
   readonly text: string;
 }
 
+/** What a service survives, for `robonet status`. */
+export interface Availability {
+  readonly service: string;
+  /** Names of the nodes of which any one may fail. */
+  readonly survives: readonly string[];
+  /** Follows the service's name. */
+  readonly text: string;
+}
+
 export type WireHandler = (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array;
 
 /** One handler for several wire calls. */
@@ -129,6 +138,7 @@ interface ServiceHooks {
   metrics?(): readonly Sample[];
   /** Must answer within a fraction of a second, also while nodes are down. */
   overview?(): Promise<readonly OverviewItem[]> | readonly OverviewItem[];
+  availability?(): Promise<readonly Availability[]>;
   /** What this feature holds on a node. Asked often while this node drains, and also about other nodes, which may be offline. */
   drain?(node: string): Promise<readonly Holding[]> | readonly Holding[];
   stop?(): Promise<void> | void;
@@ -223,6 +233,7 @@ export interface Platform extends AgentEnvironment {
   problems(only?: string): readonly Problem[];
   metrics(): readonly Sample[];
   overview(): Promise<readonly OverviewItem[]>;
+  availability(): Promise<readonly Availability[]>;
   /** Those that have started on this node, or have keys in the replicated store. */
   featuresInUse(): readonly string[];
 }

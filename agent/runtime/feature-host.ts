@@ -178,6 +178,8 @@ export class FeatureHost {
           )
           .map(({ name }) => name),
       metrics: () => [...this.#running.values()].flatMap((service) => service.metrics?.() ?? []),
+      availability: async () =>
+        (await Promise.all([...this.#running.values()].map(async (service) => service.availability?.() ?? []))).flat(),
       overview: async () =>
         (await Promise.all([...this.#running.values()].map(async (service) => service.overview?.() ?? []))).flat(),
     };

@@ -77,6 +77,15 @@ Environment=${Object.entries(MALLOC_ENVIRONMENT)
     .map(([name, value]) => `${name}=${value}`)
     .join(' ')}
 MemoryMax=512M
+# Workloads are units of their own, and inherit none of this. In system.slice, MemoryMin would have no effect.
+Slice=-.slice
+OOMScoreAdjust=-900
+MemoryMin=128M
+MemorySwapMax=0
+CPUWeight=1000
+IOWeight=1000
+IOSchedulingClass=best-effort
+IOSchedulingPriority=0
 TasksMax=256
 # The light by which people find a board; where it has none of these nothing is opened.
 ReadWritePaths=${LIGHTS.map((name) => `-/sys/class/leds/${name}`).join(' ')}

@@ -6,6 +6,8 @@ import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 
+const availability = z.array(z.strictObject({ service: z.string(), survives: z.array(z.string()), text: z.string() }));
+
 const finding = z.strictObject({
   check: text,
   subject: text,
@@ -97,6 +99,7 @@ const statusFields = {
 export const documents = {
   status: documentOf('status', {
     ...statusFields,
+    availability: availability.optional().describe('the nodes whose failure each service survives; only from `status`'),
     overview: z.record(z.string(), z.number()).optional().describe('mesh-wide figures by name; only from `status`'),
   }).describe('`status`, `init`, `join`'),
   nodes: documentOf('nodes', {
@@ -151,6 +154,7 @@ export const statusOutput = z.strictObject(statusFields);
 export const outputs = defineOutputs({
   status: statusOutput,
   'status.checked': statusOutput,
+  'status.availability': availability,
   'status.overview': z.array(z.strictObject({ name: text, value: z.number(), text })),
   events: z.array(fieldsOf(documents.event)),
   'heal-report': z.strictObject({ report: documents['heal-report'].shape.split }),

@@ -1,5 +1,5 @@
 import { conditionWords, onlineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
-import type { OverviewItem } from '#agent/platform/feature.ts';
+import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
@@ -8,17 +8,22 @@ import { quorumWords } from './quorum-text.ts';
 import { uncheckedText } from './verdict.ts';
 
 /** The status document or page; also what `init` and `join` end with. */
-export function printStatus(status: StatusAnswer, output: Output, overview: readonly OverviewItem[] = []): void {
-  output.document(
-    'status',
-    overview.length === 0
-      ? status
-      : { ...status, overview: Object.fromEntries(overview.map(({ name, value }) => [name, value])) },
-  );
+export function printStatus(
+  status: StatusAnswer,
+  output: Output,
+  overview: readonly OverviewItem[] = [],
+  availability: readonly Availability[] = [],
+): void {
+  output.document('status', {
+    ...status,
+    ...(overview.length > 0 && { overview: Object.fromEntries(overview.map(({ name, value }) => [name, value])) }),
+    ...(availability.length > 0 && { availability }),
+  });
   if (output.json) return;
   const paint = output.palette;
   const figures = overview.length === 0 ? [] : [printable(overview.map(({ text }) => text).join('; '))];
   output.line(headline(status), ...problemLines(status, output), ...figures);
+  for (const { service, text } of availability) output.line(printable(`  ${service} ${text}`));
   if (status.nodes.length > 0) output.line('', ...nodeTable(status, output));
   if (output.verbose) {
     const { agent } = status;

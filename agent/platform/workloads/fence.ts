@@ -1,5 +1,5 @@
 /** A unit that kills a service when its lease ends. It reads the deadline from a file, so it also works while the agent hangs. */
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../time/clock.ts';
@@ -8,18 +8,58 @@ import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 
 const POLL_MS = 100;
 const POLLS_MAX = 200;
+/** The fence takes over the renewals when less than this is left of the lease, which means that one is overdue. */
+const OVERDUE_CENTISECONDS = 725;
+/** It stops this long after the agent's deadline, while the standbys' copies are still recent enough for a takeover. */
+const STALL_CENTISECONDS_MAX = 2_500;
+/** The fence uses one pair each second, so these outlast the longest stall. */
+export const TOKEN_PAIRS = 40;
+export const TOKEN_CHARACTERS = 32;
+
+export type TokenPair = readonly [request: string, response: string];
+
+/** A standby whose response is a promise to wait for a whole lease before it writes. */
+export interface Promiser {
+  /** An IP address. */
+  readonly host: string;
+  readonly port: number;
+  readonly tokens: readonly TokenPair[];
+}
+
+/**
+ * Renews the lease while the agent is in uninterruptible sleep, with shell builtins and files in memory only. `now` is
+ * read before the list of standbys, so a renewal never counts from after the list was withdrawn.
+ */
+const RENEW = `renew() {
+  read -r agent length || return
+  read -r stat <"/proc/$agent/stat" || return
+  [[ $stat != *') D '* ]] || stalled=$deadline
+  ((stalled == deadline && now >= asked + 100)) || return
+  asked=$now; pair=$(((pair + 1) % ${String(TOKEN_PAIRS)}))
+  while read -r -a words; do
+    { printf %s "\${words[2 * pair + 1]}" >&4 && read -r -t 0.4 -N ${String(TOKEN_CHARACTERS)} -u 4 response; } 4<>"/dev/udp/\${words[0]}" || return
+    [ "$response" = "\${words[2 * pair + 2]}" ] || return
+  done
+  renewed=$((now + length)); echo "$renewed" >"$lease.renewed"
+}`;
 
 /**
  * The deadline is in hundredths of a second since boot. At a shutdown, the script waits for the agent to hand the volumes over. It waits
  * by reading a silent pipe, because `sleep` would be a new process each time.
  */
-const SCRIPT = `lease=$1; deadline=0
+export const FENCE_SCRIPT = `lease=$1; deadline=0; renewed=0; stalled=0; asked=0; pair=0
+${RENEW}
 rm -f "$lease.pipe"; mkfifo "$lease.pipe" && exec 3<>"$lease.pipe" && rm "$lease.pipe" || exit
 trap ': >"$lease.stopping"; systemctl is-active --quiet robonet.service || exit 0' TERM
 while :; do
   read -r next <"$lease" && deadline=$next
   read -r up rest </proc/uptime
-  [ "\${up%.*}\${up#*.}" -lt "$deadline" ] || break
+  now=$((10#\${up%.*}\${up#*.})); end=$((deadline > 0 && renewed > deadline ? renewed : deadline))
+  ((now < end)) || break
+  # Asking must not delay the kill, so it needs three seconds to spare.
+  if ((now > deadline - ${String(OVERDUE_CENTISECONDS)} && now < deadline + ${String(STALL_CENTISECONDS_MAX)} && now < end - 300)); then
+    renew 2>/dev/null <"$lease.standbys"
+  fi
   read -r -t 0.25 -u 3
 done
 set -- "robonet-service-$2.service" "robonet-container-$2.*"
@@ -55,11 +95,26 @@ export class Fence {
     renameSync(`${this.#file}.new`, this.#file);
   }
 
+  /** The deadline that the fence has obtained by itself, or 0. */
+  get renewedUntil(): number {
+    const path = `${this.#file}.renewed`;
+    return existsSync(path) ? 10 * Number(readFileSync(path, 'latin1')) : 0;
+  }
+
+  /** The promises of all these standbys renew the lease for `leaseMs`. An empty list withdraws that. */
+  setPromisers(promisers: readonly Promiser[], leaseMs: number): void {
+    const path = `${this.#file}.standbys`;
+    if (promisers.length === 0) return rmSync(path, { force: true });
+    const lines = promisers.map(({ host, port, tokens }) => `${host}/${String(port)} ${tokens.flat().join(' ')}\n`);
+    writeFileSync(`${path}.new`, `${String(process.pid)} ${String(leaseMs / 10)}\n${lines.join('')}`, { mode: 0o600 });
+    renameSync(`${path}.new`, path);
+  }
+
   /** `mount` stays mounted until the fence has ended. */
   async start(mount: string): Promise<void> {
     if (await this.isActive()) return;
     const script = `${this.#file}.sh`;
-    writeFileSync(script, SCRIPT);
+    writeFileSync(script, FENCE_SCRIPT);
     rmSync(`${this.#file}.stopping`, { force: true });
     const properties = [
       'After=robonet.service dbus.service',
@@ -67,6 +122,9 @@ export class Fence {
       'KillMode=mixed',
       'TimeoutStopSec=60s',
       'OOMScoreAdjust=-1000',
+      'Slice=-.slice',
+      'MemoryMin=8M',
+      'CPUWeight=1000',
     ];
     const command = ['/bin/bash', script, this.#file, this.#service];
     const { code, stderr } = await outputOf(

@@ -15,13 +15,23 @@ import { inTerminal } from './terminal.ts';
 /** Its warnings would mix with the command's own errors. */
 const QUIET_PODMAN = ['podman', '--log-level=error'];
 
+/** `MemoryHigh` bounds the unwritten data, for which the fsync of every other process may have to wait. */
+const BACKGROUND = [
+  'CPUWeight=20',
+  'IOWeight=10',
+  'IOSchedulingClass=best-effort',
+  'IOSchedulingPriority=7',
+  'MemoryHigh=256M',
+];
+
 /** Returns the output, or throws with the last line of the errors. */
 export async function runAsRoot(
   description: string,
   command: readonly string[],
   timeoutMs = 2 * MINUTE,
+  limits: readonly string[] = [],
 ): Promise<string> {
-  const properties = ['LogLevelMax=notice', `RuntimeMaxSec=${String(timeoutMs)}ms`];
+  const properties = ['LogLevelMax=notice', `RuntimeMaxSec=${String(timeoutMs)}ms`, ...limits];
   const { code, stdout, stderr } = await outputOf(
     systemdRun({ description: `roboNet ${description}`, mode: 'attached', properties, command }),
     0,
@@ -47,7 +57,12 @@ export async function loadImage(layout: string, digest: string): Promise<void> {
   // Podman 4.3 names the image after the path, which must therefore be a valid name.
   const script = `cd "\${1%/*}" && name=\${1##*/} && id=$(podman pull --quiet "oci:$name:$2") && podman tag "$id" "$2" || exit
 podman untag "$id" "localhost/$name" 2>/dev/null || true`;
-  await runAsRoot('loading of an image', ['/bin/sh', '-c', script, 'sh', layout, localImage(digest)], 60 * MINUTE);
+  await runAsRoot(
+    'loading of an image',
+    ['/bin/sh', '-c', script, 'sh', layout, localImage(digest)],
+    60 * MINUTE,
+    BACKGROUND,
+  );
 }
 
 export async function unloadImage(digest: string): Promise<void> {

@@ -4,7 +4,7 @@ import { EVENTS_MAX } from '#agent/api/limits.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { DoctorReport } from './doctor/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
-import type { OverviewItem } from '#agent/platform/feature.ts';
+import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
 import { address, nothing } from '#agent/platform/contract/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
@@ -60,6 +60,13 @@ export const contract = {
       risk: 'read',
       input: nothing,
       output: z.custom<readonly OverviewItem[]>(),
+    },
+    'status.availability': {
+      summary: 'For each service, the nodes whose failure it would survive now.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<readonly Availability[]>(),
     },
     events: {
       summary: 'The latest events, newest first.',

@@ -123,6 +123,7 @@ export function start(platform: Platform): Service<'status'> {
       status: () => answer(VALID_MS),
       'status.checked': checkedAnswer,
       'status.features': () => platform.featuresInUse(),
+      'status.availability': () => platform.availability(),
       'status.overview': () => platform.overview(),
       events: ({ limit }) => node.recentEvents(limit),
       'heal-report': async () => ({ report: await node.healReport() }),

@@ -12,12 +12,13 @@ import { readCheckedStatus } from '#agent/lib/status/read-status.ts';
 /** `robonet status`. */
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
-  const [status, overview] = await Promise.all([
+  const [status, overview, availability] = await Promise.all([
     readCheckedStatus(client, signal),
-    // An older agent lacks the method.
+    // An older agent lacks the methods.
     client.call('status.overview', {}, { signal }).catch(() => []),
+    client.call('status.availability', {}, { signal }).catch(() => []),
   ]);
-  printStatus(status, output, overview);
+  printStatus(status, output, overview, availability);
   return status.problems.some((problem) => problem.severity === 'critical') ? EXIT.failed : EXIT.ok;
 }
 

@@ -372,6 +372,7 @@ export const contract = {
       'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
+    OUT_OF_MEMORY: 'the kernel has killed a container or another process for lack of memory',
     SERVICE_FAILING:
       'a replica on this node cannot start, has exited, fails its health check, or fails again and again',
     SERVICE_DEGRADED: 'a service has fewer replicas on reachable nodes than it should',

@@ -72,6 +72,7 @@ export class Nodes {
     return {
       volumes: spec.volumes ?? {},
       isRunning: spec.replicas > 0,
+      on: spec.on,
       candidates: this.#platform.members.online().flatMap((node) => (obstaclesOf(node).length === 0 ? [node.aid] : [])),
       allows: (id) => {
         const node = this.find(id);

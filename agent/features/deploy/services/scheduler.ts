@@ -120,10 +120,10 @@ export class Scheduler {
     reports: Reports,
   ): Promise<ObservedReplica> {
     if (running === undefined) return { ...replica, standing: 'forbidden', condition: 'unknown', hasData: false };
-    const status = (await reports(replica.node))?.replicas.find(
-      ({ name, version }) => name === running.name && version === running.version,
-    );
-    const standing = this.#standing(replica.node, running);
+    const report = await reports(replica.node);
+    const status = report?.replicas.find(({ name, version }) => name === running.name && version === running.version);
+    const isRefusing = report !== undefined && report.refusal !== null;
+    const standing = isRefusing ? 'forbidden' : this.#standing(replica.node, running);
     return {
       ...replica,
       standing,

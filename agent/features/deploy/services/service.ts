@@ -25,6 +25,8 @@ import { Scheduler } from './scheduler.ts';
 import { supervisorOf } from './supervisor.ts';
 import { listHistory, listServices } from './views.ts';
 import { VolumeLink } from './volume-link.ts';
+import { availabilityOf } from './availability.ts';
+import { MemoryKills } from './memory-kills.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -66,6 +68,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     folders.publish(local.report()).catch(ignoreLostQuorum),
   );
   platform.loop('loading images for failover', { every: LIMITS.preloadMs }, () => preloadImages(parts));
+  const kills = new MemoryKills();
+  platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () => kills.check());
   void health.loop("resuming this node's services").run(() => local.resume());
 
   /** What the node last published stands in if it does not respond. */
@@ -155,8 +159,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
     },
     drain: async (node) => [...holdingsOn(parts, node, await foldersOn(node)), ...(await handover.holdings(node))],
-    problems: () => problems.list(local.report()),
+    problems: () => [
+      ...problems.list(local.report()),
+      ...kills.problems(local.report().replicas.map(({ name }) => name)),
+    ],
     metrics: () => samples(local.report()),
+    availability: () => availabilityOf(parts),
     overview: () => overviewOf(records.all().length),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();

@@ -5,7 +5,7 @@ import { compareSnapshots, type Snapshot } from './snapshots.ts';
 
 export interface StandbyChoice {
   readonly count: number;
-  /** The current standbys that may stay, and those of them that have been offline for long. */
+  /** The current standbys that may stay, and those of them that give way to any candidate. */
   readonly current: readonly string[];
   readonly absent: readonly string[];
   /** Other nodes that can take a copy now, the best first. */
@@ -35,4 +35,12 @@ export function chooseSuccessor(set: VolumeSet, copies: readonly StandbyCopy[]):
       : [],
   );
   return recent.sort((a, b) => compareSnapshots(b.newest, a.newest) || (a.node < b.node ? -1 : 1))[0]?.node;
+}
+
+/**
+ * Whether the reachable voters keep a quorum without any one of the nodes that have the volumes. If not, a lease gains
+ * nothing when the holder fails, or stops the service when a standby does.
+ */
+export function canFailOver(nodes: readonly string[], reachableVoters: readonly string[], quorum: number): boolean {
+  return nodes.every((node) => reachableVoters.filter((voter) => voter !== node).length >= quorum);
 }

@@ -1,7 +1,7 @@
 /** The volume commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { parseMoment } from '#agent/cli/moment.ts';
-import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, notApproved, operationOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -89,6 +89,19 @@ const verbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./archive-command.ts')).importVolume(invocation, context),
   },
   {
+    name: 'recover',
+    summary: "bring back the volumes on a reinstalled node's old data disk",
+    description: 'Copies the volumes that the mesh lacks. The disk must be mounted, and its old folder stays.',
+    arguments: [{ form: '[service]', text: 'only this one, even if it has volumes; their present contents are kept' }],
+    options: [
+      { flags: '--on <node>', text: 'the node with the disk (default: this node)', complete: nodeNames },
+      dryRunOption,
+    ],
+    examples: [['robonet volume recover --on attic-pi --dry-run', 'lists what is on its disks']],
+    exits,
+    run: async (invocation, context) => (await import('./rescue-command.ts')).recoverVolumes(invocation, context),
+  },
+  {
     name: 'export',
     summary: 'write a volume to a tar file',
     arguments: [volume, { form: '<file>', text: 'a new file on this computer, or - for standard output' }],
@@ -121,5 +134,25 @@ export const commands: readonly CommandGroup[] = [
   {
     topic: 'Data and configuration',
     commands: [{ name: 'volume', summary: 'manage the data that follows a service', verbs }],
+  },
+  {
+    parent: 'node',
+    commands: [
+      {
+        name: 'take-over',
+        summary: 'continue the services of a dead node from their copies',
+        description:
+          'For a mesh with too few voters to fail over by itself. Switch the dead node off, and run this on a survivor. It shows what is lost, asks, and repairs the quorum if necessary.',
+        arguments: [nodeArgument],
+        options: [{ flags: '-y, --yes', text: 'confirm that the node is switched off' }, dryRunOption],
+        examples: [['robonet node take-over attic-pi', 'attic-pi is the dead node']],
+        exits: [
+          [EXIT.failed, 'it was refused, or a service has no usable copy'],
+          [EXIT.badInput, 'no such node'],
+          agentSilent,
+        ],
+        run: async (invocation, context) => (await import('./rescue-command.ts')).takeOverNode(invocation, context),
+      },
+    ],
   },
 ];

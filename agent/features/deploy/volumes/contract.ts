@@ -82,6 +82,32 @@ const report = z.object({
 });
 export type Report = z.infer<typeof report>;
 
+const renewal = z.object({
+  isPromised: z.boolean(),
+  /** The standby knows of a later holder. */
+  isSuperseded: z.boolean().optional(),
+  ticket: z.object({ port: z.int().min(1).max(65_535), seed: z.string().max(64) }).optional(),
+  snapshots: snapshots.nullable(),
+  failure: z.string().nullable(),
+  wall: z.number().optional(),
+});
+export type Renewal = z.infer<typeof renewal>;
+
+export const takeover = z.object({
+  moved: z.array(moved),
+  resumed: z.array(serviceName).describe('services on this node that waited for the lost one'),
+  skipped: z.array(z.object({ service: serviceName, reason: z.string() })),
+});
+export type Takeover = z.infer<typeof takeover>;
+
+export const foundVolumes = z.object({
+  service: serviceName,
+  volumes: z.array(volumeName),
+  folder: z.string(),
+  skipped: z.string().nullable().describe('why they are not recovered'),
+});
+export type FoundVolumes = z.infer<typeof foundVolumes>;
+
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
 const inventory = z.object({
@@ -96,6 +122,8 @@ export interface Demand {
   readonly volumes: Readonly<Record<string, { readonly copies?: number | undefined }>>;
   /** False if it is scaled to 0. */
   readonly isRunning: boolean;
+  /** Identities of the only nodes that may run it; empty for all. */
+  readonly on: readonly string[];
   /** The reachable nodes that can start it now. */
   readonly candidates: readonly string[];
   /** Whether a node may ever run it, even if it is offline or draining. */
@@ -107,6 +135,8 @@ export interface Volumes {
   serve(demandOf: (service: string) => Demand | undefined, onChange: () => void): void;
   /** The only node that may run the service. Undefined until its volumes have been created. */
   holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
+  /** Why no standby would take over if the holder failed now, or null. */
+  whyNoFailover(service: string): Promise<string | null>;
   /** Call while the service is not running, and start it at once. A string says what it waits for. Throws if the data is not here. */
   attach(service: string, volumes: Demand['volumes']): Promise<AttachedVolumes | string>;
 }
@@ -134,6 +164,22 @@ export const contract = {
       risk: 'write',
       input: z.strictObject({ volume: reference, to: nodeReference, acceptLoss: z.boolean().default(false), dryRun }),
       output: moved,
+    },
+    'volumes.take-over-from': {
+      summary:
+        'Declare that a node is switched off, and continue its services from the newest copies. A dry run needs no quorum.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ node: nodeReference, dryRun }),
+      output: takeover,
+    },
+    'volumes.recover': {
+      summary:
+        "Copy volumes from an earlier installation's folder on a node's disks: those that the mesh lacks, or one service's.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ on: nodeReference.optional(), service: serviceName.optional(), dryRun }),
+      output: z.array(foundVolumes),
     },
     'volumes.restore': {
       summary:
@@ -214,12 +260,7 @@ export const contract = {
         wall,
         isBroken: z.boolean(),
       }),
-      output: z.object({
-        isPromised: z.boolean(),
-        snapshots: snapshots.nullable(),
-        failure: z.string().nullable(),
-        wall: z.number().optional(),
-      }),
+      output: renewal,
     },
     'volumes.swap': {
       summary:
@@ -237,7 +278,7 @@ export const contract = {
     'volumes.take-over': {
       summary: 'Become the holder with the copy on this node.',
       access: 'work',
-      input: ofService.extend({ epoch: z.int() }),
+      input: ofService.extend({ epoch: z.int(), isHolderOff: z.boolean().optional() }),
       output: z.number(),
     },
   },
@@ -270,6 +311,13 @@ export const contract = {
       upload: 'bytes',
       output: z.object({ undo: z.string().nullable() }),
     },
+    'volumes.recover-here': {
+      summary: "Copy volumes from an earlier installation's folder on this node.",
+      access: 'work',
+      activity: 'files',
+      input: z.object({ service: serviceName.optional(), dryRun }),
+      output: foundVolumes,
+    },
     'volumes.pack': {
       summary: 'A volume on this node as a tar archive.',
       access: 'work',
@@ -290,6 +338,8 @@ export const contract = {
     VOLUME_DAMAGED: "files in a node's copy of a volume fail their checksums",
     VOLUME_LAGGING: "a standby's copy of a volume is out of date",
     VOLUME_UNPROTECTED: 'a volume has no standby, although it has not opted out of copies',
+    VOLUME_FOUND: 'a disk has volumes of an earlier installation',
+    VOLUME_POOL_OUTDATED: "the sector size of a node's file system for volumes keeps it from receiving some snapshots",
     VOLUME_DISK_LOW: 'the disk that holds volumes is nearly full',
   },
 } as const satisfies Contract;

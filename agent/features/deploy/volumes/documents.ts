@@ -1,7 +1,7 @@
 /** What the volume commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { imported, moved, restored, snapshotView, volumeView } from './contract.ts';
+import { foundVolumes, takeover, imported, moved, restored, snapshotView, volumeView } from './contract.ts';
 
 export const documents = {
   'volume-list': documentOf('volume-list', { volumes: z.array(volumeView) }).describe('`volume list`, `volume show`'),
@@ -14,6 +14,10 @@ export const documents = {
   'volume-export': documentOf('volume-export', { file: z.string(), bytes: z.int() }).describe('`volume export`'),
   'volume-remove': documentOf('volume-remove', { service: z.string(), volumes: z.array(z.string()) }).describe(
     '`volume remove`',
+  ),
+  'volume-recover': documentOf('volume-recover', { found: z.array(foundVolumes) }).describe('`volume recover`'),
+  'node-take-over': documentOf('node-take-over', { ...takeover.shape, isQuorumRepaired: z.boolean() }).describe(
+    '`node take-over`',
   ),
   'volume-dismiss': documentOf('volume-dismiss', { service: z.string() }).describe('`volume dismiss`'),
 } as const;

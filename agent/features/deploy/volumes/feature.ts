@@ -2,6 +2,7 @@
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 import { missingSupport, REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { findOldFolders } from './old-folders.ts';
 
 const SUPPORT_CHECK_MS = 60_000;
 const SETS = 'trusted/sets/';
@@ -29,7 +30,14 @@ export const volumes: Feature = {
         wake();
     };
     announce();
-    platform.loop('looking for btrfs', { every: SUPPORT_CHECK_MS }, announce);
+    platform.loop(
+      'looking for btrfs',
+      { every: SUPPORT_CHECK_MS, wakeOn: [(again) => platform.liveSettings.onChange(/^tasks$/, again)] },
+      announce,
+    );
+    platform.loop('looking for old volumes', { every: SUPPORT_CHECK_MS, startNow: true }, async () => {
+      if ((await findOldFolders(platform)).length > 0) wake();
+    });
     check();
     return store.onChange(SETS, check);
   },

@@ -10,7 +10,7 @@ vi.mock('./folders.ts', () => ({
 }));
 
 /** The holder `a` after a restart in epoch 2, with a valid lease. Its standby `b` has not been asked yet. */
-function restarted(own, standby, pool = {}) {
+function restarted(own, standby, pool = {}, guard = {}) {
   const record = { epoch: 2, holder: 'a', standbys: ['b'], base: '1-9-0', waitMs: 0, volumes: { data: 'replicated' } };
   const members = [{ aid: 'b', name: 'attic', liveness: 'up' }];
   const open = vi.fn(async function* () {});
@@ -33,6 +33,8 @@ function restarted(own, standby, pool = {}) {
     parts: { platform, pool },
     lease: { hasWritten: () => true, mayStart: () => true, onPromised: vi.fn() },
     copy: { snapshots: own, lives: [2], load: vi.fn(), livePath: () => '/live', snapshot },
+    guard: { onResponse: vi.fn(), review: vi.fn(), supersededBy: vi.fn(), awaited: () => [], ...guard },
+    delegate: vi.fn(),
     disk: { run: (work) => work() },
     fence: { start, revoke: vi.fn(), unit: 'fence' },
     ...{ applyLease: vi.fn(), retireLives: vi.fn(), makeRoom: vi.fn(), write: vi.fn(), read },
@@ -80,4 +82,13 @@ test('an import takes its snapshot and replaces the volume only with a whole arc
   expect([own, replaceFolder.mock.calls, deleteFolders.mock.calls]).toEqual([['2-3-30'], [], [[['/live/.incoming']]]]);
   expect(await holder.unpack('data', false, [])).toBe('2-7-90');
   expect(replaceFolder).toHaveBeenCalledOnce();
+});
+
+test.each([
+  [{ supersededBy: () => 'b' }, 'its volumes were taken over, according to attic'],
+  [{ awaited: () => ['b'] }, 'waiting for attic to confirm that it has not taken over'],
+])('a holder with a valid lease does not start if a standby may have taken over', async (guard, reason) => {
+  const { holder } = restarted(['2-3-30'], ['2-3-30'], {}, guard);
+  await holder.askStandbys();
+  expect(await holder.attach({})).toBe(reason);
 });

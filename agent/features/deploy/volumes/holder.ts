@@ -18,6 +18,7 @@ import { canReplicate, isOnline, memberOf, nameOf } from './parts.ts';
 import { POOL } from './pool.ts';
 import { type VolumeSet, volumesOfKind } from './records.ts';
 import { Replicator } from './replicator.ts';
+import { demandFor, hasVotersForFailover } from './placement.ts';
 
 export const canMove = (record: VolumeSet): boolean => volumesOfKind(record, 'local').length === 0;
 const isReplicated = (record: VolumeSet): boolean => volumesOfKind(record, 'replicated').length > 0;
@@ -38,6 +39,10 @@ export class Holder {
   /** When all standbys last promised, and when that was last overdue. */
   #promisedAt = sinceBoot();
   #overdueAt = -Infinity;
+  /** When a standby was last offline. */
+  #offlineAt = -Infinity;
+  /** When each standby could last have run the service. */
+  readonly #fitAt = new Map<string, number>();
 
   constructor(set: LocalSet) {
     this.#set = set;
@@ -54,15 +59,19 @@ export class Holder {
     if ((await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) {
       lease.onPromised(entry, askedAt);
       this.#promisedAt = askedAt;
+      if (lease.hasWritten(entry.revision))
+        this.#set.delegate(new Map(entry.value.standbys.map((node) => [node, this.replicator.ticketOf(node)])));
     }
     this.#set.applyLease();
+    if (this.#set.record.epoch === this.epoch) this.#set.guard.review(this.#set.record, lease.isCurrent);
   }
 
   /** Keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
   async askQuorum(): Promise<void> {
     const { entry, lease } = this.#set;
     if (!lease.hasWaited(entry.value, sinceBoot())) return;
-    if (!lease.hasWritten(entry.revision) || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))
+    const isConfirmed = lease.hasWritten(entry.revision) && lease.isPinned === entry.value.isPinned;
+    if (!isConfirmed || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))
       await this.#set.write((record) => this.#wanted(record));
     else if (entry.value.isDegraded && !lease.isPinned) await this.#set.read();
   }
@@ -92,9 +101,9 @@ export class Holder {
 
   /** Leaves a node that drains, shuts down or may no longer run the service. */
   async follow(): Promise<void> {
-    const { parts, service, record, fence, self } = this.#set;
-    if ((parts.demandOf === undefined && !fence.isStopping) || this.activity !== null || record.waitMs > 0) return;
-    const demand = parts.demandOf?.(service);
+    const { parts, record, fence, self } = this.#set;
+    const demand = this.#demand();
+    if ((demand === undefined && !fence.isStopping) || this.activity !== null || record.waitMs > 0) return;
     const { isStopping } = fence;
     const lagOf = (node: string): number =>
       record.standbys.includes(node) ? this.replicator.statusOf(node).lagMs : Number.MAX_SAFE_INTEGER;
@@ -103,17 +112,20 @@ export class Holder {
         (node) => node !== self && canReplicate(parts, node) && (!isStopping || record.standbys.includes(node)),
       ) ?? [];
     const [to] = canMove(record) && isReplicated(record) ? others.sort((a, b) => lagOf(a) - lagOf(b)) : [];
-    const isUnfit = demand?.candidates.includes(self) === false && parts.platform.members.self().capabilities !== null;
+    const isExcluded =
+      demand?.candidates.includes(self) === false && parts.platform.members.self().capabilities !== null;
+    const isUnfit = isExcluded || !parts.platform.settings.tasks;
     const mustLeave = isStopping || (isUnfit && sinceBoot() - this.#moveFailedAt >= LIMITS.retryMs);
     try {
       if (mustLeave && to !== undefined) await this.handOver(to);
+      if (isStopping && to !== undefined) await this.#awaitSuccessor();
     } catch (error) {
       this.#moveFailedAt = sinceBoot();
       throw error;
     } finally {
+      const isUnused = parts.demandOf !== undefined && demand?.isRunning !== true;
       // A failed file system can be mounted again only when no service uses it.
-      const mayBeIdle =
-        (demand?.isRunning !== true || parts.pool.hasFailed) && this.#mayHaveFence && isReplicated(record);
+      const mayBeIdle = (isUnused || parts.pool.hasFailed) && this.#mayHaveFence && isReplicated(record);
       if (mayBeIdle) this.#mayHaveFence = await fence.isActive();
       const isIdle = mayBeIdle && this.#mayHaveFence;
       if (fence.isStopping || isIdle)
@@ -131,7 +143,7 @@ export class Holder {
         if (typeof paths === 'string') return paths;
         if (!isReplicated(this.#set.record)) return { paths };
         this.#requireNewest();
-        const isResumed = this.replicator.isResumed && !this.#set.lease.isPinned;
+        const isResumed = this.replicator.isResumed && canMove(this.#set.record);
         if (isResumed && !this.replicator.hasCompared && sinceBoot() - this.#createdAt < LIMITS.compareMs)
           return 'comparing its volumes with their copies';
         this.#set.applyLease();
@@ -264,38 +276,81 @@ export class Holder {
     const { lease, record } = this.#set;
     if (this.#isStopped || record.epoch !== this.epoch) return `its volumes are busy: ${this.activity ?? 'moving'}`;
     if (this.#set.fence.isStopping) return 'this node is shutting down';
+    const { guard, parts } = this.#set;
+    const successor = guard.supersededBy(record);
+    if (successor !== undefined) return `its volumes were taken over, according to ${nameOf(parts, successor)}`;
+    const [awaited] = guard.awaited({ ...record, isPinned: record.isPinned || lease.isPinned }, lease.isCurrent);
+    if (awaited !== undefined) return `waiting for ${nameOf(parts, awaited)} to confirm that it has not taken over`;
     if (lease.mayStart(record, sinceBoot())) return null;
     return record.waitMs > 0
       ? "waiting until the lease of its volumes' former holder has ended"
       : 'waiting for a quorum to confirm that this node holds its volumes';
   }
 
+  /** Undefined just after the agent's start, while the services feature may still connect. */
+  #demand(): Demand | undefined {
+    const { parts, service, record } = this.#set;
+    const mayConnect = parts.demandOf === undefined && sinceBoot() - this.#createdAt < LIMITS.compareMs;
+    return mayConnect ? undefined : demandFor(parts, service, record);
+  }
+
+  /** The new holder may need this node's vote to confirm its epoch and to be assigned the service. */
+  async #awaitSuccessor(): Promise<void> {
+    const { parts, record } = this.#set;
+    if (!hasVotersForFailover(parts, record)) await parts.platform.clock.sleep(LIMITS.roundMs + LIMITS.responseMsMax);
+  }
+
   #wanted(record: VolumeSet): VolumeSet {
-    const { parts, service, self } = this.#set;
-    const demand = parts.demandOf?.(service);
-    const copies = volumesOfKind(record, 'replicated').map((name) => demand?.volumes[name]?.copies ?? LIMITS.copies);
+    const { parts, self } = this.#set;
+    const demand = this.#demand();
+    const counts = volumesOfKind(record, 'replicated').map((name) => demand?.volumes[name]?.copies ?? LIMITS.copies);
+    const copies = Math.max(1, ...counts);
+    const standbys = this.#chooseStandbys(record, demand, copies - 1);
+    // A holder whose disk has failed serves nothing, but still votes.
+    const mayFailOver =
+      this.replicator.brokenSince !== undefined || hasVotersForFailover(parts, { holder: self, standbys });
+    const isPinned = standbys.length === 0 || !canMove(record) || !mayFailOver;
+    return {
+      ...record,
+      ...(demand !== undefined && copies > 1 && { policy: { on: demand.on, copies } }),
+      standbys,
+      waitMs: 0,
+      isPinned,
+      isDegraded: this.#isDegraded(record, standbys) && !isPinned,
+      isPaused: parts.platform.signal.aborted,
+    };
+  }
+
+  #chooseStandbys(record: VolumeSet, demand: Demand | undefined, count: number): readonly string[] {
+    const { parts, self } = this.#set;
     const current = record.standbys.filter(
       (node) => memberOf(parts, node) !== undefined && demand?.allows(node) !== false,
     );
-    const standbys = chooseStandbys({
-      count: Math.max(1, ...copies) - 1,
-      current,
-      absent: current.filter(
-        (node) => !isOnline(parts, node) && this.replicator.statusOf(node).lagMs >= LIMITS.replaceMs,
-      ),
-      candidates:
-        demand?.candidates.filter(
-          (node) => node !== self && canReplicate(parts, node) && memberOf(parts, node)?.capabilities?.sleeps !== true,
-        ) ?? [],
-      target: this.#target,
-    });
-    const isPinned = standbys.length === 0 || !canMove(record);
+    const canRun = (node: string): boolean => demand?.candidates.includes(node) !== false && canReplicate(parts, node);
+    const givesWay = (node: string): boolean => {
+      if (!isOnline(parts, node)) return this.replicator.statusOf(node).lagMs >= LIMITS.replaceMs;
+      // A node that is hot or has just started is not worth a whole new copy.
+      const since = canRun(node) ? sinceBoot() : (this.#fitAt.get(node) ?? this.#createdAt);
+      this.#fitAt.set(node, since);
+      return memberOf(parts, node)?.capabilities?.drain !== undefined || sinceBoot() - since >= LIMITS.replaceMs;
+    };
+    const candidates = (demand?.candidates ?? []).filter(
+      (node) => node !== self && canRun(node) && memberOf(parts, node)?.capabilities?.sleeps !== true,
+    );
+    return chooseStandbys({ count, current, absent: current.filter(givesWay), candidates, target: this.#target });
+  }
+
+  /** A standby that was slow must promise steadily again. One that was offline counts from its first promise. */
+  #isDegraded(record: VolumeSet, standbys: readonly string[]): boolean {
     const now = sinceBoot();
-    if (now - this.#promisedAt > LIMITS.promiseMsMax || standbys.some((node) => !isOnline(parts, node)))
+    const isOffline = standbys.some((node) => !isOnline(this.#set.parts, node));
+    if (isOffline) this.#offlineAt = now;
+    if (isOffline || now - this.#promisedAt > LIMITS.promiseMsMax) {
       this.#overdueAt = now;
-    const isDegraded =
-      !isPinned && (this.#overdueAt === now || (record.isDegraded && now - this.#overdueAt < LIMITS.steadyMs));
-    return { ...record, standbys, waitMs: 0, isPinned, isDegraded, isPaused: parts.platform.signal.aborted };
+      return true;
+    }
+    const hasReturned = now - this.#offlineAt < LIMITS.steadyMs;
+    return record.isDegraded && !hasReturned && now - this.#overdueAt < LIMITS.steadyMs;
   }
 
   #requireNewest(): void {

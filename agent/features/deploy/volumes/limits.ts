@@ -21,6 +21,10 @@ export const VOLUME_LIMITS = {
   diskFailureMs: 10 * SECOND,
   /** After a restart, the holder waits this long for its standbys, in case they have newer data. */
   compareMs: 10 * SECOND,
+  /** After a reboot, a pinned holder whose standbys were offline before waits this long for them. */
+  rejoinMs: 30 * SECOND,
+  /** A standby takes over only after this time without a renewal, whatever its failure detector says. */
+  silenceMsMin: 5 * SECOND,
   /** A snapshot that a backup or an export has read is kept this much longer. */
   holdMs: MINUTE,
   /** A new holder waits this much longer than the lease, for the kill and for clocks that differ in rate. */

@@ -17,8 +17,9 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
     members: { self: () => self, list: () => [self] },
     state: { file: () => ({ isInUse: false }) },
     node: { record },
+    runDirectory: '/run/robonet',
   };
-  const set = new LocalSet({ platform, demandOf: () => ({ isRunning: true }) }, 'db', '1');
+  const set = new LocalSet({ platform, sets: { local: new Map() }, demandOf: () => ({ isRunning: true }) }, 'db', '1');
   const value = { holder: 'a', epoch: 1, waitMs: 0, isPinned: false };
   const applyAt = (now, change = () => undefined) => {
     clock.now = now;

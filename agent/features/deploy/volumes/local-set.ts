@@ -10,10 +10,12 @@ import { describeDamage } from './describe.ts';
 import { refused } from '#agent/lib/volumes/errors.ts';
 import { Lease, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { nameOf, type Parts } from './parts.ts';
+import { memberOf, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
 import type { VolumeSet } from './records.ts';
 import { newestOf } from './snapshots.ts';
+import { type Ticket, tokensOf } from './promise-server.ts';
+import { TakeoverGuard } from './takeover-guard.ts';
 
 export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
 
@@ -32,6 +34,7 @@ export class LocalSet {
   readonly lease: Lease;
   readonly fence: Fence;
   readonly copy: Copy;
+  readonly guard: TakeoverGuard;
   /** For everything that changes the copy or the folders. */
   readonly disk = new Semaphore(1);
   /** While it is set, the fence has no lease. */
@@ -46,6 +49,8 @@ export class LocalSet {
   readonly #writes = new Semaphore(1);
   readonly #pin: StateFile;
   #isPinSaved: boolean;
+  /** The tickets that the fence has, as text. */
+  #delegated: string | undefined;
 
   constructor(parts: Parts, service: string, id: string) {
     const { platform, pool } = parts;
@@ -57,6 +62,7 @@ export class LocalSet {
     this.#isPinSaved = this.#pin.isInUse && this.#pin.readJson((json) => z.string().parse(json)).value === this.self;
     this.lease = new Lease(this.self, this.#isPinSaved);
     this.fence = new Fence(platform.runDirectory, service);
+    this.guard = new TakeoverGuard(parts, id);
     this.copy = new Copy(pool, folderNameOf(service, id));
   }
 
@@ -121,6 +127,7 @@ export class LocalSet {
         throw refused(`this node does not hold the volumes of ${this.service}`);
       const next = { ...change(value), waitMs: 0 };
       const askedAt = sinceBoot();
+      this.delegate(new Map());
       this.lease.beforeWrite(value, next, askedAt);
       this.applyLease();
       this.lease.onWritten({ value: next, revision: await this.swap(revision, next) }, askedAt);
@@ -135,13 +142,26 @@ export class LocalSet {
     return next;
   }
 
+  /** Lets the fence renew the lease through these standbys, which must be all of the record, or none. */
+  delegate(tickets: ReadonlyMap<string, Ticket | undefined>): void {
+    const reachable = [...tickets].flatMap(([node, ticket]) => {
+      const [, host] = /^(\d+(?:\.\d+){3}):\d+$/.exec(memberOf(this.parts, node)?.address ?? '') ?? [];
+      return ticket === undefined || host === undefined ? [] : [{ host, ...ticket }];
+    });
+    const all = reachable.length === tickets.size ? reachable : [];
+    const text = JSON.stringify(all);
+    if (text === this.#delegated || !hasSystemd()) return;
+    this.fence.setPromisers(
+      all.map(({ host, port, seed }) => ({ host, port, tokens: tokensOf(seed) })),
+      LIMITS.leaseMs,
+    );
+    this.#delegated = text;
+  }
+
   applyLease(): void {
-    const { deadline, isPinned } = this.lease;
-    // A fence that is stopping has no service left. It only holds up the shutdown, until the holder closes it.
-    if (deadline !== undefined && hasSystemd())
-      this.#setDeadline(
-        this.isClosed || this.#isRetiring ? 0 : this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline,
-      );
+    const { isPinned } = this.lease;
+    const deadline = this.#fenceDeadline();
+    if (deadline !== undefined && hasSystemd()) this.#setDeadline(deadline);
     if (isPinned === this.#isPinSaved) return;
     if (isPinned) this.#pin.writeJson(this.self);
     else this.#pin.remove();
@@ -181,6 +201,17 @@ export class LocalSet {
   forget(): void {
     if (hasSystemd()) this.fence.setDeadline(0);
     if (this.#isPinSaved) this.#pin.remove();
+    this.guard.forget();
+  }
+
+  #fenceDeadline(): number | undefined {
+    const { deadline } = this.lease;
+    const record = this.parts.sets.local.get(this.service)?.value;
+    if (record !== undefined && this.guard.supersededBy(record) !== undefined) return 0;
+    if (deadline === undefined) return undefined;
+    if (this.isClosed || this.#isRetiring) return 0;
+    // A fence that is stopping has no service left. It only holds up the shutdown, until the holder closes it.
+    return this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline;
   }
 
   /** The service's own log shows only a SIGKILL, so the timeline gives the reason. */
@@ -189,6 +220,10 @@ export class LocalSet {
     const now = sinceBoot();
     const earlier = this.#fencedAt;
     this.fence.setDeadline(deadline);
+    if (now >= earlier && deadline > 0 && now < this.fence.renewedUntil) {
+      this.#fencedAt = deadline;
+      return;
+    }
     this.#fencedAt = deadline > now ? deadline : Infinity;
     if (now < earlier || parts.demandOf?.(service)?.isRunning !== true) return;
     const text = `service ${service} was killed on ${nameOf(parts, this.self)}, which could not confirm in time that it still holds the volumes`;

@@ -9,12 +9,14 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Pool } from './pool.ts';
 import type { VolumeSet } from './records.ts';
 import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import type { PromiseServer } from './promise-server.ts';
 
 export interface Parts {
   readonly platform: Platform;
   readonly sets: FeatureStore<VolumeSet>;
   readonly pool: Pool;
   readonly changes: ChangeWatch;
+  readonly promises: PromiseServer;
   /** Undefined until the services feature has connected. */
   demandOf?: (service: string) => Demand | undefined;
 }
@@ -41,4 +43,10 @@ export async function reportOf(parts: Parts, node: string, service: string): Pro
       if (isFault(error)) return undefined;
       throw error;
     });
+}
+
+/** A member that is only suspected, or not heard of yet, is not absent. */
+export function isAbsent(parts: Parts, node: string): boolean {
+  const member = memberOf(parts, node);
+  return member === undefined || member.liveness === 'stopped' || parts.platform.members.hasFailed(node);
 }

@@ -11,14 +11,14 @@ import { isDiskFull } from '#core/node/full-disk.ts';
 import { unavailable } from '#agent/lib/volumes/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { missingSupport } from '#agent/lib/volumes/support.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { CONVERT, FORMAT, SECTOR_BYTES } from './pool-format.ts';
 
 /** Its parent is closed to other users, because a volume may hold set-user-ID files of any owner. */
 export const POOL = '/run/robonet-volumes/pool';
 const IMAGE = 'pool.img';
 /** ext4 allows no file of 16 TiB. */
 const IMAGE_BYTES_MAX = 15 * 2 ** 40;
-/** Each fsync writes several tree nodes. This is half the default, and still holds every extended attribute that ext4 can. */
-const NODE_BYTES = 8_192;
 const MOUNT_LINE = new RegExp(`^(?:\\S+ ){4}${POOL} .* - btrfs \\S+ (ro|rw)`, 'm');
 
 /** An existing image is never formatted. Prints the file system's folder in sysfs. */
@@ -32,8 +32,7 @@ if ! mountpoint -q ${POOL}; then
     if [ ! -e "$image" ]; then
       rm -f "$image.new"; truncate -s 1M "$image.new"
       [ "$(stat -c %b "$image.new")" -lt 1024 ] || { rm "$image.new"; echo "the disk of $folder has no sparse files; format it as ext4" >&2; exit 1; }
-      page=$(getconf PAGESIZE)
-      truncate -s "$size" "$image.new"; mkfs.btrfs -q -m single -n $((page > ${String(NODE_BYTES)} ? page : ${String(NODE_BYTES)})) "$image.new" >/dev/null
+      truncate -s "$size" "$image.new"; ${FORMAT}
       sync "$image.new"; mv "$image.new" "$image"; sync "$folder"
     fi
     mount -t btrfs -o loop,noatime,nodev,discard=async "$image" ${POOL}
@@ -100,6 +99,13 @@ export class Pool {
   /** Other files have filled the disk. Writes to a volume then fail at random, and btrfs may stay writable. */
   get isDiskFull(): boolean {
     return this.#opened !== undefined && existsSync(this.#opened) && isDiskFull(this.#opened);
+  }
+
+  /** Such an image is converted before its next mount. A btrfs disk is not. */
+  get hasLargeSectors(): boolean {
+    if (this.sysfs === undefined || this.#opened === undefined || !existsSync(join(this.#opened, IMAGE))) return false;
+    const file = join(this.sysfs, 'sectorsize');
+    return existsSync(file) && Number(readFileSync(file, 'latin1')) > SECTOR_BYTES;
   }
 
   /** Failed reads and checksums since the file system was made. Linux before 5.14 does not tell. */
@@ -176,6 +182,11 @@ export class Pool {
   async #mountAndGrow(folder: string): Promise<void> {
     const missing = missingSupport();
     if (missing !== null) throw new Error(missing);
+    const image = join(folder, IMAGE);
+    if (mountState() === undefined && existsSync(image))
+      await runAsRoot({ script: CONVERT, words: [image, POOL] }).catch((error: unknown) =>
+        this.#platform.log('warning', `${image} was not converted to 4 KiB sectors: ${messageOf(error)}`),
+      );
     const { backedBytes, reserveBytes } = await diskOf(folder);
     this.sysfs =
       (await runAsRoot({ script: OPEN, words: [folder, String(backedBytes), String(2 * reserveBytes)] })) || undefined;

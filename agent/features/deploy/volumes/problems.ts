@@ -11,6 +11,7 @@ import type { LocalVolumes } from './local-volumes.ts';
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
+import { demandFor, hasVotersForFailover, takeOverCommand, usableCopies } from './placement.ts';
 
 export class Problems {
   readonly #parts: Parts;
@@ -18,9 +19,21 @@ export class Problems {
   /** Since when each service's holder has been unreachable. */
   readonly #offlineSince = new Map<string, number>();
 
+  /** For each service whose holder is in trouble, the name of the standby with the newest usable copy. */
+  readonly #newest = new Map<string, string | undefined>();
+
   constructor(parts: Parts, local: LocalVolumes) {
     this.#parts = parts;
     this.#local = local;
+  }
+
+  async compareCopies(): Promise<void> {
+    const parts = this.#parts;
+    for (const { set, holder } of this.#local.all()) {
+      const isInTrouble = !isOnline(parts, set.record.holder) || holder?.failure !== undefined || set.damage.length > 0;
+      const [copy] = isInTrouble ? await usableCopies(parts, set.service, set.record) : [];
+      this.#newest.set(set.service, copy && nameOf(parts, copy.node));
+    }
   }
 
   list(): readonly Problem[] {
@@ -36,7 +49,15 @@ export class Problems {
         scope: 'mesh',
       })),
     );
-    return [...ofMesh, ...this.#unavailable(), ...this.#damaged(), ...this.#lagging(), ...this.#space()];
+    return [
+      ...ofMesh,
+      ...this.#guarded(),
+      ...this.#outdated(),
+      ...this.#unavailable(),
+      ...this.#damaged(),
+      ...this.#lagging(),
+      ...this.#space(),
+    ];
   }
 
   #lost(service: string, loss: Loss): Problem {
@@ -57,41 +78,94 @@ export class Problems {
     const now = parts.platform.clock.now().mono;
     const since = this.#offlineSince.get(service) ?? now;
     this.#offlineSince.delete(service);
-    if (isOnline(parts, record.holder) || isEmpty(record) || parts.demandOf?.(service)?.isRunning !== true) return [];
+    if (isOnline(parts, record.holder) || isEmpty(record)) return [];
     this.#offlineSince.set(service, since);
-    if (now - since < LIMITS.waitingGraceMs) return [];
-    const holder = nameOf(parts, record.holder);
+    if (now - since < (record.isPinned ? LIMITS.silenceMsMin : LIMITS.waitingGraceMs)) return [];
     if (memberOf(parts, record.holder) === undefined) return [this.#orphaned(service, record)];
-    const standby = record.isPinned ? undefined : record.standbys.find((node) => isOnline(parts, node));
+    const holder = nameOf(parts, record.holder);
+    const standby = canMove(record) ? this.#newest.get(service) : undefined;
+    const rescue =
+      record.isPinned || !hasVotersForFailover(parts, { holder: record.holder, standbys: [] })
+        ? `switch it off and run ${takeOverCommand(parts, record.holder)} on ${standby ?? ''}`
+        : `use the newest copy with \`robonet volume move ${service} --to ${standby ?? ''} --accept-loss\``;
+    const next = `Bring ${holder} back${standby === undefined ? '' : `, or ${rescue}`}.`;
+    if (parts.demandOf?.(service)?.isRunning !== true) {
+      const text = `the volumes of ${service}, which is not running, are on ${holder}, which is offline`;
+      return [{ code: 'VOLUME_WAITING', severity: 'warning', text, next }];
+    }
     const why =
       whyPinned(parts, service, record) ??
       (record.isPaused
         ? 'its agent stopped without handing them over'
         : 'no reachable copy is known to be recent enough');
-    const choice = `, or compare the copies with \`robonet volume list\` and run \`robonet volume move ${service} --to ${nameOf(parts, standby ?? '')} --accept-loss\``;
     const text = `service ${service} waits for ${holder}, which holds its volumes: ${why}`;
     return [
-      {
-        code: 'VOLUME_WAITING',
-        severity: 'critical',
-        text,
-        next: `Bring ${holder} back${standby === undefined ? '' : choice}.`,
-      },
+      { code: 'VOLUME_WAITING', severity: now - since < LIMITS.waitingGraceMs ? 'warning' : 'critical', text, next },
     ];
   }
 
   #orphaned(service: string, { holder, standbys }: VolumeSet): Problem {
-    const standby = standbys.find((node) => memberOf(this.#parts, node) !== undefined);
-    const text = `service ${service} does not run: its volumes are on ${nameOf(this.#parts, holder)}, which is no longer a member`;
-    const next =
-      standby === undefined
-        ? `No member has a copy. Run \`robonet service stop ${service}\` and \`robonet volume remove ${service}\`, then restore a backup or import the data.`
-        : `Use a copy with \`robonet volume move ${service} --to ${nameOf(this.#parts, standby)} --accept-loss\`.`;
-    return { code: 'VOLUME_WAITING', severity: 'critical', text, next };
+    const parts = this.#parts;
+    const text = `service ${service} does not run: its volumes are on ${nameOf(parts, holder)}, which is no longer a member`;
+    const problem = { code: 'VOLUME_WAITING', severity: 'critical', text } as const;
+    const newest = this.#newest.get(service);
+    if (newest !== undefined)
+      return {
+        ...problem,
+        next: `Use the newest copy with \`robonet volume move ${service} --to ${newest} --accept-loss\`.`,
+      };
+    const standby = standbys.find((node) => memberOf(parts, node) !== undefined);
+    if (standby !== undefined)
+      return {
+        ...problem,
+        next: `${nameOf(parts, standby)} has a copy, but cannot use it now. See \`robonet volume show ${service}\`.`,
+      };
+    const next = `No member has a copy. Mount the old data disk on a node, and run \`robonet volume recover --on NODE\`. If that disk is lost too, see "A reinstalled node" in the guide to volumes.`;
+    return { ...problem, next };
+  }
+
+  #guarded(): readonly Problem[] {
+    const parts = this.#parts;
+    return this.#local.all().flatMap(({ set: { service, record, guard, lease }, holder }): Problem[] => {
+      if (holder === undefined) return [];
+      const problem = { code: 'VOLUME_WAITING', severity: 'critical', subject: service } as const;
+      const successor = guard.supersededBy(record);
+      if (successor !== undefined && record.isPinned) {
+        const name = nameOf(parts, successor);
+        const text = `service ${service} does not run here, because ${name} reports that its volumes were taken over`;
+        return [
+          {
+            ...problem,
+            text,
+            next: `If you repaired the quorum, run \`robonet voters follow ${name}\` on ${nameOf(parts, record.holder)}.`,
+          },
+        ];
+      }
+      const [awaited] = guard.awaited(record, lease.isCurrent);
+      if (awaited === undefined || !guard.isOverdue) return [];
+      const name = nameOf(parts, awaited);
+      const text = `service ${service} waits for ${name}, which may have taken over while this node was off`;
+      return [
+        {
+          ...problem,
+          text,
+          next: `Bring ${name} back, or switch it off and run ${takeOverCommand(parts, awaited)} on ${nameOf(parts, record.holder)}.`,
+        },
+      ];
+    });
+  }
+
+  #outdated(): readonly Problem[] {
+    const { pool, platform } = this.#parts;
+    if (!pool.hasLargeSectors) return [];
+    const text = 'its file system for volumes has sectors over 4 KiB, and cannot receive copied files from other nodes';
+    const next = `Keep as much space free as the volumes use, and run \`robonet reboot --on ${platform.members.self().name}\`, which converts it.`;
+    return [{ code: 'VOLUME_POOL_OUTDATED', severity: 'warning', text, next }];
   }
 
   #unprotected(service: string, record: VolumeSet): readonly Problem[] {
-    const wanted = Object.entries(this.#parts.demandOf?.(service)?.volumes ?? {});
+    const demand = demandFor(this.#parts, service, record);
+    const wanted = Object.entries(demand.volumes);
     const single = wanted.filter(
       ([name, { copies }]) =>
         copies !== 1 && (record.volumes[name] === 'local' || (name in record.volumes && record.standbys.length === 0)),
@@ -99,11 +173,9 @@ export class Problems {
     if (single.length === 0 || memberOf(this.#parts, record.holder) === undefined) return [];
     const names = single.map(([name]) => `${service}/${name}`).join(', ');
     const text = `${nameOf(this.#parts, record.holder)} has the only copy of ${names}: ${whyPinned(this.#parts, service, record) ?? ''}`;
-    const allowed = this.#parts.platform.members
-      .list()
-      .filter(({ aid }) => this.#parts.demandOf?.(service)?.allows(aid) === true);
+    const allowed = this.#parts.platform.members.list().filter(({ aid }) => demand.allows(aid));
     const next =
-      allowed.length > 1
+      allowed.length > 1 && demand.isRunning
         ? `Install btrfs-progs on at least two nodes that may run it, and run \`robonet service update ${service} --restart\`.`
         : 'Let a second node run the service, or schedule a backup with `robonet store backup`.';
     return [{ code: 'VOLUME_UNPROTECTED', severity: 'notice', text, next }];
@@ -118,9 +190,10 @@ export class Problems {
         return [];
       const { text, next: cure = `See \`robonet volume show ${service}\`.` } = holder.failure;
       const hasChoice = record.standbys.length > 0 && !record.isPinned && !cure.includes('--accept-loss');
-      const next = hasChoice
+      const advice = hasChoice
         ? `${cure} Or use a copy with \`robonet volume move ${service} --to NODE --accept-loss\`.`
         : cure;
+      const next = advice.replace('--to NODE', `--to ${this.#newest.get(service) ?? 'NODE'}`);
       return [
         {
           code: 'VOLUME_UNAVAILABLE',
@@ -143,11 +216,11 @@ export class Problems {
       };
       const disk = 'If this recurs, replace the disk.';
       if (holder === undefined) return [{ ...base, severity: 'warning', next: `The holder sends a new copy. ${disk}` }];
-      const standby = record.isPinned ? undefined : record.standbys.find((node) => isOnline(this.#parts, node));
+      const standby = canMove(record) ? this.#newest.get(service) : undefined;
       const cure =
         standby === undefined
           ? `Restore a backup with \`robonet store restore --from FOLDER --volume ${service}\`, or delete or replace the damaged files.`
-          : `Use another copy with \`robonet volume move ${service} --to ${nameOf(this.#parts, standby)}\`; this one is then replaced.`;
+          : `Use another copy with \`robonet volume move ${service} --to ${standby}\`; this one is then replaced.`;
       return [{ ...base, severity: 'critical', next: `${cure} ${disk}` }];
     });
   }
@@ -198,8 +271,7 @@ export class Problems {
 export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
   return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
     if (value.holder !== node || isEmpty(value)) return [];
-    const isInUse = parts.demandOf?.(name) !== undefined;
-    if (isInUse && canMove(value) && value.standbys.length > 0)
+    if (canMove(value) && value.standbys.length > 0)
       return [
         {
           kind: 'volume',
@@ -209,7 +281,7 @@ export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
           next: `Run \`robonet volume show ${name}\`.`,
         },
       ];
-    const text = `the volumes of ${name} stay on ${nameOf(parts, node)}: ${isInUse ? (whyPinned(parts, name, value) ?? '') : 'the service is stopped'}`;
+    const text = `the volumes of ${name} stay on ${nameOf(parts, node)}: ${whyPinned(parts, name, value) ?? ''}`;
     return [
       {
         kind: 'volume',

@@ -31,7 +31,7 @@ export const volumeSet = z.object({
   standbys: z.array(z.string()).readonly(),
   /** How long an earlier holder may still write, from when the new one learns of this record. The holder then sets it to 0. */
   waitMs: z.int().min(0),
-  /** No standby may take over, so the holder needs no lease. */
+  /** No standby may take over unless the owner declares the holder off, so the holder needs no lease. */
   isPinned: z.boolean(),
   /** The holder's agent has stopped in order, and has the longer lease. */
   isPaused: z.boolean(),
@@ -39,6 +39,8 @@ export const volumeSet = z.object({
   isDegraded: z.boolean(),
   /** The volumes that exist. One that is listed here is never created again. */
   volumes: z.record(volumeName, volumeKind),
+  /** What the service last asked for, which still holds after it is stopped. An empty `on` allows all nodes. */
+  policy: z.object({ on: z.array(z.string()).readonly(), copies: z.int().min(1) }).optional(),
   /** Of the last takeover and of those before it, until they are dismissed. */
   loss: loss.nullable(),
   earlierLosses: z.array(loss).readonly().optional(),

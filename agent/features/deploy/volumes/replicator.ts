@@ -11,6 +11,7 @@ import type { LocalSet } from './local-set.ts';
 import { isOnline } from './parts.ts';
 import { volumesOfKind } from './records.ts';
 import { historyOf, isAhead, type Label, newestOf } from './snapshots.ts';
+import type { Ticket } from './promise-server.ts';
 
 const CLOCK_TOLERANCE_MS = 5 * SECOND;
 
@@ -31,6 +32,7 @@ interface Peer {
   clockBase?: number | undefined;
   /** Why it cannot use its copy. */
   diskFailure?: string | null;
+  ticket?: Ticket | undefined;
 }
 
 /** After this many failures in a row, the standby's parent snapshot may be the cause. */
@@ -108,7 +110,9 @@ export class Replicator {
   /** Call once the copy is loaded. A standby whose copy is newer than this node's shows that this node's disk has lost data. */
   standbyAhead(): string | undefined {
     this.#note(this.#set.self, this.#set.copy.snapshots);
-    return this.#set.record.standbys.find((node) => this.#isAhead(node));
+    const ahead = this.#set.record.standbys.filter((node) => this.#isAhead(node));
+    const newest = newestOf(ahead.flatMap((node) => this.#found.get(node) ?? []));
+    return ahead.find((node) => this.#found.get(node) === newest?.id);
   }
 
   /** Whether an earlier agent has taken snapshots in this epoch. */
@@ -138,9 +142,17 @@ export class Replicator {
       isBroken,
     };
     const before = peer.snapshots;
-    const { isPromised, snapshots, failure, wall } = await parts.platform.rpc.call(node, 'volumes.renew', request, {
-      timeoutMs: LIMITS.responseMsMax,
-    });
+    const { isPromised, snapshots, failure, wall, isSuperseded, ticket } = await parts.platform.rpc.call(
+      node,
+      'volumes.renew',
+      request,
+      {
+        timeoutMs: LIMITS.responseMsMax,
+      },
+    );
+    const { record, guard } = this.#set;
+    if (record.epoch === this.#epoch) guard.onResponse(record, node, isSuperseded === true);
+    peer.ticket = ticket;
     peer.diskFailure = failure;
     peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();
     if (snapshots !== null) this.#note(node, snapshots);
@@ -149,6 +161,11 @@ export class Replicator {
     if (newest !== undefined && snapshots?.includes(newest.id) === true)
       peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
     return isPromised;
+  }
+
+  /** From the standby's last promise. */
+  ticketOf(node: string): Ticket | undefined {
+    return this.#peer(node).ticket;
   }
 
   /** Starts the transfers that are due. Their failures show in `statusOf`. */

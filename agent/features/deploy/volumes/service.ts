@@ -17,12 +17,21 @@ import { swapFor } from './record-writes.ts';
 import { isEmpty, KEYS, volumeSet } from './records.ts';
 import { Requests } from './requests.ts';
 import { checkRights, protectImport } from './rights.ts';
-import { find, inventoryOf, listSnapshots, listVolumes } from './views.ts';
+import { find, inventoryOf, listSnapshots, listVolumes, whyNoFailover } from './views.ts';
+import { PromiseServer } from './promise-server.ts';
+import { Recovery } from './recovery.ts';
+import { takeOverFrom } from './takeover.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
   const pool = new Pool(platform);
-  const parts: Parts = { platform, sets: store.at(KEYS.sets, volumeSet), pool, changes: new ChangeWatch(pool) };
+  const parts: Parts = {
+    platform,
+    sets: store.at(KEYS.sets, volumeSet),
+    pool,
+    changes: new ChangeWatch(pool),
+    promises: new PromiseServer(platform),
+  };
   const local = new LocalVolumes(parts);
   const problems = new Problems(parts, local);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
@@ -30,6 +39,9 @@ export function start(platform: Platform): Service<'volumes'> {
   platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
   platform.loop('measuring the space for volumes', { every: LIMITS.spaceCheckMs }, () => pool.maintain());
   platform.loop('deleting removed volumes', { every: LIMITS.roundMs }, () => local.deleteRemoved());
+  platform.loop('comparing the copies of volumes', { every: LIMITS.roundMs }, () => problems.compareCopies());
+  const recovery = new Recovery(parts, local);
+  platform.loop('offering old volumes', { every: LIMITS.spaceCheckMs, startNow: true }, () => recovery.scan());
   const integrity = new Integrity(parts);
   platform.loop('reading volumes to find damage', { every: LIMITS.spaceCheckMs }, () =>
     integrity.round(local.all().map(({ set }) => set)),
@@ -53,6 +65,23 @@ export function start(platform: Platform): Service<'volumes'> {
         if (!input.dryRun) await protectImport(parts, input.volume, context.principal);
         return requests.import(input, context.body);
       },
+      'volumes.take-over-from': (input, { principal }) =>
+        takeOverFrom(
+          parts,
+          local.all().map(({ set }) => set),
+          input,
+          principal,
+        ),
+      'volumes.recover': async ({ on = members.self().aid, service, dryRun }, { principal, signal }) => {
+        const { streams } = platform.as(principal);
+        const planned = await Array.fromAsync(
+          streams.open(on, 'volumes.recover-here', { service, dryRun: true }, { signal }),
+        );
+        if (dryRun) return planned;
+        for (const each of planned)
+          if (each.skipped === null) await protectImport(parts, `${each.service}/`, principal);
+        return Array.fromAsync(streams.open(on, 'volumes.recover-here', { service, dryRun }, { signal }));
+      },
       'volumes.export': (input, context) => permitted('export', input.volume, context).export(input),
       'volumes.remove': (input, context) => new Requests(parts, context).remove(input),
       'volumes.dismiss': (input, context) => new Requests(parts, context).dismiss(input),
@@ -62,7 +91,7 @@ export function start(platform: Platform): Service<'volumes'> {
       'volumes.renew': (input, { from }) => local.get(input.service).standby.renew(from, input),
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
-      'volumes.take-over': ({ service, epoch }) => local.get(service).standby.takeOver(epoch),
+      'volumes.take-over': ({ service, epoch, isHolderOff }) => local.get(service).standby.takeOver(epoch, isHolderOff),
     },
     streams: {
       async *'volumes.receive'(input, { from, upload }) {
@@ -82,6 +111,9 @@ export function start(platform: Platform): Service<'volumes'> {
         await local.holder(service).abandonLost();
         yield { undo: await local.holder(service).unpack(name, isLocal, upload) };
       },
+      async *'volumes.recover-here'({ service, dryRun }, { principal }) {
+        yield* await recovery.recover(service, dryRun, principal);
+      },
       async *'volumes.pack'({ service, name, snapshot }) {
         const { set, holder } = local.get(service);
         if (snapshot === undefined) yield* local.holder(service).pack(name);
@@ -97,6 +129,7 @@ export function start(platform: Platform): Service<'volumes'> {
         const record = parts.sets.local.get(service)?.value;
         return record === undefined || isEmpty(record) ? undefined : { node: record.holder, canMove: canMove(record) };
       },
+      whyNoFailover: (service) => whyNoFailover(parts, service),
       attach: async (service, volumes) => {
         await local.create(service).catch(ignoreLostQuorum);
         const sides = local.find(service);
@@ -105,7 +138,7 @@ export function start(platform: Platform): Service<'volumes'> {
       },
     },
     drain: (node) => holdingsOn(parts, node),
-    problems: () => problems.list(),
+    problems: () => [...problems.list(), ...recovery.problems()],
     metrics: () => samples(parts, local),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();

@@ -2,7 +2,10 @@ import { expect, test, vi } from 'vitest';
 import { Standby } from './standby.ts';
 
 /** The standby `b` of the holder `a` in epoch 2. */
-function standbyOf(changes = {}, { members = ['a', 'b', 'c'], snapshots = ['2-1-10'], freeBytes = 1_000 } = {}) {
+function standbyOf(
+  changes = {},
+  { members = ['a', 'b', 'c'], snapshots = ['2-1-10'], freeBytes = 1_000, hasFailed = true } = {},
+) {
   const record = {
     epoch: 2,
     holder: 'a',
@@ -13,6 +16,7 @@ function standbyOf(changes = {}, { members = ['a', 'b', 'c'], snapshots = ['2-1-
     isPaused: false,
     isDegraded: false,
     loss: null,
+    volumes: { data: 'replicated' },
     ...changes,
   };
   const entry = { value: record, revision: 7 };
@@ -30,10 +34,11 @@ function standbyOf(changes = {}, { members = ['a', 'b', 'c'], snapshots = ['2-1-
     entry,
     read: async () => entry,
     swap,
+    guard: { confirm: vi.fn() },
     recheckDamage: vi.fn(),
     parts: {
       platform: {
-        members: { list: () => members.map((aid) => ({ aid, name: aid })) },
+        members: { list: () => members.map((aid) => ({ aid, name: aid })), hasFailed: () => hasFailed },
         clock: { now: () => ({ wall: 60_000 }) },
         node: { record: vi.fn(), credentials: { findRemoved: () => undefined } },
       },
@@ -108,4 +113,11 @@ test('a standby takes over a pinned volume once its holder is no member', async 
   const { standby, swap } = standbyOf({ isPinned: true }, { members: ['b', 'c'] });
   await standby.takeOver(2);
   expect(swap.mock.calls).toMatchObject([[7, { holder: 'b', epoch: 3, base: '2-1-10', isPinned: false }]]);
+});
+
+test("the owner's word overrides a pin only if the holder is down and every volume has a copy", async () => {
+  const takeOver = (changes, options) => standbyOf({ isPinned: true, ...changes }, options).standby.takeOver(2, true);
+  await expect(takeOver({}, { hasFailed: false })).rejects.toThrow('may still be running');
+  await expect(takeOver({ volumes: { media: 'local' } })).rejects.toThrow('is pinned');
+  expect(await takeOver({})).toBe(10_000);
 });

@@ -7,8 +7,11 @@ import { refused } from '#agent/lib/volumes/errors.ts';
 import { takenOver, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { canReplicate, memberOf, nameOf, reportOf } from './parts.ts';
+import { canReplicate, isAbsent, memberOf, nameOf, reportOf } from './parts.ts';
 import { newestOf, parseSnapshot } from './snapshots.ts';
+import type { Renewal } from './contract.ts';
+import { takeOverCommand } from './placement.ts';
+import { volumesOfKind } from './records.ts';
 
 const SPACE_CHECK_BYTES = 16 * 1_024 * 1_024;
 
@@ -48,8 +51,8 @@ export class Standby {
   renew(
     from: string,
     request: Announced & { readonly revision: number; readonly newest: string | null; readonly isBroken: boolean },
-  ): { isPromised: boolean; snapshots: readonly string[] | null; failure: string | null; wall: number } {
-    const { entry, lease, copy, damage, parts } = this.#set;
+  ): Renewal {
+    const { entry, lease, copy, damage, parts, guard, service } = this.#set;
     const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
     if (isFromHolder) this.#silentRevision = undefined;
     if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
@@ -57,8 +60,17 @@ export class Standby {
     // A damaged copy offers no parent, and so gets a whole snapshot.
     const snapshots =
       isFromHolder && copy.isLoaded && this.#failure === null ? (damage.length === 0 ? copy.snapshots : []) : null;
+    const promise = (): boolean => {
+      const own = parts.sets.local.get(service);
+      return own !== undefined && lease.promise(own, from, request.revision, sinceBoot());
+    };
+    const isPromised = promise();
+    if (isFromHolder) guard.confirm();
     return {
-      isPromised: lease.promise(entry, from, request.revision, sinceBoot()),
+      isPromised,
+      isSuperseded: entry.value.holder !== from && entry.value.epoch >= request.epoch,
+      ticket:
+        isPromised && !entry.value.isPinned ? parts.promises.issue(service, request.revision, promise) : undefined,
       snapshots,
       failure: this.#failure,
       wall: parts.platform.clock.now().wall,
@@ -127,8 +139,8 @@ export class Standby {
     if (this.#isHolderLost() && (await this.#successor()) === self) await this.takeOver(epoch);
   }
 
-  /** Returns the time after which changes are lost. */
-  takeOver(epoch: number): Promise<number> {
+  /** Returns the time after which changes are lost. `isHolderOff` is the owner's word, which overrides a pin. */
+  takeOver(epoch: number, isHolderOff = false): Promise<number> {
     const { parts, copy, disk, self, service } = this.#set;
     this.#receiving?.abort(new Error('this node takes over'));
     return disk.run(async () => {
@@ -140,17 +152,14 @@ export class Standby {
       if (value.epoch !== epoch) throw refused(`the volumes of ${service} have just moved to ${holder}`);
       if (newest === undefined || !value.standbys.includes(self))
         throw refused(`${name} has no copy of the volumes of ${service}`);
-      if (value.isPinned && memberOf(parts, value.holder) !== undefined)
-        throw refused(
-          `${service} is pinned to ${holder}, and may still be running there`,
-          `If that node is gone for good, run \`robonet node forget ${holder}\` first.`,
-        );
+      if (value.isPinned && memberOf(parts, value.holder) !== undefined) this.#requireOverride(isHolderOff);
       const { wall } = parts.platform.clock.now();
       const ageMs = this.ageMs === null ? Math.max(0, wall - newest.at) : this.ageMs + LIMITS.transitMs;
       const since = this.ageMs === null ? newest.at : (this.#matched?.wall ?? wall - ageMs);
       const next = takenOver(value, self, newest.id);
       // The former holder may write until its lease ends.
       const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - this.#set.lease.beforeTakeover(value, sinceBoot()));
+      this.#set.guard.confirm();
       await this.#set.swap(revision, withLoss(next, { node: value.holder, since, maxMs }));
       parts.platform.node.record({
         code: 'VOLUME_MOVED',
@@ -161,14 +170,26 @@ export class Standby {
     });
   }
 
+  #requireOverride(isHolderOff: boolean): void {
+    const { parts, service, record } = this.#set;
+    const holder = nameOf(parts, record.holder);
+    const text = `${service} is pinned to ${holder}, and may still be running there`;
+    if (volumesOfKind(record, 'local').length > 0)
+      throw refused(text, `If that node is gone for good, run \`robonet node forget ${holder}\` first.`);
+    if (!isHolderOff || !isAbsent(parts, record.holder))
+      throw refused(text, `Switch ${holder} off, and run ${takeOverCommand(parts, record.holder)}.`);
+  }
+
   #isHolderLost(): boolean {
     const { value, revision } = this.#set.entry;
     return this.#brokenEpoch === value.epoch || this.#silentRevision === revision || this.#isHolderDown();
   }
 
   #isHolderDown(): boolean {
-    const { parts, record } = this.#set;
-    return memberOf(parts, record.holder) === undefined || parts.platform.members.hasFailed(record.holder);
+    const { parts, record, lease } = this.#set;
+    if (memberOf(parts, record.holder) === undefined) return true;
+    // The fence of a holder whose agent waits for its disk still renews the lease.
+    return parts.platform.members.hasFailed(record.holder) && lease.silenceMs(sinceBoot()) >= LIMITS.silenceMsMin;
   }
 
   /**

@@ -2,10 +2,13 @@
 import { isFault } from '#core/errors/fault.ts';
 import type { Inventory, SnapshotView, VolumeView } from './contract.ts';
 import { notFound } from '#agent/lib/volumes/errors.ts';
-import { canMove } from './holder.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
 import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';
 import { compareSnapshots, newestOf, parseSnapshot } from './snapshots.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { hasVotersForFailover, usableCopies } from './placement.ts';
+
+const TOO_FEW_VOTERS = 'too few voters are online for an automatic failover';
 
 export interface Found {
   readonly service: string;
@@ -49,15 +52,28 @@ export function find(parts: Parts, reference: string): Found {
 /** Why no standby can take over, or null. */
 export function whyPinned(parts: Parts, service: string, record: VolumeSet): string | null {
   const [local] = volumesOfKind(record, 'local');
-  if (local === undefined && record.standbys.length > 0) return null;
+  if (local === undefined && record.standbys.length > 0) return record.isPinned ? TOO_FEW_VOTERS : null;
   if (local === undefined)
     return parts.demandOf?.(service) === undefined
-      ? 'standbys are chosen when a service uses the volume'
+      ? 'no other verified node with btrfs-progs and systemd may keep a copy'
       : 'no other node with btrfs-progs and systemd may run the service';
   if (parts.demandOf?.(service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
   return canReplicate(parts, record.holder)
     ? `${local} is local until the service restarts and btrfs can be mounted`
     : `${local} is local, because ${nameOf(parts, record.holder)} lacks btrfs-progs or systemd`;
+}
+
+export async function whyNoFailover(parts: Parts, service: string): Promise<string | null> {
+  const record = parts.sets.local.get(service)?.value;
+  if (record === undefined) return 'its volumes do not exist yet';
+  const pinned = whyPinned(parts, service, record);
+  if (pinned !== null && pinned !== TOO_FEW_VOTERS) return pinned;
+  const copy = (await usableCopies(parts, service, record)).find(
+    ({ ageMs }) => (ageMs ?? Infinity) <= LIMITS.takeoverAgeMsMax,
+  );
+  if (copy === undefined) return 'no reachable node that can run it has a recent copy';
+  if (pinned === null && hasVotersForFailover(parts, record)) return null;
+  return `${TOO_FEW_VOTERS}; ${nameOf(parts, copy.node)} has a copy, and takes over on your command`;
 }
 
 export async function listVolumes(parts: Parts, reference: string | undefined): Promise<VolumeView[]> {
@@ -107,7 +123,7 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     state:
       trouble !== null ? 'waiting' : activity !== null ? 'moving' : own?.damage === undefined ? 'ready' : 'damaged',
     detail: trouble ?? activity ?? own?.damage ?? null,
-    pinned: canMove(record) && record.standbys.length > 0 ? null : whyPinned(parts, service, record),
+    pinned: whyPinned(parts, service, record),
     copies: record.volumes[name] === 'local' ? [] : copies.toSorted((a, b) => a.node.localeCompare(b.node)),
     loss: record.loss && named(record.loss),
     earlierLosses: record.earlierLosses?.map(named) ?? [],

@@ -153,7 +153,7 @@ function quorumProblems(status: StatusView): readonly Problem[] {
         'critical',
         `only ${String(up)} of ${String(mesh.voters)} voters are reachable and ${String(mesh.quorum)} are needed: the mesh is read-only`,
         mesh.repairs.find(({ kind }) => kind === 'offered')?.next ??
-          'Bring a voter back online; local work continues meanwhile. If the voters are permanently lost, run `robonet voters repair`.',
+          'Bring a voter back online; until then no service can move or change. If the voters are permanently lost, run `robonet voters repair`.',
       ),
     );
   }

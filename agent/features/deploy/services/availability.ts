@@ -1,0 +1,57 @@
+/** Which failures of a single node each service survives now, for `status`. */
+import type { Availability } from '#agent/platform/feature.ts';
+import type { ServiceSpec } from './contract.ts';
+import { isSelected, type Reports } from './nodes.ts';
+import type { Parts } from './parts.ts';
+import { hasVolumes } from './volume-link.ts';
+
+/** Nodes that are asked whether they would take a service. */
+const ASKED_MAX = 4;
+
+export async function availabilityOf(parts: Parts): Promise<readonly Availability[]> {
+  const reports = parts.nodes.reports();
+  const wanted = parts.records.all().filter(({ value }) => value.spec.replicas > 0);
+  return Promise.all(wanted.map(({ key, value }) => describe(parts, key, value.spec, reports)));
+}
+
+async function describe(parts: Parts, service: string, spec: ServiceSpec, reports: Reports): Promise<Availability> {
+  const { platform, records, nodes } = parts;
+  const isHealthyOn = async ({ node }: { readonly node: string }): Promise<readonly string[]> => {
+    const replicas = (await reports(node))?.replicas ?? [];
+    return replicas.some(({ name, state }) => name === service && state === 'healthy') ? [node] : [];
+  };
+  const [host, second] = (await Promise.all(records.placementOf(service).replicas.map(isHealthyOn))).flat();
+  if (host === undefined) return { service, survives: [], text: 'is not healthy on any reachable node' };
+  const why = second === undefined ? await whyStopsWith(parts, host, { service, spec }, reports) : null;
+  const survives = platform.members.online().flatMap(({ aid, name }) => (why === null || aid !== host ? [name] : []));
+  if (why === null) return { service, survives, text: 'survives the failure of any one node' };
+  const others =
+    survives.length === 0
+      ? ''
+      : `survives the failure of ${survives.length > 1 ? 'another node' : survives.join()}, but `;
+  return { service, survives, text: `${others}stops if ${nodes.nameOf(host)} fails: ${why}` };
+}
+
+async function whyStopsWith(
+  { platform, records, nodes }: Parts,
+  host: string,
+  { service, spec }: { readonly service: string; readonly spec: ServiceSpec },
+  reports: Reports,
+): Promise<string | null> {
+  const others = platform.members.online().filter(({ aid }) => aid !== host);
+  if (others.length === 0) return 'no other node is online';
+  const allowed = others.filter((node) => isSelected(node, spec));
+  if (allowed.length === 0) return 'no other node that may run it is online';
+  const fitting = allowed.filter((node) => nodes.obstacles(node, service, spec).length === 0);
+  const refusal = await nodes.whyNone(
+    (fitting.length > 0 ? fitting : allowed).slice(0, ASKED_MAX),
+    service,
+    spec,
+    reports,
+  );
+  if (refusal !== null) return refusal;
+  if (records.foldersOn(host).some(({ name }) => name === service)) return 'it keeps data outside a volume';
+  if (hasVolumes(spec)) return (await platform.use('volumes')).whyNoFailover(service);
+  const keepsQuorum = others.filter(({ voter }) => voter).length >= (platform.node.ownStatus().mesh?.quorum ?? 1);
+  return keepsQuorum ? null : 'too few voters are online for an automatic failover';
+}

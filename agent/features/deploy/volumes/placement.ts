@@ -1,0 +1,68 @@
+/** Where a service's volumes may be kept, and whether they can fail over now. */
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { canFailOver } from './choices.ts';
+import type { Demand } from './contract.ts';
+import { canReplicate, isAbsent, memberOf, nameOf, type Parts, reportOf } from './parts.ts';
+import type { VolumeSet } from './records.ts';
+import { compareSnapshots, newestOf, type Snapshot } from './snapshots.ts';
+
+/** Volumes without a service keep its last policy. Their new copies go only to verified members. */
+export function demandFor(parts: Parts, service: string, record: VolumeSet): Demand {
+  const demand = parts.demandOf?.(service);
+  if (demand !== undefined) return demand;
+  const { on = [], copies } = record.policy ?? {};
+  const allows = (node: string): boolean =>
+    (on.length === 0 || on.includes(node)) && memberOf(parts, node)?.access?.rights.host !== false;
+  const isCandidate = ({ aid, access, capabilities }: NodeView): boolean => {
+    const hasCopy = aid === record.holder || record.standbys.includes(aid);
+    return allows(aid) && capabilities?.drain === undefined && (hasCopy || access?.admission === 'verified');
+  };
+  const volumes = Object.entries(record.volumes).map(
+    ([name, kind]) => [name, { copies: kind === 'local' ? 1 : copies }] as const,
+  );
+  return {
+    volumes: Object.fromEntries(volumes),
+    isRunning: false,
+    on,
+    candidates: parts.platform.members
+      .online()
+      .filter(isCandidate)
+      .map(({ aid }) => aid),
+    allows,
+  };
+}
+
+export function hasVotersForFailover(
+  parts: Parts,
+  { holder, standbys }: Pick<VolumeSet, 'holder' | 'standbys'>,
+): boolean {
+  const { members, node } = parts.platform;
+  const voters = members.list().filter(({ aid, voter }) => voter && !isAbsent(parts, aid));
+  return canFailOver(
+    [holder, ...standbys],
+    voters.map(({ aid }) => aid),
+    node.ownStatus().mesh?.quorum ?? 1,
+  );
+}
+
+export interface UsableCopy {
+  readonly node: string;
+  readonly newest: Snapshot;
+  readonly ageMs: number | null;
+}
+
+/** The intact copies on reachable standbys that can run the service, the newest first. */
+export async function usableCopies(parts: Parts, service: string, record: VolumeSet): Promise<readonly UsableCopy[]> {
+  const { candidates } = demandFor(parts, service, record);
+  const copyOn = async (node: string): Promise<UsableCopy[]> => {
+    const { snapshots = [], damage, isDiskFull, ageMs = null } = (await reportOf(parts, node, service)) ?? {};
+    const newest = newestOf(snapshots);
+    return newest === undefined || damage !== undefined || isDiskFull === true ? [] : [{ node, newest, ageMs }];
+  };
+  const standbys = record.standbys.filter((node) => candidates.includes(node) && canReplicate(parts, node));
+  const copies = (await Promise.all(standbys.map(copyOn))).flat();
+  return copies.sort((a, b) => compareSnapshots(b.newest, a.newest));
+}
+
+export const takeOverCommand = (parts: Parts, node: string): string =>
+  `\`robonet node take-over ${nameOf(parts, node)}\``;

@@ -1,0 +1,74 @@
+/**
+ * A standby's promises to the holder's fence, which asks for them over UDP while its agent waits for the disk. Requests
+ * and responses are single-use tokens, derived from a seed that the holder got over the encrypted link.
+ */
+import { createHmac, randomBytes } from 'node:crypto';
+import { createSocket, type Socket } from 'node:dgram';
+import type { Platform } from '#agent/platform/feature.ts';
+import { TOKEN_CHARACTERS, TOKEN_PAIRS, type TokenPair } from '#agent/platform/workloads/fence.ts';
+
+export interface Ticket {
+  readonly port: number;
+  readonly seed: string;
+}
+
+interface Issued {
+  readonly revision: number;
+  readonly seed: string;
+  /** The unused responses, by request. */
+  readonly tokens: Map<string, string>;
+  readonly promise: () => boolean;
+}
+
+export function tokensOf(seed: string): readonly TokenPair[] {
+  return Array.from({ length: TOKEN_PAIRS }, (_, index) => {
+    const digest = createHmac('sha256', seed).update(String(index)).digest('hex');
+    return [digest.slice(0, TOKEN_CHARACTERS), digest.slice(TOKEN_CHARACTERS)];
+  });
+}
+
+export class PromiseServer {
+  readonly #platform: Platform;
+  readonly #issued = new Map<string, Issued>();
+  #socket: Socket | undefined;
+  /** Undefined until the socket is bound. */
+  #port: number | undefined;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** `promise` decides each request. The ticket stays the same until it is used or the record changes. */
+  issue(service: string, revision: number, promise: () => boolean): Ticket | undefined {
+    this.#socket ??= this.#listen();
+    if (this.#port === undefined) return undefined;
+    let issued = this.#issued.get(service);
+    if (issued?.revision !== revision || issued.tokens.size < TOKEN_PAIRS) {
+      const seed = randomBytes(16).toString('hex');
+      issued = { revision, seed, tokens: new Map(tokensOf(seed)), promise };
+      this.#issued.set(service, issued);
+    }
+    return { port: this.#port, seed: issued.seed };
+  }
+
+  #listen(): Socket {
+    const { node, signal, log } = this.#platform;
+    const socket = createSocket({ type: 'udp4', signal }).unref();
+    socket.on('error', ({ message }) => log('warning', `leases of volumes cannot be renewed over UDP: ${message}`));
+    socket.on('message', (request, { address, port }) => {
+      const response = this.#respond(request.toString('latin1'));
+      if (response !== undefined && port !== 0) socket.send(response, port, address);
+    });
+    return socket.bind(node.port, () => {
+      this.#port = socket.address().port;
+    });
+  }
+
+  #respond(request: string): string | undefined {
+    for (const { tokens, promise } of this.#issued.values()) {
+      const response = tokens.get(request);
+      if (tokens.delete(request)) return promise() ? response : undefined;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,166 @@
+/** Offers the volumes that an earlier installation has left on a disk, and copies them into the mesh. */
+import * as z from 'zod';
+import { notFound, refused } from '#agent/lib/volumes/errors.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import type { Problem } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import type { FoundVolumes } from './contract.ts';
+import { packFolder } from './folders.ts';
+import { takenOver } from './lease.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { LocalVolumes } from './local-volumes.ts';
+import { findOldFolders } from './old-folders.ts';
+import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
+import { isEmpty, KEYS, serviceName, volumeName } from './records.ts';
+
+const MOUNT = '/run/robonet-volumes/earlier';
+const UNMOUNT = `! mountpoint -q ${MOUNT} || umount ${MOUNT}`;
+
+/**
+ * Prints `KIND SERVICE.ID PATH` for each volume in the holder's subvolume, or else in the newest snapshot. The image is
+ * mounted writable, because btrfs must replay its log after a power cut.
+ */
+const LIST = `${UNMOUNT}; pool=$1/pool
+if [ -f "$1/pool.img" ]; then
+  mkdir -p ${MOUNT}; chmod 700 ${MOUNT}/..; mount -t btrfs -o loop,noatime,nodev,nosuid "$1/pool.img" ${MOUNT}; pool=${MOUNT}
+fi
+list() { for path in "$3"/*; do [ ! -d "$path" ] || [ -L "$path" ] || printf '%s %s %s\\n' "$1" "\${2##*/}" "$path"; done; }
+for set in "$pool"/*.*; do
+  newest=$({ ls -dv "$set"/snapshots/* || :; ls -dv "$set"/live-*; } 2>/dev/null | tail -n 1)
+  [ -z "$newest" ] || list replicated "$set" "$newest"
+done
+for set in "$1"/local/*.*; do list local "$set" "$set"; done`;
+
+interface OldVolume {
+  readonly service: string;
+  readonly id: string;
+  readonly name: string;
+  readonly path: string;
+  readonly isLocal: boolean;
+}
+
+export class Recovery {
+  readonly #parts: Parts;
+  readonly #local: LocalVolumes;
+  /** Lists the folders that are no longer offered. */
+  readonly #recovered: StateFile;
+  readonly #mount = new Semaphore(1);
+  #offered: readonly string[] = [];
+
+  constructor(parts: Parts, local: LocalVolumes) {
+    this.#parts = parts;
+    this.#local = local;
+    this.#recovered = parts.platform.state.file({ name: 'recovered.json', isCache: true });
+  }
+
+  async scan(): Promise<void> {
+    const folders = await findOldFolders(this.#parts.platform);
+    this.#offered = folders.filter((folder) => !this.#recoveredFolders().includes(folder));
+  }
+
+  problems(): readonly Problem[] {
+    return this.#offered.map((folder) => ({
+      code: 'VOLUME_FOUND',
+      severity: 'warning',
+      subject: folder,
+      text: `${folder} has volumes of an earlier installation`,
+      next: `Run \`robonet volume recover --on ${this.#parts.platform.members.self().name}\`; with --dry-run it only lists them.`,
+    }));
+  }
+
+  /** A named service's present volumes are replaced, and kept as a snapshot. */
+  async recover(named: string | undefined, dryRun: boolean, principal: Principal): Promise<readonly FoundVolumes[]> {
+    const { platform, sets } = this.#parts;
+    if (!platform.authority.actsAsAdmin(principal)) throw refused('only an admin may recover volumes', USE_ADMIN_KEY);
+    await sets.list('', { limit: 1 });
+    const folders = await findOldFolders(platform);
+    const found: FoundVolumes[] = [];
+    for (const folder of folders) {
+      const unmount = (): Promise<unknown> => runAsRoot({ script: UNMOUNT, words: [] });
+      found.push(...(await this.#mount.run(() => this.#recoverFolder(folder, named, dryRun).finally(unmount))));
+    }
+    if (folders.length === 0 || (named !== undefined && found.length === 0))
+      throw notFound(
+        `${platform.members.self().name} has no volumes of ${named ?? 'an earlier installation'} to recover`,
+        'Mount the old data disk, and name its node with --on.',
+      );
+    if (!dryRun && named === undefined) this.#recovered.writeJson(folders);
+    await this.scan();
+    return found;
+  }
+
+  async #recoverFolder(folder: string, named: string | undefined, dryRun: boolean): Promise<readonly FoundVolumes[]> {
+    const listed = parseVolumes(await runAsRoot({ script: LIST, words: [folder] }));
+    const kept = listed.filter(({ id }) => this.#parts.platform.store.local.get(KEYS.removed + id) === undefined);
+    const found: FoundVolumes[] = [];
+    for (const [service, volumes] of Map.groupBy(kept, (volume) => volume.service)) {
+      if (named !== undefined && named !== service) continue;
+      const skipped = this.#whySkipped(service, named !== undefined);
+      if (skipped === null && !dryRun) await this.#import(service, volumes);
+      found.push({ service, volumes: volumes.map(({ name }) => name), folder, skipped });
+    }
+    return found;
+  }
+
+  #whySkipped(service: string, isNamed: boolean): string | null {
+    const parts = this.#parts;
+    const self = parts.platform.members.self();
+    const record = parts.sets.local.get(service)?.value;
+    if (record === undefined || isEmpty(record)) return null;
+    const holder = nameOf(parts, record.holder);
+    const replace = `to use the old ones, run \`robonet volume recover ${service} --on ${self.name}\``;
+    if (memberOf(parts, record.holder) === undefined) {
+      const standby = record.standbys.find((node) => memberOf(parts, node) !== undefined);
+      return isNamed || standby === undefined
+        ? null
+        : `${nameOf(parts, standby)} has a copy, which may be newer; ${replace}`;
+    }
+    if (!isOnline(parts, record.holder))
+      throw refused(
+        `${holder} holds the volumes of ${service}, and is offline`,
+        `Bring it back. If it is the earlier installation, run \`robonet node forget ${holder}\`.`,
+      );
+    if (!isNamed) return `${holder} holds volumes of that service; ${replace}`;
+    if (record.holder === self.aid) return null;
+    throw refused(
+      `the volumes of ${service} are on ${holder}`,
+      `Run \`robonet volume move ${service} --to ${self.name}\` first.`,
+    );
+  }
+
+  async #import(service: string, volumes: readonly OldVolume[]): Promise<void> {
+    const { clock, node } = this.#parts.platform;
+    await this.#local.create(service);
+    const { set } = this.#local.get(service);
+    const { value, revision } = await set.read();
+    if (memberOf(this.#parts, value.holder) === undefined) await set.swap(revision, takenOver(value, set.self, null));
+    while ((await set.read()).value.waitMs > 0) await clock.sleep(LIMITS.roundMs);
+    await this.#local.holder(service).abandonLost();
+    for (const { name, isLocal, path } of volumes)
+      await this.#local.holder(service).unpack(name, isLocal, packFolder(path));
+    node.record({
+      code: 'VOLUME_MOVED',
+      severity: 'info',
+      text: `the volumes of ${service} were recovered from an earlier installation`,
+    });
+  }
+
+  #recoveredFolders(): readonly string[] {
+    return this.#recovered.readJson((json) => z.array(z.string()).parse(json)).value ?? [];
+  }
+}
+
+function parseVolumes(listing: string): readonly OldVolume[] {
+  return [...listing.matchAll(/^(local|replicated) (\S+)\.([0-9a-f]{12}) (.+\/(.+))$/gm)]
+    .map(([, kind, service = '', id = '', path = '', name = '']) => ({
+      service,
+      id,
+      name,
+      path,
+      isLocal: kind === 'local',
+    }))
+    .filter(({ service, name }) => serviceName.safeParse(service).success && volumeName.safeParse(name).success);
+}

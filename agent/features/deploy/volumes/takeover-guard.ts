@@ -1,0 +1,93 @@
+/**
+ * Keeps a returning holder from writing after its owner has moved the volumes on. The record cannot tell it: a pinned
+ * holder starts without a quorum, and after a quorum repair it may have one of its own. So it asks its standbys.
+ */
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { isAbsent, type Parts } from './parts.ts';
+import type { VolumeSet } from './records.ts';
+
+const saved = z.object({
+  epoch: z.int(),
+  /** The standbys that this holder has outlived. */
+  absent: z.array(z.string()),
+  /** The standby that has reported another holder. */
+  supersededBy: z.string().nullable(),
+});
+type Saved = z.infer<typeof saved>;
+
+export class TakeoverGuard {
+  readonly #parts: Parts;
+  readonly #file: StateFile;
+  /** Exists once this node has known the true holder since it booted. */
+  readonly #marker: string;
+  readonly #createdAt = sinceBoot();
+  readonly #agreeing = new Set<string>();
+  #saved: Saved | undefined;
+
+  constructor(parts: Parts, id: string) {
+    const { state, runDirectory } = parts.platform;
+    this.#parts = parts;
+    this.#file = state.file({ name: `standbys-${id}.json`, isCache: true });
+    this.#marker = join(runDirectory, `volumes-${id}.confirmed`);
+    if (this.#file.isInUse) this.#saved = this.#file.readJson((json) => saved.parse(json)).value;
+  }
+
+  /** A standby that is running would have answered by now. */
+  get isOverdue(): boolean {
+    return sinceBoot() - this.#createdAt >= LIMITS.rejoinMs;
+  }
+
+  /** While this names a standby, the service must not run. */
+  supersededBy(record: VolumeSet): string | undefined {
+    const { supersededBy } = this.#stateIn(record);
+    return record.standbys.find((node) => node === supersededBy);
+  }
+
+  /** The standbys that must answer before the service starts. `hasQuorum`: this agent has read the record with one. */
+  awaited(record: VolumeSet, hasQuorum: boolean): readonly string[] {
+    if (!record.isPinned || existsSync(this.#marker)) return [];
+    const { members } = this.#parts.platform;
+    const silent = record.standbys.filter((node) => !this.#agreeing.has(node));
+    if (!this.isOverdue || members.isRefused()) return silent;
+    const isWitnessed = hasQuorum && members.list().some(({ self, voter }) => voter && !self);
+    return isWitnessed ? [] : silent.filter((node) => !this.#stateIn(record).absent.includes(node));
+  }
+
+  onResponse(record: VolumeSet, node: string, isSuperseded: boolean): void {
+    if (isSuperseded) return this.#save(record, { supersededBy: node });
+    this.#agreeing.add(node);
+    if (this.supersededBy(record) === node) this.#save(record, { supersededBy: null });
+  }
+
+  /** The holder calls this after each round of renewals. */
+  review(record: VolumeSet, hasQuorum: boolean): void {
+    if (!record.isPinned && !hasQuorum) return;
+    if (this.awaited(record, hasQuorum).length > 0) return;
+    this.confirm();
+    this.#save(record, { absent: record.standbys.filter((node) => isAbsent(this.#parts, node)) });
+  }
+
+  /** Holds until the next boot. */
+  confirm(): void {
+    if (!existsSync(this.#marker)) writeFileSync(this.#marker, '');
+  }
+
+  forget(): void {
+    if (this.#file.isInUse) this.#file.remove();
+  }
+
+  #stateIn({ epoch }: VolumeSet): Saved {
+    return this.#saved?.epoch === epoch ? this.#saved : { epoch, absent: [], supersededBy: null };
+  }
+
+  #save(record: VolumeSet, change: Partial<Saved>): void {
+    const before = this.#stateIn(record);
+    this.#saved = { ...before, ...change };
+    if (JSON.stringify(before) !== JSON.stringify(this.#saved)) this.#file.writeJson(this.#saved);
+  }
+}
