@@ -72,6 +72,7 @@ declare module '#core/node/command-line/invocation.ts' {
     self: true;
     sign: true;
     silent: true;
+    sizes: true;
     source: true;
     staged: true;
     start: true;
@@ -179,11 +180,13 @@ declare module '#core/node/command-line/invocation.ts' {
     concurrency: true;
     contextSize: true;
     count: true;
+    daily: true;
     days: true;
     every: true;
     expires: true;
     for: true;
     generation: true;
+    hourly: true;
     ifRevision: true;
     jobs: true;
     jury: true;
@@ -211,6 +214,7 @@ declare module '#core/node/command-line/invocation.ts' {
     startPeriod: true;
     stopTimeout: true;
     temperature: true;
+    tenMinutely: true;
     timeLimit: true;
     timeout: true;
     ttl: true;
@@ -218,6 +222,7 @@ declare module '#core/node/command-line/invocation.ts' {
     uses: true;
     wait: true;
     watts: true;
+    weekly: true;
   }
   interface ListOptions {
     allowFrom: true;

@@ -20,7 +20,7 @@ const WITHOUT_ENTRY = {
     service update, service restore, service dismiss, app up, app restart, app update, app rollback, pool retry, pool cancel, workflow apply,
     workflow cancel, workflow retry, workflow approve, workflow reject, workflow remove, workflow restore, workflow adopt, do, voice ask,
     voice settings, secret set, kv put, kv delete, store disk, store rebuild, store s3-key add, store s3-key remove, volume restore, volume move,
-    volume import, volume export, volume remove, volume dismiss, apply, requests cancel, sentinel undo, state dismiss`,
+    volume import, volume export, volume get, volume retention, volume remove, volume dismiss, apply, requests cancel, sentinel undo, state dismiss`,
   'it previews a high-risk request, which checks the role': `node forget, node close, node bar, node unbar, federation add, federation allow,
     federation remove, operator add, operator revoke, drill, policy quorum, policy admission, voters add, voters remove, update`,
   'it concerns only this computer': `init, join, leave, seed apply, colonize on, colonize off, plugin new, plugin sign, voice setup, context add,

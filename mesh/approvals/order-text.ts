@@ -38,6 +38,10 @@ const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^\S+ objects\/approved\/free\/.*$/, 'permanently delete stored versions'],
   [/^\S+ objects\/approved\/retention\/.*$/, 'change how long earlier versions are kept'],
   [/^(?:put volumes\/approved\/removed|delete volumes\/trusted\/sets)\/.*$/, 'delete volumes'],
+  [/^put volumes\/(?:approved\/removed-volumes|trusted\/sets)\/([^./]+).*$/, 'delete a volume of $1'],
+  [/^put volumes\/approved\/removed-snapshots\/([^./]+).*$/, 'delete a snapshot of $1'],
+  [/^put volumes\/approved\/retention\/([^./]+).*$/, 'change how many snapshots of $1 are kept'],
+  [/^\S+ autoupdate\/approved\/.*$/, 'change the unattended updates'],
 ];
 
 const OTHER_WRITE = [/^\S+ ([^/]*).*$/s, 'change protected data of $1'] as const;

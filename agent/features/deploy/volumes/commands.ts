@@ -4,11 +4,28 @@ import { parseMoment } from '#agent/cli/moment.ts';
 import { agentSilent, nodeArgument, notApproved, operationOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { parsed, problem } from '#core/terminal/parsed.ts';
 
 const volume: ArgumentSpec = { form: '<volume>', text: 'SERVICE/VOLUME, or either name if that is unambiguous' };
 const unknown = [EXIT.badInput, 'no such volume or snapshot'] as const;
 const exits = [[EXIT.failed, 'it was refused, and the data is unchanged'], unknown, agentSilent] as const;
+
+const snapshotOptions: readonly OptionSpec[] = [
+  {
+    flags: '--at <time>',
+    text: 'the last snapshot at or before this time, such as 2h or "2026-03-01 03:12"',
+    parse: (text) => parseMoment(text),
+  },
+  { flags: '--snapshot <id>', text: 'this snapshot', conflicts: ['at'] },
+  dryRunOption,
+];
+
+const periodOption = (name: string, periods: string): OptionSpec => ({
+  flags: `--${name} <count>`,
+  text: `keep one for each of this many ${periods} with changes`,
+  parse: (text) => (/^\d+$/.test(text) ? parsed(Number(text)) : problem('expected a whole number, such as 14')),
+});
 
 const verbs: readonly VerbSpec[] = [
   {
@@ -30,7 +47,8 @@ const verbs: readonly VerbSpec[] = [
     name: 'snapshots',
     summary: "list the snapshots of a service's volumes",
     arguments: [volume],
-    examples: [['robonet volume snapshots db', 'with the nodes that have each']],
+    options: [{ flags: '--sizes', text: 'measure their space for up to 10 minutes instead of 5 seconds' }],
+    examples: [['robonet volume snapshots db', 'with their space, and the nodes that have each']],
     exits: [unknown, agentSilent],
     run: async (invocation, context) => (await import('./volume-command.ts')).listSnapshots(invocation, context),
   },
@@ -38,20 +56,40 @@ const verbs: readonly VerbSpec[] = [
     name: 'restore',
     summary: "return a service's volumes to a snapshot; this can be undone",
     arguments: [volume],
-    options: [
-      {
-        flags: '--at <time>',
-        text: 'the last snapshot at or before this time, such as 2h or "2026-03-01 03:12"',
-        parse: (text) => parseMoment(text),
-      },
-      { flags: '--snapshot <id>', text: 'this snapshot', conflicts: ['at'] },
-      dryRunOption,
-    ],
+    options: snapshotOptions,
     examples: [
       ['robonet volume restore db --at 2h', 'stops the service, and starts it with the data of two hours ago'],
     ],
     exits,
     run: async (invocation, context) => (await import('./volume-command.ts')).restoreVolume(invocation, context),
+  },
+  {
+    name: 'get',
+    summary: 'copy one file or folder out of a snapshot, while the service runs',
+    arguments: [
+      volume,
+      { form: '<path>', text: "from the volume's top" },
+      { form: '[target]', text: 'a new name or a folder on this computer, or - for standard output (default: .)' },
+    ],
+    options: snapshotOptions,
+    examples: [['robonet volume get wiki/data pages/home.md --at 2h', 'the file of two hours ago']],
+    exits,
+    run: async (invocation, context) => (await import('./get-command.ts')).getFromVolume(invocation, context),
+  },
+  {
+    name: 'retention',
+    summary: "show or change how many snapshots of a service's volumes are kept",
+    arguments: [volume],
+    options: [
+      periodOption('ten-minutely', 'ten-minute periods'),
+      periodOption('hourly', 'hours'),
+      periodOption('daily', 'days'),
+      periodOption('weekly', 'weeks'),
+      ...operationOptions,
+    ],
+    examples: [['robonet volume retention db --daily 30 --weekly 12', 'needs approval']],
+    exits: [...exits, notApproved],
+    run: async (invocation, context) => (await import('./volume-command.ts')).setRetention(invocation, context),
   },
   {
     name: 'move',
@@ -112,10 +150,13 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'remove',
-    summary: 'delete the volumes of a stopped service, with all copies and snapshots',
+    summary: 'delete the volumes of a stopped service, one unused volume, or one snapshot',
     arguments: [volume],
-    options: operationOptions,
-    examples: [['robonet volume remove db', 'needs approval']],
+    options: [{ flags: '--snapshot <id>', text: 'only this snapshot' }, ...operationOptions],
+    examples: [
+      ['robonet volume remove db', 'with all copies and snapshots; needs approval'],
+      ['robonet volume remove db/cache', 'a volume that the service no longer uses'],
+    ],
     exits: [...exits, notApproved],
     run: async (invocation, context) => (await import('./volume-command.ts')).removeVolume(invocation, context),
   },

@@ -25,7 +25,7 @@ export async function openLive(set: LocalSet, mayBeEmpty = false): Promise<void>
     throw refused(`the volumes of ${service} are changing their holder`, 'Try again.');
   if (copy.lives.includes(record.epoch)) return;
   if (!mayBeEmpty && isLiveLost(set)) throw missing(service, 'its volumes');
-  await copy.createLive(record.epoch, usableBase(set));
+  await copy.createLive(record.epoch, usableBase(set), volumesOfKind(record, 'replicated'));
 }
 
 /** The copy must be loaded. */

@@ -4,14 +4,23 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { errors } from '#agent/lib/volumes/errors.ts';
-import { loss, serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { loss, mark, retention, serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
 
 const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either name if that is unambiguous');
 const isLocal = z.boolean().describe('a new volume is local, unless its service asks for copies');
 const dryRun = z.boolean().default(false);
 const ageMs = z.number().min(0).nullable().describe('time since the holder had the same contents; null if unknown');
 const wall = z.number().min(0).max(8e15).optional().describe("the holder's clock");
-const snapshots = z.array(snapshotId).max(200).readonly();
+const snapshots = z.array(snapshotId).max(1_000).readonly();
+const entryPath = z
+  .string()
+  .max(4_096)
+  .refine((path) => !path.includes('\0') && path.split('/').every((part) => !['', '.', '..'].includes(part)), {
+    error: 'expected a path inside the volume, such as config/settings.json',
+  });
+const measuringMs = z.int().min(100).max(LIMITS.usageMsMax).default(LIMITS.usageMs);
+const pending = z.string().nullable().describe('the request that awaits approval');
 
 export const volumeView = z.object({
   service: serviceName,
@@ -42,8 +51,20 @@ export const snapshotView = z.object({
   at: z.number(),
   label: z.enum(['undo', 'unreplicated']).nullable(),
   nodes: z.array(z.string()),
+  isAbandoned: z.boolean().optional().describe('the service went on without its changes'),
+  updates: z
+    .array(mark.omit({ snapshot: true }))
+    .optional()
+    .describe('the changes of version that it precedes'),
 });
 export type SnapshotView = z.infer<typeof snapshotView>;
+
+const usage = z.object({
+  bytes: z.number().nullable().describe('file data that only snapshots hold; null if it was not measured in time'),
+  exclusiveBytes: z.record(z.string(), z.number()).describe('by snapshot, what deleting it alone would free'),
+});
+export type Usage = z.infer<typeof usage>;
+export const usageView = usage.extend({ node: z.string() });
 
 export const moved = z.object({
   service: serviceName,
@@ -59,7 +80,7 @@ export const restored = z.object({
   closer: z
     .object({ snapshot: snapshotId, at: z.number(), node: z.string() })
     .optional()
-    .describe('a snapshot nearer to the requested time, which only a standby has'),
+    .describe('only from 0.2 agents: a nearer snapshot that a standby has'),
 });
 export const imported = z.object({
   service: serviceName,
@@ -130,7 +151,27 @@ export interface Demand {
   allows(node: string): boolean;
 }
 
+/** A change of the version that runs on a service's volumes. */
+export interface Update {
+  readonly from: string | null;
+  readonly to: string;
+  /** Clients are held, so the update can be undone until it is committed. */
+  readonly isTrial: boolean;
+  /** The snapshot on which the new version starts, instead of the present contents. */
+  readonly restore?: string | undefined;
+}
+
 export interface Volumes {
+  /** The version that clients last reached, and the one on trial. Undefined without replicated volumes. */
+  versionsOf(
+    service: string,
+  ): { readonly committed: string | undefined; readonly onTrial: string | undefined } | undefined;
+  /** Takes a marked snapshot. Call on the holder after `attach`, and attach again after a restore. */
+  beginUpdate(service: string, update: Update): Promise<void>;
+  /** Must succeed before any client reaches the version. */
+  commitUpdate(service: string, version: string): Promise<void>;
+  /** If this node holds volumes that are on trial, stops the service and returns them to the marked snapshot. */
+  undoUpdate(service: string): Promise<void>;
   /** The services feature calls this once. `demandOf` is undefined for a service that does not exist or has no volumes. */
   serve(demandOf: (service: string) => Demand | undefined, onChange: () => void): void;
   /** The only node that may run the service. Undefined until its volumes have been created. */
@@ -156,6 +197,39 @@ export const contract = {
       risk: 'read',
       input: z.strictObject({ volume: reference }),
       output: z.array(snapshotView),
+    },
+    'volumes.usage': {
+      summary: "The space that the snapshots of a service's volumes hold on each reachable node.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ volume: reference, timeoutMs: measuringMs }),
+      output: z.array(usageView),
+    },
+    'volumes.retention': {
+      summary: "How many periods of each length keep a snapshot of a service's volumes.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ volume: reference }),
+      output: ofService.extend({ retention }),
+    },
+    'volumes.set-retention': {
+      summary: 'Change the given counts of the retention.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({
+        volume: reference,
+        ...retention.partial().shape,
+        reason: approvalReason.optional(),
+        dryRun,
+      }),
+      output: ofService.extend({ retention, request: pending }),
+    },
+    'volumes.remove-snapshot': {
+      summary: "Delete one snapshot of a service's volumes on all nodes.",
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ volume: reference, snapshot: snapshotId, reason: approvalReason.optional(), dryRun }),
+      output: ofService.extend({ description: z.string(), request: pending }),
     },
     'volumes.move': {
       summary:
@@ -204,10 +278,16 @@ export const contract = {
       output: imported,
     },
     'volumes.export': {
-      summary: 'A volume as a tar archive.',
+      summary: 'A volume, or one file or folder of it, as a tar archive.',
       role: 'admin',
       risk: 'read',
-      input: z.strictObject({ volume: reference, snapshot: snapshotId.optional(), dryRun }),
+      input: z.strictObject({
+        volume: reference,
+        snapshot: snapshotId.optional(),
+        at: z.number().optional(),
+        path: entryPath.optional(),
+        dryRun,
+      }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
     },
@@ -227,11 +307,16 @@ export const contract = {
       output: snapshotId,
     },
     'volumes.remove': {
-      summary: 'Delete the volumes of a stopped service, with all copies and snapshots.',
+      summary: 'Delete the volumes of a stopped service with all copies and snapshots, or one unused volume.',
       role: 'admin',
       risk: 'high',
       input: z.strictObject({ volume: reference, reason: approvalReason.optional(), dryRun }),
-      output: z.object({ service: serviceName, volumes: z.array(volumeName), request: z.string().nullable() }),
+      output: z.object({
+        service: serviceName,
+        volumes: z.array(volumeName),
+        description: z.string().optional(),
+        request: pending,
+      }),
     },
     'volumes.dismiss': {
       summary: 'Stop reporting the changes that failovers lost. Deletes nothing.',
@@ -247,6 +332,12 @@ export const contract = {
       access: 'read',
       input: ofService,
       output: report,
+    },
+    'volumes.measure': {
+      summary: "The space that this node's snapshots of a service hold.",
+      access: 'read',
+      input: ofService.extend({ timeoutMs: measuringMs }),
+      output: usage,
     },
     'volumes.renew': {
       summary:
@@ -290,6 +381,12 @@ export const contract = {
       upload: 'bytes',
       output: progress,
     },
+    'volumes.send': {
+      summary: 'A snapshot on this node as a btrfs stream. Only the holder may ask.',
+      access: 'member',
+      input: ofService.extend({ snapshot: snapshotId, parent: snapshotId.optional() }),
+      output: 'bytes',
+    },
     'volumes.hand-over': {
       summary: 'Move the volumes that this node holds.',
       access: 'work',
@@ -322,7 +419,7 @@ export const contract = {
       summary: 'A volume on this node as a tar archive.',
       access: 'work',
       activity: 'files',
-      input: ofVolume.extend({ snapshot: snapshotId.optional() }),
+      input: ofVolume.extend({ snapshot: snapshotId.optional(), path: entryPath.optional() }),
       output: 'bytes',
     },
   },

@@ -2,8 +2,9 @@
  * This node's copy of a service's replicated volumes: `live-EPOCH` is the holder's subvolume with one folder for each volume,
  * `snapshots/` has read-only subvolumes, and a link in `partial/` marks one that is not complete. `replaced-ID` keeps a snapshot while it is received again.
  */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import type { Usage } from './contract.ts';
 import { STAGING } from './folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { POOL, type Pool } from './pool.ts';
@@ -13,6 +14,7 @@ import {
   newestOf,
   nextSnapshotId,
   parseSnapshot,
+  type Retention,
   SNAPSHOT_ID,
   surplusSnapshots,
 } from './snapshots.ts';
@@ -21,13 +23,17 @@ import {
 const PRELUDE = `mountpoint -q ${POOL} || { echo 'the file system of volumes is not mounted' >&2; exit 1; }
 [ -d "$1/partial" ] || mkdir -p "$1/snapshots" "$1/partial"; cd "$1"; shift
 drop() { for each; do if [ -L "$each" ]; then rm "$each"; elif [ -e "$each" ]; then btrfs subvolume delete "$each" >/dev/null 2>&1 || rm -rf "$each"; fi; done; }
-keep() { for path in snapshots/* snapshots/.[!.]* snapshots/..?*; do
-  for id; do [ "$path" != "snapshots/$id" ] || [ -L "$path" ] || continue 2; done; drop "$path"; done; }
+keep() { kept=" $* "; for path in snapshots/* snapshots/.[!.]* snapshots/..?*; do
+  case $path in *' '*) ;; *) case $kept in *" \${path#snapshots/} "*) [ -L "$path" ] || continue;; esac;; esac
+  drop "$path"; done; }
 field() { btrfs subvolume show "$1" | sed -n "s/^[[:space:]]*$2:[[:space:]]*//p"; }
 `;
 
 /** Undoes an interrupted transfer, then lists the snapshots and the other subvolumes. */
-const LOAD = `for marker in partial/*; do [ ! -L "$marker" ] || { earlier=$(readlink "$marker"); keep $earlier; rm "$marker"; }; done
+const LOAD = `for marker in partial/*; do [ -L "$marker" ] || continue
+  earlier=$(for link in "$marker" partial/.more-*; do [ ! -L "$link" ] || readlink "$link" || exit; done)
+  keep $earlier; rm "$marker"
+done
 for old in replaced-*; do
   [ ! -d "$old" ] || [ -d "snapshots/\${old#replaced-}" ] || btrfs subvolume snapshot -r "$old" "snapshots/\${old#replaced-}" >/dev/null; drop "$old"
 done
@@ -43,13 +49,30 @@ if [ -n "$3" ]; then
 fi
 btrfs subvolume snapshot -r "$1" "snapshots/$4" >/dev/null; echo taken; shift 4; cd snapshots; drop "$@"`;
 
-/** The marker is a link, which a power cut cannot leave without its text. Arguments: the new snapshot, and the list of earlier ones. */
-const RECEIVE = 'ln -sT "$2" "partial/$1"; exec btrfs receive -q -e --chroot snapshots';
+/**
+ * The marker is a link, which a power cut cannot leave without its text. Arguments: the new snapshot, then the earlier
+ * ones in lists that each fit into a link.
+ */
+const RECEIVE = `id=$1; first=$2; shift 2
+while [ $# -gt 0 ]; do ln -sfT "$1" "partial/.more-$#"; shift; done
+ln -sT "$first" "partial/$id"; exec btrfs receive -q -e --chroot snapshots`;
+const IDS_PER_LINK = 100;
+
+/** Arguments: live, its base, the newest snapshot, then the volumes. One that the base lacks is as in the newest. */
+const CLONE = `live=$1; base=$2; newest=$3; shift 3
+drop clone; btrfs subvolume snapshot "snapshots/$base" clone >/dev/null; rm -rf "clone/${STAGING}"
+for name; do
+  [ -e "clone/$name" ] || [ ! -d "snapshots/$newest/$name" ] || cp -a --reflink=auto "snapshots/$newest/$name" clone/
+done
+btrfs filesystem sync .; mv -T clone "$live"; btrfs filesystem sync .`;
+
+/** Arguments: seconds, then folders. Thinning may delete one meanwhile. */
+const USAGE = 'seconds=$1; shift; timeout "$seconds" ionice -c 3 btrfs filesystem du -s --raw "$@" || true';
 
 /** Arguments: the new snapshot, then those to keep. */
 const COMMIT = `[ ! -L "snapshots/$1" ] && [ "$(btrfs property get -ts "snapshots/$1" ro)" = ro=true ] || { echo 'the stream is incomplete' >&2; exit 1; }
 for id; do [ -d "snapshots/$id" ] && [ ! -L "snapshots/$id" ] || { echo 'the stream has changed an earlier snapshot' >&2; exit 1; }; done
-keep "$@"; rm "partial/$1"; drop "replaced-$1"; btrfs filesystem sync .`;
+keep "$@"; rm -f "partial/$1" partial/.more-*; drop "replaced-$1"; btrfs filesystem sync .`;
 
 /** Prints the files that cannot be read, each followed by a zero byte. Arguments: the files to read, or none for all. */
 const READ = `trap 'cd ..; drop check' EXIT; cd check
@@ -66,6 +89,11 @@ interface SnapshotRequest {
   readonly label: Label | undefined;
 }
 
+interface Policy {
+  readonly retention?: Retention;
+  readonly marked: readonly string[];
+}
+
 /** Calls that change it must not overlap. */
 export class Copy {
   snapshots: readonly string[] = [];
@@ -77,8 +105,10 @@ export class Copy {
   #loadedFrom: number | undefined;
   readonly #pool: Pool;
   readonly #path: string;
+  readonly #policy: () => Policy;
 
-  constructor(pool: Pool, folderName: string) {
+  constructor(pool: Pool, folderName: string, policy: () => Policy = () => ({ marked: [] })) {
+    this.#policy = policy;
     this.#pool = pool;
     this.#path = join(POOL, folderName);
   }
@@ -105,12 +135,10 @@ export class Copy {
   }
 
   /** From a snapshot, or empty. A snapshot from during an import also has the unpacked archive. */
-  async createLive(epoch: number, base: string | null): Promise<void> {
-    const create = base === null ? 'btrfs subvolume create "$1"' : 'btrfs subvolume snapshot "snapshots/$2" "$1"';
-    await this.#change(`${create} >/dev/null; rm -rf "$1/${STAGING}"; btrfs filesystem sync .`, [
-      this.livePath(epoch),
-      base ?? '',
-    ]);
+  async createLive(epoch: number, base: string | null, volumes: readonly string[]): Promise<void> {
+    const live = this.livePath(epoch);
+    if (base === null) await this.#change('btrfs subvolume create "$1" >/dev/null; btrfs filesystem sync .', [live]);
+    else await this.#change(CLONE, [live, base, newestOf(this.snapshots)?.id ?? base, ...volumes]);
     this.lives = [...this.lives, epoch];
   }
 
@@ -118,7 +146,7 @@ export class Copy {
   async snapshot({ epoch, wall, volumes, needed, label }: SnapshotRequest): Promise<string | undefined> {
     const last = label === undefined ? this.#lastOf(epoch) : undefined;
     const id = nextSnapshotId(this.snapshots, epoch, wall, label);
-    const surplus = surplusSnapshots([...this.snapshots, id], [...needed, id]);
+    const surplus = this.#surplus([...this.snapshots, id], [...needed, id]);
     this.quietGeneration = undefined;
     const outcome = (
       await this.#change(SNAPSHOT, [this.livePath(epoch), volumes.join(' '), last ?? '', id, ...surplus])
@@ -133,14 +161,14 @@ export class Copy {
   }
 
   /** Deletes the subvolume of a past epoch. Unless it equals the snapshot `passedOn`, it is kept as a snapshot with the date of its last one, which is returned. */
-  async retire(epoch: number, passedOn: readonly (string | null)[], wall: number): Promise<string | undefined> {
+  async retire(
+    epoch: number,
+    passedOn: readonly (string | null)[],
+    wall: number,
+    label: Label,
+  ): Promise<string | undefined> {
     const last = this.#lastOf(epoch);
-    const id = nextSnapshotId(
-      this.snapshots,
-      epoch,
-      last === undefined ? wall : parseSnapshot(last).at,
-      'unreplicated',
-    );
+    const id = nextSnapshotId(this.snapshots, epoch, last === undefined ? wall : parseSnapshot(last).at, label);
     const isKept =
       (await this.#change(SNAPSHOT, [
         this.livePath(epoch),
@@ -160,9 +188,35 @@ export class Copy {
       .slice(0, -LIMITS.latestSnapshots)
       .flatMap(({ id, label }) => (label === null && !needed.includes(id) ? [id] : []));
     const dropped = spare.slice(0, Math.ceil(spare.length / 2));
-    if (dropped.length > 0) await this.#change('cd snapshots; drop "$@"; btrfs filesystem sync .', dropped);
-    this.snapshots = this.snapshots.filter((id) => !dropped.includes(id));
+    await this.drop(dropped);
     return dropped.length;
+  }
+
+  async drop(ids: readonly string[]): Promise<void> {
+    if (ids.length > 0) await this.#change('cd snapshots; drop "$@"; btrfs filesystem sync .', ids);
+    this.snapshots = this.snapshots.filter((id) => !ids.includes(id));
+  }
+
+  /** What the snapshots hold beyond `current`, and what each holds alone, as far as the time allows. May overlap. */
+  async usage(current: string | undefined, timeoutMs: number): Promise<Usage> {
+    const folders = [
+      ...(current === undefined ? [] : [current]),
+      '.',
+      ...this.snapshots.map((id) => `snapshots/${id}`),
+    ];
+    const output = await runAsRoot(this.#script(USAGE, [String(timeoutMs / 1_000), ...folders]));
+    const rows = [...output.matchAll(/^ *\d+ +(\d+) +(\d+) +(\S+)$/gm)].map(([, exclusive, shared, path = '']) => ({
+      path,
+      exclusive: Number(exclusive),
+      total: Number(exclusive) + Number(shared),
+    }));
+    const all = rows.find(({ path }) => path === '.')?.total;
+    const inUse = current === undefined ? 0 : rows.find(({ path }) => path === current)?.total;
+    const snapshots = rows.filter(({ path }) => path.startsWith('snapshots/'));
+    return {
+      bytes: all === undefined || inUse === undefined ? null : Math.max(0, all - inUse),
+      exclusiveBytes: Object.fromEntries(snapshots.map(({ path, exclusive }) => [basename(path), exclusive])),
+    };
   }
 
   send(id: string, parent: string | undefined): AsyncIterable<Uint8Array> {
@@ -180,11 +234,14 @@ export class Copy {
   ): Promise<void> {
     const earlier = this.snapshots.filter((other) => other !== id);
     const kept = [...earlier, id];
-    const surplus = surplusSnapshots(kept, [...needed, id]);
+    const surplus = this.#surplus(kept, [...needed, id]);
     const { mounts } = this.#pool;
     this.#loadedFrom = undefined; // after a failure, loading deletes what was received
     if (this.snapshots.includes(id)) await this.#change(SET_ASIDE, [id]);
-    await runAsRoot({ ...this.#script(RECEIVE, [id, ['earlier:', ...earlier].join(' ')]), input, confinedTo: POOL });
+    const words = ['earlier:', ...earlier];
+    const lists: string[] = [];
+    while (words.length > 0) lists.push(words.splice(0, IDS_PER_LINK).join(' '));
+    await runAsRoot({ ...this.#script(RECEIVE, [id, ...lists]), input, confinedTo: POOL });
     confirm();
     const remaining = kept.filter((other) => !surplus.includes(other));
     await this.#change(COMMIT, [id, ...remaining]);
@@ -202,14 +259,14 @@ export class Copy {
     return (await runAsRoot(this.#script(READ, files))).split('\0').filter(Boolean);
   }
 
-  /** The names of the volumes in a snapshot. */
-  async volumesIn(id: string): Promise<readonly string[]> {
-    return (await runAsRoot(this.#script('ls "snapshots/$1"', [id]))).split('\n');
-  }
-
   async remove(): Promise<void> {
     await this.#pool.open();
-    await this.#change('drop snapshots/* live-* replaced-* check; rm -rf "$PWD"', []);
+    await this.#change('drop snapshots/* live-* replaced-* check clone; rm -rf "$PWD"', []);
+  }
+
+  #surplus(ids: readonly string[], needed: SnapshotRequest['needed']): readonly string[] {
+    const { retention, marked } = this.#policy();
+    return surplusSnapshots(ids, [...needed, ...marked], retention);
   }
 
   #lastOf(epoch: number): string | undefined {

@@ -29,7 +29,7 @@ test('a month of changes is thinned to minutes, hours and days', () => {
     (id) => end - parseSnapshot(id).at,
   );
   expect(kept).toEqual(expect.arrayContaining([0, 20 * MINUTE, 23 * HOUR, 13 * 24 * HOUR]));
-  expect(kept.length).toBeLessThan(50);
+  expect(kept.length).toBeLessThanOrEqual(36 + 24 + 14);
 });
 
 test('the state before a pause and labelled snapshots outlast a burst of changes', () => {
@@ -137,10 +137,10 @@ test('a takeover keeps the losses that were not dismissed', () => {
   expect(lossesOf(many.reduce(withLoss, set))).toEqual(many.slice(-10));
 });
 
-test('a restore does not pass over a period that only another node has', () => {
+test('a restore chooses the nearest snapshot of any node', () => {
   const own = ['1-1-1000', '1-90-900000'];
   const all = [...own, '1-2-1004', '1-50-500000', '1-51-500100-unreplicated'];
-  expect(snapshotToRestore(own, all, 2_000_000).id).toBe('1-1-1000');
+  expect(snapshotToRestore(own, all, 2_000_000).id).toBe('1-2-1004');
   expect(snapshotToRestore(own, all, 600_000_000).id).toBe('1-50-500000');
   expect(snapshotToRestore(own.slice(1), all, 2_000_000).id).toBe('1-2-1004');
   expect(snapshotToRestore(own, [...all, '1-99-990000'], 999_000_000).id).toBe('1-90-900000');
@@ -151,4 +151,23 @@ test('a snapshot that was taken after the requested time is found out by an earl
   const ids = ['1-1-5000', '1-2-6000', '1-3-10', '1-4-99000', '1-5-7000'];
   const against = (seconds) => contradictionOf(snapshotAsOf(ids, 1_000 * seconds), ids, 1_000 * seconds, 8_000_000)?.id;
   expect([100, 5_500, 6_500, 7_500].map(against)).toEqual(['1-2-6000', undefined, '1-3-10', undefined]);
+});
+
+test('every ten minutes of the last six hours keep a snapshot, unless the retention says otherwise', () => {
+  const kept = thinned(Array.from({ length: 8 * 60 }, (_, index) => index * MINUTE));
+  for (let at = 2 * HOUR; at < 8 * HOUR; at += 10 * MINUTE) expect(snapshotAsOf(kept, at).at).toBe(at);
+  const surplus = surplusSnapshots(kept, [], { tenMinutely: 0, hourly: 2, daily: 0, weekly: 1 });
+  const times = kept.filter((id) => !surplus.includes(id)).map((id) => parseSnapshot(id).at);
+  expect(times.filter((at) => at < 7.5 * HOUR)).toEqual([0, 6 * HOUR, 7 * HOUR]);
+});
+
+test('a long series of imports keeps the data from before it, and a bounded number of snapshots', () => {
+  let ids = ['1-1-0', '1-2-1-undo', '1-3-2-undo'];
+  for (let second = 3; second < 500; second += 1) {
+    const all = [...ids, nextSnapshotId(ids, 1, second * 1_000, 'undo')];
+    const surplus = surplusSnapshots(all, []);
+    ids = all.filter((id) => !surplus.includes(id));
+  }
+  expect(ids).toContain('1-3-2-undo');
+  expect(ids.length).toBeLessThan(60);
 });

@@ -3,6 +3,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { VolumeView } from './contract.ts';
 import type { Loss, VolumeSet } from './records.ts';
+import type { Retention } from './snapshots.ts';
 
 export function describeCopies({ copies }: VolumeView): string {
   const describe = ({ node, isOnline, ageMs, snapshotAt, isDamaged }: VolumeView['copies'][number]): string => {
@@ -29,4 +30,8 @@ export function lossesOf({ loss, earlierLosses = [] }: Pick<VolumeSet, 'earlierL
 
 export function describeLoss({ node, since, maxMs }: Loss): string {
   return `lost up to ${String(Math.ceil(maxMs / 1_000))} seconds of changes, those made on ${node} after ${formatTimestamp(since)} by its clock`;
+}
+
+export function describeRetention({ tenMinutely, hourly, daily, weekly }: Retention): string {
+  return `${String(tenMinutely)} ten-minutely, ${String(hourly)} hourly, ${String(daily)} daily and ${String(weekly)} weekly snapshots`;
 }

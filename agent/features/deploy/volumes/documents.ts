@@ -1,20 +1,26 @@
 /** What the volume commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { foundVolumes, takeover, imported, moved, restored, snapshotView, volumeView } from './contract.ts';
+import { foundVolumes, takeover, imported, moved, restored, snapshotView, usageView, volumeView } from './contract.ts';
+import { retention } from './records.ts';
 
 export const documents = {
   'volume-list': documentOf('volume-list', { volumes: z.array(volumeView) }).describe('`volume list`, `volume show`'),
-  'volume-snapshots': documentOf('volume-snapshots', { snapshots: z.array(snapshotView) }).describe(
-    '`volume snapshots`',
-  ),
+  'volume-snapshots': documentOf('volume-snapshots', {
+    snapshots: z.array(snapshotView),
+    usage: z.array(usageView),
+  }).describe('`volume snapshots`'),
+  'volume-get': documentOf('volume-get', { path: z.string(), target: z.string() }).describe('`volume get`'),
+  'volume-retention': documentOf('volume-retention', { service: z.string(), retention }).describe('`volume retention`'),
   'volume-move': documentOf('volume-move', moved.shape).describe('`volume move`'),
   'volume-restore': documentOf('volume-restore', restored.shape).describe('`volume restore`'),
   'volume-import': documentOf('volume-import', imported.shape).describe('`volume import`'),
   'volume-export': documentOf('volume-export', { file: z.string(), bytes: z.int() }).describe('`volume export`'),
-  'volume-remove': documentOf('volume-remove', { service: z.string(), volumes: z.array(z.string()) }).describe(
-    '`volume remove`',
-  ),
+  'volume-remove': documentOf('volume-remove', {
+    service: z.string(),
+    volumes: z.array(z.string()),
+    snapshot: z.string().optional(),
+  }).describe('`volume remove`'),
   'volume-recover': documentOf('volume-recover', { found: z.array(foundVolumes) }).describe('`volume recover`'),
   'node-take-over': documentOf('node-take-over', { ...takeover.shape, isQuorumRepaired: z.boolean() }).describe(
     '`node take-over`',

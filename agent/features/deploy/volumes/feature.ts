@@ -13,6 +13,7 @@ export const volumes: Feature = {
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),

@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { unpackBeside } from './folders.ts';
+import { packFolder, unpackBeside } from './folders.ts';
 
 vi.mock('#agent/platform/workloads/root-script.ts', () => ({
+  streamAsRoot: ({ script, words }) => [execFileSync('sh', ['-euc', script, 'sh', ...words])],
   runAsRoot: async ({ script, words, input = [] }) =>
     execFileSync('sh', ['-euc', script, 'sh', ...words], {
       input: Buffer.concat(input),
@@ -31,4 +32,19 @@ test.each(['gnu', 'posix', 'ustar'])('only a complete %s archive is unpacked', a
   for (const bytes of [Buffer.alloc(0), Buffer.alloc(10_240), archive.subarray(0, 700)])
     await expect(unpack(bytes)).rejects.toThrow('cannot be unpacked');
   expect(existsSync(join(root, '.incoming'))).toBe(false);
+});
+
+test('one entry is packed by its exact name, and never through a link', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'robonet-folders-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const volume = join(root, 'data');
+  mkdirSync(join(volume, '-x'), { recursive: true });
+  writeFileSync(join(volume, '-x/a *\\n'), 'inside');
+  writeFileSync(join(root, 'other'), 'outside');
+  symlinkSync(root, join(volume, 'link'));
+  const read = async (path) =>
+    execFileSync('tar', ['-xO'], { input: Buffer.concat(await Array.fromAsync(packFolder(volume, path))) }).toString();
+  expect(await read('-x/a *\\n')).toBe('inside');
+  expect(await read('link')).toBe('');
+  for (const path of ['link/other', 'absent']) await expect(read(path)).rejects.toThrow('has no file or folder');
 });

@@ -4,7 +4,7 @@ import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.t
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { TAR_OPTIONS } from '#agent/lib/volumes/tar-options.ts';
-import { refused } from '#agent/lib/volumes/errors.ts';
+import { notFound, refused } from '#agent/lib/volumes/errors.ts';
 
 /** Without systemd a volume is in the service's home, where the service could put a link in its place. */
 const IS_FOLDER = 'folder() { [ -d "$1" ] && [ ! -L "$1" ]; }\n';
@@ -74,9 +74,21 @@ export async function replaceFolder(path: string, replacement: string, aside: st
   return (await run(`${SET_ASIDE}; mv -T "$3" "$1"; sync -f "$1"`, path, aside, replacement)) !== '';
 }
 
-export function packFolder(path: string): AsyncIterable<Uint8Array> {
-  return streamAsRoot({
-    script: `${IS_FOLDER}folder "$1" || { echo 'the volume is not there' >&2; exit 1; }; exec ${TAR} --sort=name -c -f - -C "$1" .`,
-    words: [path],
+/** A link on the way to the entry would lead root out of the volume. Arguments: the volume, the entry's folder, the entry. */
+const HAS_ENTRY = `folder "$1" && cd -P "$1" || exit 0
+if [ "$(realpath -m -- "$2")" = "$(realpath -ms -- "$2")" ] && { [ -e "$3" ] || [ -L "$3" ]; }; then echo found; fi`;
+
+/** With `entry`, only that file or folder. `path` must then be in a snapshot, which cannot change after the check. */
+export async function* packFolder(path: string, entry?: string): AsyncGenerator<Uint8Array> {
+  const member = entry === undefined ? '.' : `./${entry}`;
+  if (entry !== undefined && (await run(HAS_ENTRY, path, dirname(member), member)) === '')
+    throw notFound(
+      `that snapshot has no file or folder ${JSON.stringify(entry)}`,
+      "Give the path from the volume's top, without links, or choose another snapshot.",
+    );
+  yield* streamAsRoot({
+    script: `${IS_FOLDER}folder "$1" || { echo 'the volume is not there' >&2; exit 1; }
+exec ${TAR} --sort=name --no-unquote -c -f - -C "$1" "$2"`,
+    words: [path, member],
   });
 }

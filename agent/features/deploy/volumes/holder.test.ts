@@ -3,6 +3,7 @@ import { deleteFolders, replaceFolder, unpackBeside } from './folders.ts';
 import { Holder } from './holder.ts';
 
 vi.mock('./folders.ts', () => ({
+  STAGING: '.incoming',
   deleteFolders: vi.fn(),
   missingFolders: async () => [],
   replaceFolder: vi.fn(),
@@ -15,7 +16,12 @@ function restarted(own, standby, pool = {}, guard = {}) {
   const members = [{ aid: 'b', name: 'attic', liveness: 'up' }];
   const open = vi.fn(async function* () {});
   const start = vi.fn();
-  const read = vi.fn();
+  const read = vi.fn(async () => ({ value: record }));
+  const write = async (change) => {
+    const next = { ...change(record) };
+    delete record.trial;
+    Object.assign(record, next);
+  };
   const platform = {
     members: { list: () => members, online: () => members },
     rpc: { call: async () => ({ isPromised: true, snapshots: standby, failure: null }) },
@@ -37,9 +43,9 @@ function restarted(own, standby, pool = {}, guard = {}) {
     delegate: vi.fn(),
     disk: { run: (work) => work() },
     fence: { start, revoke: vi.fn(), unit: 'fence' },
-    ...{ applyLease: vi.fn(), retireLives: vi.fn(), makeRoom: vi.fn(), write: vi.fn(), read },
+    ...{ applyLease: vi.fn(), retireLives: vi.fn(), makeRoom: vi.fn(), write, read },
   });
-  return { holder, open, start, read };
+  return { holder, open, start, read, record };
 }
 
 test('a holder whose disk has gone back in time neither starts the service nor overwrites the newer copy', async () => {
@@ -91,4 +97,27 @@ test.each([
   const { holder } = restarted(['2-3-30'], ['2-3-30'], {}, guard);
   await holder.askStandbys();
   expect(await holder.attach({})).toBe(reason);
+});
+
+const update = { from: 'old', to: 'new', isTrial: true };
+
+test('a version on trial gets no snapshots, and its undo starts an epoch from the marked one', async () => {
+  const own = ['2-3-30'];
+  const { holder, record } = restarted(own, []);
+  await holder.beginUpdate(update);
+  await holder.checkpoint();
+  expect(own).toEqual(['2-3-30', '2-7-90']);
+  await holder.undoUpdate();
+  expect(record).toMatchObject({ epoch: 3, base: '2-7-90', forks: [{ epoch: 3, base: '2-7-90' }] });
+  expect(record.trial).toBeUndefined();
+});
+
+test('a committed update is never undone, even if the local record still shows its trial', async () => {
+  const { holder, record, read } = restarted(['2-3-30'], []);
+  await holder.beginUpdate(update);
+  read.mockResolvedValueOnce({ value: {} });
+  await holder.undoUpdate();
+  await holder.commitUpdate('new');
+  await holder.undoUpdate();
+  expect(record).toMatchObject({ epoch: 2, version: 'new' });
 });

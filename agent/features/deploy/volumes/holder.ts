@@ -8,15 +8,16 @@ import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { chooseStandbys } from './choices.ts';
 import { asidePathOf, isLiveLost, kindFor, openLive, pathOf, prepare } from './contents.ts';
-import type { Demand } from './contract.ts';
-import { notFound, refused, unavailable } from '#agent/lib/volumes/errors.ts';
+import type { Demand, Update } from './contract.ts';
+import { refused, unavailable } from '#agent/lib/volumes/errors.ts';
+import { fetchSnapshot } from './fetch.ts';
 import { deleteFolders, missingFolders, packFolder, replaceFolder, unpackBeside } from './folders.ts';
 import { handedOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { canReplicate, isOnline, memberOf, nameOf } from './parts.ts';
 import { POOL } from './pool.ts';
-import { type VolumeSet, volumesOfKind } from './records.ts';
+import { type VolumeSet, volumesOfKind, withFork, withMark, withoutTrial } from './records.ts';
 import { Replicator } from './replicator.ts';
 import { demandFor, hasVotersForFailover } from './placement.ts';
 
@@ -182,24 +183,68 @@ export class Holder {
 
   /** Returns the snapshot that undoes it, unless the present contents were lost. */
   restore(snapshot: string): Promise<string | null> {
-    const { copy, service, self } = this.#set;
+    const { self } = this.#set;
     return this.#exclusive('restoring a snapshot', async () => {
-      await this.#set.disk.run(() => copy.load());
-      if (!copy.snapshots.includes(snapshot)) throw notFound(`the holder of ${service} has no snapshot ${snapshot}`);
-      const present = await copy.volumesIn(snapshot);
-      const absent = volumesOfKind(this.#set.record, 'replicated').filter((name) => !present.includes(name));
-      if (absent.length > 0)
-        throw refused(
-          `that snapshot is older than the volume ${absent.join(', ')}`,
-          'Export from it, and import the archive.',
-        );
+      await fetchSnapshot(this.#set, snapshot);
       return this.#whileStopped(async () => {
         const undo = isLiveLost(this.#set) ? null : await this.#snapshot('undo');
-        await this.#set.write((record) => handedOver(record, self, snapshot));
+        await this.#set.write((record) => handedOver(withoutTrial(record), self, snapshot));
         await this.#set.retireLives(undo === null ? [] : [undo]);
         return undo;
       });
     }).finally(this.#hold(snapshot));
+  }
+
+  /** See `Volumes.beginUpdate`. */
+  async beginUpdate({ from, to, isTrial, restore }: Update): Promise<void> {
+    const set = this.#set;
+    const begin = async (): Promise<void> => {
+      const mark = { snapshot: await this.#snapshot(), from, to };
+      // A standby accepts it only in this epoch. One that misses it shows as lagging.
+      if (restore !== undefined)
+        await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
+      await set.write((record) => {
+        const next = withMark(restore === undefined ? record : handedOver(record, set.self, restore), mark);
+        return isTrial ? { ...next, trial: { ...mark, epoch: next.epoch } } : { ...next, version: to };
+      });
+      if (restore === undefined) this.replicator.sendAll();
+      else await set.retireLives([mark.snapshot]);
+    };
+    if (restore === undefined) return set.disk.run(begin);
+    return this.#exclusive('restoring a snapshot', async () => {
+      await fetchSnapshot(set, restore);
+      await this.#whileStopped(begin);
+    }).finally(this.#hold(restore));
+  }
+
+  /** See `Volumes.commitUpdate`. */
+  commitUpdate(version: string): Promise<void> {
+    return this.#set.write((record) => {
+      const isUndone =
+        record.trial !== undefined && (record.trial.to !== version || record.trial.epoch !== record.epoch);
+      if (isUndone) throw refused(`the volumes of ${this.#set.service} are from before this update`);
+      return { ...withoutTrial(record), version };
+    });
+  }
+
+  /** See `Volumes.undoUpdate`. */
+  async undoUpdate(): Promise<void> {
+    const set = this.#set;
+    // After a restart, the local copy of the store may show a trial that has been committed.
+    if (set.record.trial === undefined || (await set.read()).value.trial === undefined) return;
+    const undo = (record: VolumeSet): VolumeSet => {
+      const { trial, epoch } = record;
+      // A node that took over has received nothing from the trial.
+      if (trial?.epoch !== epoch) return withoutTrial(record);
+      return withFork(handedOver(withoutTrial(record), set.self, trial.snapshot));
+    };
+    await this.#exclusive('undoing an update', () =>
+      this.#whileStopped(async () => {
+        await set.copy.load();
+        await set.write(undo);
+        await set.retireLives([], 'undo');
+      }),
+    );
   }
 
   /** An import that replaces lost data begins an epoch, so that its snapshots follow those on the standbys. */
@@ -258,10 +303,10 @@ export class Holder {
     });
   }
 
-  async *packSnapshot(name: string, snapshot: string): AsyncGenerator<Uint8Array> {
+  async *packSnapshot(name: string, snapshot: string, path?: string): AsyncGenerator<Uint8Array> {
     const release = this.#hold(snapshot);
     try {
-      yield* packFolder(`${this.#set.copy.snapshotPath(snapshot)}/${name}`);
+      yield* packFolder(`${this.#set.copy.snapshotPath(snapshot)}/${name}`, path);
     } finally {
       release();
     }

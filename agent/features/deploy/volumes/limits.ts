@@ -61,10 +61,23 @@ export const VOLUME_LIMITS = {
   /** Snapshots that each node keeps: the latest, and one for each of the last minutes, hours and days with changes. */
   latestSnapshots: 2,
   minutelySnapshots: 10,
+  /** The defaults of `volume retention`, and the most that they may add up to. */
+  tenMinutelySnapshots: 36,
   hourlySnapshots: 24,
   dailySnapshots: 14,
+  retainedSnapshotsMax: 300,
   /** Recent snapshots that no other follows for this time are also kept. */
   pauseMs: 5 * SECOND,
   /** Snapshots from before a restore or an import, and the same for unreplicated changes. */
   labelledSnapshots: 10,
+  /** The earliest snapshots from before the restores and imports of this period are kept too. */
+  recentUndoSnapshots: 30,
+  recentUndoMs: 7 * DAY,
+  /** Snapshots from before a service's updates. */
+  markedSnapshots: 10,
+  /** Failovers and undone updates whose abandoned snapshots are recognized. */
+  forksMax: 50,
+  /** Time for measuring the space of snapshots, by default and at most. */
+  usageMs: 5 * SECOND,
+  usageMsMax: 10 * MINUTE,
 } as const;

@@ -12,8 +12,8 @@ import { Lease, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
-import type { VolumeSet } from './records.ts';
-import { newestOf } from './snapshots.ts';
+import { KEYS, retention, type VolumeSet, withFork } from './records.ts';
+import { DEFAULT_RETENTION, type Label, newestOf, type Retention } from './snapshots.ts';
 import { type Ticket, tokensOf } from './promise-server.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 
@@ -24,6 +24,10 @@ export function localFolderOf({ platform, pool }: Parts, service: string, id: st
   return hasSystemd()
     ? join(pool.folder(), 'local', folderNameOf(service, id))
     : platform.workloads.services.homeOf(service);
+}
+
+export function retentionOf({ platform }: Parts, service: string, id: string): Retention {
+  return platform.store.at(KEYS.retention, retention).local.get(folderNameOf(service, id))?.value ?? DEFAULT_RETENTION;
 }
 
 export class LocalSet {
@@ -63,7 +67,10 @@ export class LocalSet {
     this.lease = new Lease(this.self, this.#isPinSaved);
     this.fence = new Fence(platform.runDirectory, service);
     this.guard = new TakeoverGuard(parts, id);
-    this.copy = new Copy(pool, folderNameOf(service, id));
+    this.copy = new Copy(pool, folderNameOf(service, id), () => ({
+      retention: retentionOf(parts, service, id),
+      marked: this.record.marks?.map(({ snapshot }) => snapshot) ?? [],
+    }));
   }
 
   /** From the local copy of the store. */
@@ -125,7 +132,8 @@ export class LocalSet {
       const { value, revision } = await this.read();
       if (value.holder !== this.self || !this.lease.hasWaited(value, sinceBoot()))
         throw refused(`this node does not hold the volumes of ${this.service}`);
-      const next = { ...change(value), waitMs: 0 };
+      const followsTakeover = value.waitMs > 0;
+      const next = { ...change(followsTakeover ? withFork(value) : value), waitMs: 0 };
       const askedAt = sinceBoot();
       this.delegate(new Map());
       this.lease.beforeWrite(value, next, askedAt);
@@ -169,7 +177,7 @@ export class LocalSet {
   }
 
   /** Keeps what the subvolumes of past epochs have not passed on. `passedOn` names snapshots that need no second copy. Call on `disk`. */
-  async retireLives(passedOn: readonly string[] = []): Promise<void> {
+  async retireLives(passedOn: readonly string[] = [], label: Label = 'unreplicated'): Promise<void> {
     const { platform } = this.parts;
     const { epoch, base } = this.record;
     for (const past of this.copy.lives.filter((each) => each < epoch)) {
@@ -178,9 +186,10 @@ export class LocalSet {
       await this.fence.revoke().finally(() => {
         this.#isRetiring = false;
       });
-      const kept = await this.copy.retire(past, [base, ...passedOn], platform.clock.now().wall);
+      const kept = await this.copy.retire(past, [base, ...passedOn], platform.clock.now().wall, label);
       const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
-      if (kept !== undefined) platform.node.record({ code: 'VOLUME_CHANGES_KEPT', severity: 'warning', text });
+      if (kept !== undefined && label === 'unreplicated')
+        platform.node.record({ code: 'VOLUME_CHANGES_KEPT', severity: 'warning', text });
     }
   }
 
@@ -189,9 +198,10 @@ export class LocalSet {
     const { pool, platform } = this.parts;
     if (pool.space?.isCrowded !== true || sinceBoot() - this.#roomMadeAt < 2 * LIMITS.spaceCheckMs) return;
     this.#roomMadeAt = sinceBoot();
-    const { holder, epoch, base } = this.record;
+    const { holder, epoch, base, marks } = this.record;
+    const kept = [...needed, marks?.at(-1)?.snapshot];
     const count = await this.copy.dropOlderHalf(
-      holder === this.self && !this.copy.lives.includes(epoch) ? [...needed, base] : needed,
+      holder === this.self && !this.copy.lives.includes(epoch) ? [...kept, base] : kept,
     );
     const text = `the oldest snapshots of ${this.service} (${String(count)}) were deleted on ${platform.members.self().name}, because volumes have filled its disk`;
     if (count > 0) platform.node.record({ code: 'VOLUME_DISK_LOW', severity: 'warning', text });

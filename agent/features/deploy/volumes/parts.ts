@@ -50,3 +50,16 @@ export function isAbsent(parts: Parts, node: string): boolean {
   const member = memberOf(parts, node);
   return member === undefined || member.liveness === 'stopped' || parts.platform.members.hasFailed(node);
 }
+
+/** The holder comes first. A former holder has its unreplicated changes even if it is no standby. */
+export function snapshotsByNode(
+  parts: Parts,
+  service: string,
+  { holder, standbys }: VolumeSet,
+): Promise<readonly { readonly node: string; readonly ids: readonly string[] }[]> {
+  const others = parts.platform.members.online().flatMap(({ aid }) => (canReplicate(parts, aid) ? [aid] : []));
+  const nodes = [...new Set([holder, ...standbys, ...others])];
+  return Promise.all(
+    nodes.map(async (node) => ({ node, ids: (await reportOf(parts, node, service))?.snapshots ?? [] })),
+  );
+}

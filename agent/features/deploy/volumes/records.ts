@@ -1,9 +1,21 @@
 /** What the replicated store holds about the volumes of one service (docs/internals/volumes.md). */
 import * as z from 'zod';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { SNAPSHOT_ID } from './snapshots.ts';
 
-/** Followed by the service's name, and by the `id` of removed volumes. Only the second lets a node delete its copy. */
-export const KEYS = { sets: 'trusted/sets/', removed: 'approved/removed/' } as const;
+/** Only an approved key lets a node delete data. */
+export const KEYS = {
+  /** Followed by `SERVICE`. */
+  sets: 'trusted/sets/',
+  /** Followed by the `id` of the volumes. */
+  removed: 'approved/removed/',
+  /** Followed by `SERVICE.ID`. */
+  retention: 'approved/retention/',
+  /** Followed by `SERVICE.ID/SNAPSHOT`. */
+  removedSnapshots: 'approved/removed-snapshots/',
+  /** Followed by `SERVICE.ID/VOLUME`. The value is the epoch in which the holder deletes the folder. */
+  removedVolumes: 'approved/removed-volumes/',
+} as const;
 
 /** These three become parts of paths. */
 export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected the name of a service' });
@@ -19,6 +31,13 @@ export type VolumeKind = z.infer<typeof volumeKind>;
 /** The changes on `node` after the time `since` by its own clock, which a takeover has lost. */
 export const loss = z.object({ node: z.string(), since: z.number(), maxMs: z.number() });
 export type Loss = z.infer<typeof loss>;
+
+const periods = z.int().min(0).max(LIMITS.retainedSnapshotsMax);
+export const retention = z.object({ tenMinutely: periods, hourly: periods, daily: periods, weekly: periods });
+
+/** The data as the version `from` of the service left it, before `to` first started. */
+export const mark = z.object({ snapshot: snapshotId, from: z.string().nullable(), to: z.string() });
+export type Mark = z.infer<typeof mark>;
 
 export const volumeSet = z.object({
   id: z.string().regex(/^[0-9a-f]{12}$/),
@@ -44,6 +63,17 @@ export const volumeSet = z.object({
   /** Of the last takeover and of those before it, until they are dismissed. */
   loss: loss.nullable(),
   earlierLosses: z.array(loss).readonly().optional(),
+  /** Oldest first. */
+  forks: z
+    .array(z.object({ epoch: z.int(), base: snapshotId }))
+    .readonly()
+    .optional(),
+  /** The version of the service that clients last reached. */
+  version: z.string().optional(),
+  /** Oldest first. Thinning keeps their snapshots. */
+  marks: z.array(mark).readonly().optional(),
+  /** While it is set, no client has reached the service since its snapshot, and `epoch` replicates nothing newer. */
+  trial: mark.extend({ epoch: z.int() }).optional(),
 });
 export type VolumeSet = Readonly<z.infer<typeof volumeSet>>;
 
@@ -54,4 +84,19 @@ export const isEmpty = ({ volumes }: VolumeSet): boolean => Object.keys(volumes)
 
 export function volumesOfKind({ volumes }: VolumeSet, kind: VolumeKind): readonly string[] {
   return Object.keys(volumes).filter((name) => volumes[name] === kind);
+}
+
+/** Records that the changes between the base and this epoch are abandoned. */
+export function withFork(record: VolumeSet): VolumeSet {
+  const { epoch, base, forks = [] } = record;
+  return base === null ? record : { ...record, forks: [...forks, { epoch, base }].slice(-LIMITS.forksMax) };
+}
+
+export const withoutTrial = ({ trial: _, ...record }: VolumeSet): VolumeSet => record;
+
+/** It replaces the mark of an undone attempt, so that failing updates push out no earlier version's. */
+export function withMark(record: VolumeSet, added: Mark): VolumeSet {
+  const { marks = [] } = record;
+  const earlier = marks.at(-1)?.from === added.from ? marks.slice(0, -1) : marks;
+  return { ...record, marks: [...earlier, added].slice(-LIMITS.markedSnapshots) };
 }

@@ -83,6 +83,11 @@ export class Replicator {
       .flatMap((base) => (base === undefined ? [] : [{ wall: base + at }]));
     const wall = majorityWall(parts.platform.clock.now(), clocks, CLOCK_TOLERANCE_MS);
     this.#note(this.#set.self, copy.snapshots);
+    // What a version on trial writes may be undone, so neither a standby nor a backup gets it.
+    if (label === undefined && record.trial?.epoch === this.#epoch) {
+      this.#newest = { id: record.trial.snapshot, at };
+      return record.trial.snapshot;
+    }
     const volumes = volumesOfKind(record, 'replicated');
     const needed = [record.base, ...this.#needed()];
     const id = await copy.snapshot({ epoch: this.#epoch, wall, volumes, needed, label });

@@ -1,18 +1,27 @@
 import { expect, test, vi } from 'vitest';
 import { HOUR } from '#core/time/time.ts';
+import { Removals } from './removals.ts';
 import { Requests } from './requests.ts';
 import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
 
 const NOW = 100_000;
 
 /** `a` holds two volumes of `db`, and `b` and `c` are its standbys. `sent` lists the requests that change data. */
-function setUp({ offline = [], snapshots = {}, isUsed = true, holderWall = NOW, logs = 'replicated' } = {}) {
+function setUp({
+  offline = [],
+  snapshots = {},
+  isUsed = true,
+  holderWall = NOW,
+  logs = 'replicated',
+  record = {},
+} = {}) {
   const value = {
     id: '0123456789ab',
     epoch: 1,
     holder: 'a',
     standbys: ['b', 'c'],
     volumes: { data: 'replicated', logs },
+    ...record,
   };
   const entry = { key: 'db', value, revision: 7 };
   const nodes = ['a', 'b', 'c'].map((aid) => ({ aid, name: aid, capabilities: { skills: [REPLICATION_SKILL] } }));
@@ -35,14 +44,16 @@ function setUp({ offline = [], snapshots = {}, isUsed = true, holderWall = NOW, 
         find: (name) => nodes.find((node) => node.name === name),
       },
       rpc: { call: async (node) => ({ snapshots: snapshots[node] ?? ['1-1-10'], failure: null, wall: holderWall }) },
-      store: { requestApproval: async () => ({ request: sent.push('approval') }) },
+      store: { at: () => ({ local: new Map() }), requestApproval: async () => ({ request: sent.push('approval') }) },
       clock: { now: () => ({ wall: NOW }) },
       authority: { record: vi.fn() },
     },
     sets: { list: vi.fn(), local: { list: () => ({ entries: [entry] }) } },
-    demandOf: () => (isUsed ? { candidates: ['a', 'b', 'c'], volumes: {} } : undefined),
+    demandOf: () => (isUsed ? { candidates: ['a', 'b', 'c'], volumes: { data: {} } } : undefined),
   };
-  return { requests: new Requests(parts, {}), sent };
+  const handlers = [new Requests(parts, {}), new Removals(parts)];
+  const request = (method, input) => handlers.find((each) => method in each)[method](input);
+  return { request, sent };
 }
 
 const move = { volume: 'db', to: 'b' };
@@ -55,11 +66,15 @@ test.each([
   ['move', lossyMove, { offline: ['a'] }, 'volumes.take-over b'],
   ['restore', restore, {}, 'volumes.roll-back a'],
   ['remove', remove, { isUsed: false }, 'approval'],
+  ['remove', { volume: 'db/logs' }, {}, 'approval'],
+  ['removeSnapshot', { volume: 'db', snapshot: '1-1-10' }, { snapshots: { a: ['1-2-20'] } }, 'approval'],
+  ['setRetention', { volume: 'db', daily: 1 }, {}, 'approval'],
+  ['restore', { volume: 'db', snapshot: '1-1-10' }, { snapshots: { a: ['1-2-20'] } }, 'volumes.roll-back a'],
 ])('%s %j is passed on, but not in a dry run', async (method, input, situation, expected) => {
-  const { requests, sent } = setUp(situation);
-  await requests[method]({ ...input, dryRun: true });
+  const { request, sent } = setUp(situation);
+  await request(method, { ...input, dryRun: true });
   expect(sent).toEqual([]);
-  await requests[method](input);
+  await request(method, input);
   expect(sent).toEqual([expected]);
 });
 
@@ -69,10 +84,19 @@ test.each([
   ['move', 'with a local volume', move, { logs: 'local' }, 'db is pinned'],
   ['restore', 'one of two volumes', { ...restore, volume: 'db/data' }, {}, 'are restored together'],
   ['restore', "by time if the holder's clock differs", restore, { holderWall: NOW + HOUR }, 'the clocks of a'],
-  ['remove', 'one of two volumes', { volume: 'db/data' }, { isUsed: false }, 'are removed together'],
+  ['remove', 'one volume in use', { volume: 'db/data' }, {}, 'service db uses data'],
+  ['remove', 'a volume during an update', { volume: 'db/logs' }, { record: { trial: {} } }, 'is being updated'],
+  ['removeSnapshot', 'for the newest', { volume: 'db', snapshot: '1-1-10' }, {}, 'is the newest'],
+  ['setRetention', 'beyond the limit', { volume: 'db', daily: 300 }, {}, 'more than 300'],
   ['remove', 'volumes in use', remove, {}, 'service db uses them'],
 ])('a request to %s %s is refused', async (method, _, input, situation, message) => {
-  const { requests, sent } = setUp(situation);
-  await expect(requests[method](input)).rejects.toThrow(message);
+  const { request, sent } = setUp(situation);
+  await expect(request(method, input)).rejects.toThrow(message);
   expect(sent).toEqual([]);
+});
+
+test("a restore by time never chooses what a former holder wrote after the new holder's copy", async () => {
+  const snapshots = { a: ['1-1-10', '2-1-50'], b: ['1-1-10', '1-2-20', '1-3-20-unreplicated', '2-1-50'] };
+  const { request } = setUp({ snapshots, record: { epoch: 2, forks: [{ epoch: 2, base: '1-1-10' }] } });
+  expect(await request('restore', { volume: 'db', at: 30_000 })).toMatchObject({ snapshot: '1-1-10' });
 });

@@ -8,21 +8,20 @@ import { notFound, refused } from '#agent/lib/volumes/errors.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
-import { KEYS, serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
+import { serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
 import {
   compareSnapshots,
   contradictionOf,
   newestOf,
   parseSnapshot,
   type Snapshot,
-  snapshotAsOf,
   snapshotToRestore,
 } from './snapshots.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
-type Input<Name extends Method> = ParsedInputOf<Api[Name]>;
-type Output<Name extends Method> = Promise<OutputOf<Api[Name]>>;
+export type Input<Name extends Method> = ParsedInputOf<Api[Name]>;
+export type Output<Name extends Method> = Promise<OutputOf<Api[Name]>>;
 
 export class Requests {
   readonly #parts: Parts;
@@ -90,45 +89,9 @@ export class Requests {
         `Run \`robonet volume restore ${service}\`, or export one from a snapshot and import it.`,
       );
     const holder = this.#holderOf(found);
-    const { snapshots: own, wall: holderWall } = (await reportOf(this.#parts, holder, service)) ?? {};
-    if (own === undefined)
-      throw refused(
-        `${nameOf(this.#parts, holder)} holds the volumes of ${service}, and does not respond`,
-        'Try again.',
-      );
-    const all = given === undefined ? (await listSnapshots(this.#parts, found)).map(({ id }) => id) : [];
-    const snapshot = given ?? snapshotToRestore(own, all, at ?? 0)?.id;
-    if (snapshot === undefined)
-      throw notFound(
-        `no reachable node has a snapshot of ${service} that old`,
-        `Run \`robonet volume snapshots ${service}\`.`,
-      );
-    const { wall } = this.#parts.platform.clock.now();
-    if (given === undefined && Math.abs((holderWall ?? wall) - wall) > MINUTE)
-      throw refused(
-        `the clocks of ${nameOf(this.#parts, holder)} and this node differ, so the dates of snapshots may be wrong`,
-        `Correct the clock that \`robonet status\` names, or choose from \`robonet volume snapshots ${service}\` with --snapshot.`,
-      );
-    const other = contradictionOf(parseSnapshot(snapshot), all, at ?? 0, wall);
-    if (other !== undefined)
-      throw refused(
-        `a clock was wrong: the dates of the snapshots ${snapshot} and ${other.id} (${formatTimestamp(other.at)}) leave open which is from that time`,
-        `Choose one from \`robonet volume snapshots ${service}\`, which lists them in order, and name it with --snapshot.`,
-      );
-    if (!own.includes(snapshot)) {
-      const node = await this.#nodeWith(found, snapshot);
-      throw refused(
-        `snapshot ${snapshot} is only on ${node}`,
-        `Run \`robonet volume move ${service} --to ${node}\` first, or choose another with --snapshot.`,
-      );
-    }
-    const { at: takenAt } = parseSnapshot(snapshot);
-    const best = snapshotAsOf(all, at ?? 0);
-    const closer =
-      best === undefined || own.includes(best.id)
-        ? undefined
-        : { snapshot: best.id, at: best.at, node: await this.#nodeWith(found, best.id) };
-    const result = { service, snapshot, at: takenAt, undo: null, closer };
+    const snapshot = given ?? (await this.#snapshotAt(found, at ?? 0));
+    await this.#nodeWith(found, snapshot);
+    const result = { service, snapshot, at: parseSnapshot(snapshot).at, undo: null };
     if (dryRun) return result;
     const [undo = null] = await Array.fromAsync(
       this.#peers.streams.open(holder, 'volumes.roll-back', { service, snapshot }, { signal: this.#signal }),
@@ -173,37 +136,24 @@ export class Requests {
     );
   }
 
-  async *export({ volume, snapshot, dryRun }: Input<'volumes.export'>): AsyncGenerator<Uint8Array> {
+  async *export({ volume, snapshot: given, at, path, dryRun }: Input<'volumes.export'>): AsyncGenerator<Uint8Array> {
     const found = find(this.#parts, volume);
     const [service, name] = this.#single(found);
+    if (at !== undefined && given !== undefined) throw notFound('name a time or a snapshot, not both');
+    let snapshot = at === undefined ? given : await this.#snapshotAt(found, at);
+    if (path !== undefined && snapshot === undefined) {
+      if (found.record.volumes[name] === 'local')
+        throw refused(`${volume} is local, and has no snapshots`, 'Use `robonet volume export`.');
+      if (!dryRun) snapshot = await this.checkpoint({ volume });
+    }
     const node = snapshot === undefined ? this.#holderOf(found) : await this.#nodeWith(found, snapshot);
     if (!dryRun)
-      yield* this.#peers.streams.open(node, 'volumes.pack', { service, name, snapshot }, { signal: this.#signal });
-  }
-
-  async remove({ volume, reason, dryRun }: Input<'volumes.remove'>): Output<'volumes.remove'> {
-    const { service, record, names } = await this.#current(volume);
-    const volumes = Object.keys(record.volumes);
-    if (names.length < volumes.length)
-      throw refused(
-        `the volumes of ${service} are removed together`,
-        `To delete them all, run \`robonet volume remove ${service}\`.`,
+      yield* this.#peers.streams.open(
+        node,
+        'volumes.pack',
+        { service, name, snapshot, path },
+        { signal: this.#signal },
       );
-    if (this.#parts.demandOf?.(service) !== undefined)
-      throw refused(`service ${service} uses them`, `Run \`robonet service stop ${service}\` first.`);
-    if (dryRun) return { service, volumes, request: null };
-    const { revision } = await this.#current(volume);
-    const { request } = await this.#parts.platform.store.requestApproval(
-      {
-        checks: [{ kind: 'revision', key: KEYS.sets + service, equals: revision }],
-        writes: [
-          { kind: 'put', key: KEYS.removed + record.id, value: { service, holder: record.holder, volumes } },
-          { kind: 'delete', key: KEYS.sets + service },
-        ],
-      },
-      reason ?? `delete the volumes of ${service} (${volumes.join(', ')}) with all copies and snapshots`,
-    );
-    return { service, volumes, request };
   }
 
   async dismiss({ volume, dryRun }: Input<'volumes.dismiss'>): Output<'volumes.dismiss'> {
@@ -217,6 +167,37 @@ export class Requests {
       )
         return { service: key };
     }
+  }
+
+  async #snapshotAt(found: Found, at: number): Promise<string> {
+    const { service } = found;
+    const holder = nameOf(this.#parts, found.record.holder);
+    const report = await reportOf(this.#parts, this.#holderOf(found), service);
+    if (report === undefined)
+      throw refused(`${holder} holds the volumes of ${service}, and does not respond`, 'Try again.');
+    const all = (await listSnapshots(this.#parts, found))
+      .filter(({ isAbandoned }) => isAbandoned !== true)
+      .map(({ id }) => id);
+    const own = report.snapshots.filter((id) => all.includes(id));
+    const snapshot = snapshotToRestore(own, all, at);
+    if (snapshot === undefined)
+      throw notFound(
+        `no reachable node has a snapshot of ${service} that old`,
+        `Run \`robonet volume snapshots ${service}\`.`,
+      );
+    const { wall } = this.#parts.platform.clock.now();
+    if (Math.abs((report.wall ?? wall) - wall) > MINUTE)
+      throw refused(
+        `the clocks of ${holder} and this node differ, so the dates of snapshots may be wrong`,
+        `Correct the clock that \`robonet status\` names, or choose from \`robonet volume snapshots ${service}\` with --snapshot.`,
+      );
+    const other = contradictionOf(snapshot, all, at, wall);
+    if (other !== undefined)
+      throw refused(
+        `a clock was wrong: the dates of the snapshots ${snapshot.id} and ${other.id} (${formatTimestamp(other.at)}) leave open which is from that time`,
+        `Choose one from \`robonet volume snapshots ${service}\`, which lists them in order, and name it with --snapshot.`,
+      );
+    return snapshot.id;
   }
 
   /** The service can move on from the newest copy without a loss. */

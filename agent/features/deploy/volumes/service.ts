@@ -9,15 +9,17 @@ import { packFolder } from './folders.ts';
 import { canMove } from './holder.ts';
 import { Integrity } from './integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { retentionOf } from './local-set.ts';
 import { ignoreLostQuorum, LocalVolumes } from './local-volumes.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { Pool } from './pool.ts';
 import { holdingsOn, Problems } from './problems.ts';
 import { swapFor } from './record-writes.ts';
-import { isEmpty, KEYS, volumeSet } from './records.ts';
+import { isEmpty, KEYS, volumeSet, volumesOfKind } from './records.ts';
+import { Removals } from './removals.ts';
 import { Requests } from './requests.ts';
 import { checkRights, protectImport } from './rights.ts';
-import { find, inventoryOf, listSnapshots, listVolumes, whyNoFailover } from './views.ts';
+import { find, inventoryOf, listSnapshots, listVolumes, measureSnapshots, whyNoFailover } from './views.ts';
 import { PromiseServer } from './promise-server.ts';
 import { Recovery } from './recovery.ts';
 import { takeOverFrom } from './takeover.ts';
@@ -33,12 +35,16 @@ export function start(platform: Platform): Service<'volumes'> {
     promises: new PromiseServer(platform),
   };
   const local = new LocalVolumes(parts);
+  const removals = new Removals(parts);
   const problems = new Problems(parts, local);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
   const subscriptions = [store.onChange(KEYS.sets, round), members.onChange(round)];
   platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
   platform.loop('measuring the space for volumes', { every: LIMITS.spaceCheckMs }, () => pool.maintain());
-  platform.loop('deleting removed volumes', { every: LIMITS.roundMs }, () => local.deleteRemoved());
+  platform.loop('deleting removed volumes', { every: LIMITS.roundMs }, async () => {
+    await local.deleteRemoved();
+    for (const { set } of local.all()) await removals.carryOut(set).catch(ignoreLostQuorum);
+  });
   platform.loop('comparing the copies of volumes', { every: LIMITS.roundMs }, () => problems.compareCopies());
   const recovery = new Recovery(parts, local);
   platform.loop('offering old volumes', { every: LIMITS.spaceCheckMs, startNow: true }, () => recovery.scan());
@@ -83,11 +89,22 @@ export function start(platform: Platform): Service<'volumes'> {
         return Array.fromAsync(streams.open(on, 'volumes.recover-here', { service, dryRun }, { signal }));
       },
       'volumes.export': (input, context) => permitted('export', input.volume, context).export(input),
-      'volumes.remove': (input, context) => new Requests(parts, context).remove(input),
+      'volumes.remove': (input) => removals.remove(input),
+      'volumes.remove-snapshot': (input) => removals.removeSnapshot(input),
+      'volumes.set-retention': (input) => removals.setRetention(input),
+      'volumes.retention': ({ volume }) => {
+        const { service, record } = find(parts, volume);
+        return { service, retention: retentionOf(parts, service, record.id) };
+      },
+      'volumes.usage': ({ volume, timeoutMs }) => measureSnapshots(parts, find(parts, volume), timeoutMs),
       'volumes.dismiss': (input, context) => new Requests(parts, context).dismiss(input),
     },
     rpc: {
       'volumes.report': ({ service }) => local.report(service),
+      'volumes.measure': ({ service, timeoutMs }) => {
+        const { set } = local.get(service);
+        return set.copy.usage(set.currentPath, timeoutMs);
+      },
       'volumes.renew': (input, { from }) => local.get(input.service).standby.renew(from, input),
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
@@ -97,6 +114,9 @@ export function start(platform: Platform): Service<'volumes'> {
       async *'volumes.receive'(input, { from, upload }) {
         await local.get(input.service).standby.receive(from, input, upload);
         yield { text: 'received' };
+      },
+      async *'volumes.send'({ service, snapshot, parent }, { from }) {
+        yield* local.get(service).standby.send(from, snapshot, parent);
       },
       async *'volumes.hand-over'({ service, to }) {
         await local.holder(service).handOver(members.find(to).aid);
@@ -108,16 +128,21 @@ export function start(platform: Platform): Service<'volumes'> {
       },
       async *'volumes.unpack'({ service, name, isLocal }, { upload }) {
         await local.create(service);
+        // Undoing the update later would also undo the import.
+        await local.holder(service).undoUpdate();
         await local.holder(service).abandonLost();
         yield { undo: await local.holder(service).unpack(name, isLocal, upload) };
       },
       async *'volumes.recover-here'({ service, dryRun }, { principal }) {
         yield* await recovery.recover(service, dryRun, principal);
       },
-      async *'volumes.pack'({ service, name, snapshot }) {
+      async *'volumes.pack'({ service, name, snapshot, path }) {
         const { set, holder } = local.get(service);
         if (snapshot === undefined) yield* local.holder(service).pack(name);
-        else yield* holder?.packSnapshot(name, snapshot) ?? packFolder(join(set.copy.snapshotPath(snapshot), name));
+        else
+          yield* (
+            holder?.packSnapshot(name, snapshot, path) ?? packFolder(join(set.copy.snapshotPath(snapshot), name), path)
+          );
       },
     },
     provides: {
@@ -130,6 +155,14 @@ export function start(platform: Platform): Service<'volumes'> {
         return record === undefined || isEmpty(record) ? undefined : { node: record.holder, canMove: canMove(record) };
       },
       whyNoFailover: (service) => whyNoFailover(parts, service),
+      versionsOf: (service) => {
+        const record = parts.sets.local.get(service)?.value;
+        if (record === undefined || volumesOfKind(record, 'replicated').length === 0) return undefined;
+        return { committed: record.version, onTrial: record.trial?.to };
+      },
+      beginUpdate: async (service, update) => local.holder(service).beginUpdate(update),
+      commitUpdate: async (service, version) => local.holder(service).commitUpdate(version),
+      undoUpdate: async (service) => local.find(service)?.holder?.undoUpdate(),
       attach: async (service, volumes) => {
         await local.create(service).catch(ignoreLostQuorum);
         const sides = local.find(service);

@@ -1,5 +1,5 @@
 /** Names, order and thinning of snapshots. Pure. */
-import { HOUR, MINUTE } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 
 /** `EPOCH-SEQUENCE-SECONDS[-LABEL]`. The time is only shown and searched; it does not order them. */
@@ -52,15 +52,24 @@ export function snapshotAsOf(ids: readonly string[], time: number): Snapshot | u
     .findLast(({ at }) => at <= time);
 }
 
-/**
- * Prefers the holder's, since nodes keep snapshots of slightly different times, unless it lacks that period because it was offline or is new.
- * The holder's newest always counts: restoring it is how the owner rejects a standby that is ahead.
- */
+/** An epoch that began from `base`, although the data had changed since: after a failover, or an undone update. */
+export interface Fork {
+  readonly epoch: number;
+  readonly base: string;
+}
+
+/** Whether the service went on without the changes in this snapshot. */
+export function isAbandoned(snapshot: Snapshot, forks: readonly Fork[] = []): boolean {
+  return (
+    snapshot.label === 'unreplicated' ||
+    forks.some(({ epoch, base }) => snapshot.epoch < epoch && compareSnapshots(snapshot, parseSnapshot(base)) > 0)
+  );
+}
+
+/** The nearest on any node, unless the holder's newest fits: restoring that rejects a standby that is ahead. */
 export function snapshotToRestore(own: readonly string[], all: readonly string[], time: number): Snapshot | undefined {
   const ofHolder = snapshotAsOf(own, time);
-  const best = snapshotAsOf(all, time);
-  if (ofHolder === undefined || best === undefined) return ofHolder ?? best;
-  return ofHolder.id === newestOf(own)?.id || best.at - ofHolder.at <= MINUTE ? ofHolder : best;
+  return ofHolder !== undefined && ofHolder.id === newestOf(own)?.id ? ofHolder : snapshotAsOf(all, time);
 }
 
 /**
@@ -92,10 +101,21 @@ export function nextSnapshotId(ids: readonly string[], epoch: number, wall: numb
   ].join('-');
 }
 
+/** How many periods of each length keep a snapshot. */
+export type Retention = Readonly<Record<'tenMinutely' | 'hourly' | 'daily' | 'weekly', number>>;
+
+export const DEFAULT_RETENTION: Retention = {
+  tenMinutely: LIMITS.tenMinutelySnapshots,
+  hourly: LIMITS.hourlySnapshots,
+  daily: LIMITS.dailySnapshots,
+  weekly: 0,
+};
+
 /** It counts periods that have a snapshot and never reads the clock, so an idle volume and a wrong date delete nothing. */
 export function surplusSnapshots(
   ids: readonly string[],
   needed: readonly (string | null | undefined)[],
+  retention: Retention = DEFAULT_RETENTION,
 ): readonly string[] {
   const history = historyOf(ids);
   const firstOfEach = (periodMs: number): readonly Snapshot[] =>
@@ -109,14 +129,23 @@ export function surplusSnapshots(
       .sort(compareSnapshots);
   const unchangedFor = (ms: number): readonly Snapshot[] =>
     history.filter(({ at }, index) => (history[index + 1]?.at ?? at) - at >= ms);
+  const last = (count: number, snapshots: readonly Snapshot[]): readonly Snapshot[] =>
+    count === 0 ? [] : snapshots.slice(-count);
+  const recentSince = (history.at(-1)?.at ?? 0) - LIMITS.recentUndoMs;
   const kept = [
     history.slice(-LIMITS.latestSnapshots),
-    firstOfEach(MINUTE).slice(-LIMITS.minutelySnapshots),
-    firstOfEach(HOUR).slice(-LIMITS.hourlySnapshots),
-    firstOfEach(24 * HOUR).slice(-LIMITS.dailySnapshots),
+    last(LIMITS.minutelySnapshots, firstOfEach(MINUTE)),
+    last(retention.tenMinutely, firstOfEach(10 * MINUTE)),
+    last(retention.hourly, firstOfEach(HOUR)),
+    last(retention.daily, firstOfEach(DAY)),
+    last(retention.weekly, firstOfEach(7 * DAY)),
     // Otherwise a restore to a time within a pause would lack the last changes before it.
     unchangedFor(LIMITS.pauseMs).slice(-LIMITS.minutelySnapshots),
-    unchangedFor(HOUR).slice(-LIMITS.dailySnapshots),
+    last(Math.min(retention.daily, LIMITS.dailySnapshots), unchangedFor(HOUR)),
+    // A series of imports or restores loses its middle, never the data from before it.
+    labelled('undo')
+      .filter(({ at }) => at >= recentSince)
+      .slice(0, LIMITS.recentUndoSnapshots),
     labelled('undo').slice(-LIMITS.labelledSnapshots),
     labelled('unreplicated').slice(-LIMITS.labelledSnapshots),
   ].flatMap((group) => group.map(({ id }) => id));

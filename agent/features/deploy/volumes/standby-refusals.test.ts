@@ -121,3 +121,7 @@ test("the owner's word overrides a pin only if the holder is down and every volu
   await expect(takeOver({ volumes: { media: 'local' } })).rejects.toThrow('is pinned');
   expect(await takeOver({})).toBe(10_000);
 });
+
+test('a standby sends its snapshots to no node but the holder', () => {
+  expect(() => standbyOf().standby.send('c', '2-1-10')).toThrow('c does not hold');
+});

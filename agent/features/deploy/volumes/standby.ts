@@ -111,6 +111,13 @@ export class Standby {
     await this.#set.recheckDamage();
   }
 
+  /** For a restore on the holder. */
+  send(to: string, snapshot: string, parent: string | undefined): AsyncIterable<Uint8Array> {
+    const { parts, copy, record, service } = this.#set;
+    if (record.holder !== to) throw refused(`${nameOf(parts, to)} does not hold the volumes of ${service}`);
+    return copy.send(snapshot, parent);
+  }
+
   /** Runs on every node but the holder, and never waits for the disk. */
   async watch(): Promise<void> {
     const { record, lease, self } = this.#set;

@@ -1,11 +1,11 @@
 /** Finds and describes volumes. It reads the local copy of the store, so it needs no quorum. */
 import { isFault } from '#core/errors/fault.ts';
-import type { Inventory, SnapshotView, VolumeView } from './contract.ts';
+import type { Inventory, SnapshotView, Usage, VolumeView } from './contract.ts';
 import { notFound } from '#agent/lib/volumes/errors.ts';
-import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
-import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';
-import { compareSnapshots, newestOf, parseSnapshot } from './snapshots.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { canReplicate, isOnline, nameOf, type Parts, reportOf, snapshotsByNode } from './parts.ts';
+import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';
+import { compareSnapshots, isAbandoned, newestOf, parseSnapshot } from './snapshots.ts';
 import { hasVotersForFailover, usableCopies } from './placement.ts';
 
 const TOO_FEW_VOTERS = 'too few voters are online for an automatic failover';
@@ -130,18 +130,32 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
   }));
 }
 
-/** A former holder has its unreplicated changes even if it is no standby. */
 export async function listSnapshots(parts: Parts, { service, record }: Found): Promise<SnapshotView[]> {
-  const others = parts.platform.members.online().flatMap(({ aid }) => (canReplicate(parts, aid) ? [aid] : []));
-  const nodes = [...new Set([record.holder, ...record.standbys, ...others])];
-  const reports = await Promise.all(nodes.map((node) => reportOf(parts, node, service)));
-  return [...new Set(reports.flatMap((report) => report?.snapshots ?? []))]
+  const copies = await snapshotsByNode(parts, service, record);
+  return [...new Set(copies.flatMap(({ ids }) => ids))]
     .map(parseSnapshot)
     .sort(compareSnapshots)
-    .map(({ id, at, label }) => ({
-      id,
-      at,
-      label,
-      nodes: nodes.filter((_, index) => reports[index]?.snapshots.includes(id)).map((node) => nameOf(parts, node)),
+    .map((snapshot) => ({
+      id: snapshot.id,
+      at: snapshot.at,
+      label: snapshot.label,
+      nodes: copies.filter(({ ids }) => ids.includes(snapshot.id)).map(({ node }) => nameOf(parts, node)),
+      isAbandoned: isAbandoned(snapshot, record.forks),
+      updates: (record.marks ?? [])
+        .filter((mark) => mark.snapshot === snapshot.id)
+        .map(({ from, to }) => ({ from, to })),
     }));
+}
+
+export async function measureSnapshots(
+  parts: Parts,
+  { service, record }: Found,
+  timeoutMs: number,
+): Promise<(Usage & { node: string })[]> {
+  const measure = (node: string): Promise<Usage> =>
+    parts.platform.rpc
+      .call(node, 'volumes.measure', { service, timeoutMs }, { timeoutMs: timeoutMs + LIMITS.responseMsMax })
+      .catch((error: unknown) => (isFault(error) ? { bytes: null, exclusiveBytes: {} } : Promise.reject(error)));
+  const copies = (await snapshotsByNode(parts, service, record)).filter(({ ids }) => ids.length > 0);
+  return Promise.all(copies.map(async ({ node }) => ({ node: nameOf(parts, node), ...(await measure(node)) })));
 }

@@ -69,11 +69,9 @@ function sizeAnswer(volumes: readonly VolumeView[]): Answer {
   };
 }
 
-function restored({ service, at, undo, closer }: OutputOf<Api['volumes.restore']>): Answer {
-  const nearer =
-    closer === undefined ? '' : ` Only ${closer.node} has a snapshot nearer to that time, ${closer.snapshot}.`;
+function restored({ service, at, undo }: OutputOf<Api['volumes.restore']>): Answer {
   return {
-    text: `${service} has its data of ${momentWords(at)}${undo === null ? '' : `; the snapshot ${undo} holds what it had before`}.${nearer}`,
+    text: `${service} has its data of ${momentWords(at)}${undo === null ? '' : `; the snapshot ${undo} holds what it had before`}.`,
   };
 }
 

@@ -3,21 +3,26 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
-import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
+import type { SnapshotView } from './contract.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { describeCopies, describeLoss, describeRetention, describeState, lossesOf } from './describe.ts';
+import type { Output } from './requests.ts';
 
 type Exit = Promise<number | undefined>;
 
-const NOTES = {
-  undo: 'before a restore or an import',
-  unreplicated: 'unreplicated changes of a former holder',
-} as const;
+function noteOf({ label, isAbandoned = false, updates = [] }: SnapshotView): string {
+  if (label === 'undo') return isAbandoned ? 'set aside when an update was undone' : 'before a restore or an import';
+  if (label === 'unreplicated' || isAbandoned) return 'unreplicated changes of a former holder';
+  return updates.length === 0 ? '' : `before the update to ${updates.map(({ to }) => to.slice(0, 7)).join(', ')}`;
+}
 
 const inputOf = (invocation: Invocation): { volume: string; dryRun: boolean } => ({
   volume: invocation.argument(0) ?? '',
@@ -72,20 +77,54 @@ export async function showVolume(invocation: Invocation, { output, signal }: Ver
 }
 
 export async function listSnapshots(invocation: Invocation, context: VerbContext): Exit {
-  const snapshots = await clientFor(invocation).call(
-    'volumes.snapshots',
-    { volume: invocation.argument(0) ?? '' },
-    { signal: context.signal },
-  );
-  context.output.document('volume-snapshots', { snapshots });
-  const rows = snapshots.map(({ id, at, nodes, label }) => [
-    id,
-    formatTimestamp(at),
-    nodes.join(', '),
-    label === null ? '' : NOTES[label],
-  ]);
-  if (rows.length === 0) context.output.note('No reachable node has a snapshot. A local volume has none.');
-  else printTable(context, ['SNAPSHOT', 'TAKEN', 'NODES', 'NOTE'], rows);
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const volume = invocation.argument(0) ?? '';
+  const snapshots = await client.call('volumes.snapshots', { volume }, { signal });
+  if (invocation.flag('sizes')) output.note('Measuring the snapshots. With many files this takes minutes.');
+  const timeoutMs = invocation.flag('sizes') ? LIMITS.usageMsMax : LIMITS.usageMs;
+  // A 0.2 agent lacks the method.
+  const usage = await client
+    .call('volumes.usage', { volume, timeoutMs }, { signal, timeoutMs: 0 })
+    .catch((error: unknown) => (isFault(error) ? [] : Promise.reject(error)));
+  output.document('volume-snapshots', { snapshots, usage });
+  const rows = snapshots.map((snapshot) => {
+    const [bytes] = usage.flatMap(({ exclusiveBytes }) => exclusiveBytes[snapshot.id] ?? []);
+    const size = bytes === undefined ? '?' : formatBytes(bytes);
+    return [snapshot.id, formatTimestamp(snapshot.at), size, snapshot.nodes.join(', '), noteOf(snapshot)];
+  });
+  if (rows.length === 0) output.note('No reachable node has a snapshot. A local volume has none.');
+  else printTable(context, ['SNAPSHOT', 'TAKEN', 'EXCLUSIVE', 'NODES', 'NOTE'], rows);
+  const totals = usage.flatMap(({ node, bytes }) => (bytes === null ? [] : [`${formatBytes(bytes)} on ${node}`]));
+  if (totals.length > 0) output.note(printable(`Beyond the present data, snapshots hold ${totals.join(', ')}.`));
+  if (totals.length < usage.length)
+    output.note('Not every node measured their space in time; --sizes waits for up to 10 minutes.');
+  return undefined;
+}
+
+export async function setRetention(invocation: Invocation, context: VerbContext): Exit {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const { volume, dryRun } = inputOf(invocation);
+  const counts = {
+    tenMinutely: invocation.number('tenMinutely'),
+    hourly: invocation.number('hourly'),
+    daily: invocation.number('daily'),
+    weekly: invocation.number('weekly'),
+  };
+  if (Object.values(counts).some((count) => count !== undefined)) {
+    const input = { volume, ...counts, reason: invocation.text('reason') };
+    const { service, retention } = await client.call('volumes.set-retention', { ...input, dryRun: true }, { signal });
+    const what = `keep ${describeRetention(retention)} of ${service}, and delete those beyond that`;
+    if (dryRun) return sayWould(context, `${what}, after approval`);
+    output.note(`About to ${what}.`);
+    if (!invocation.flag('yes')) await confirm(signal);
+    const { request } = await client.call('volumes.set-retention', input, { signal });
+    await approved(client, { request, value: null }, context);
+  }
+  const result = await client.call('volumes.retention', { volume }, { signal });
+  output.document('volume-retention', result);
+  output.line(`Each node keeps ${describeRetention(result.retention)} of ${result.service}.`);
   return undefined;
 }
 
@@ -94,13 +133,6 @@ export async function restoreVolume(invocation: Invocation, context: VerbContext
   const input = { ...inputOf(invocation), at: invocation.number('at'), snapshot: invocation.text('snapshot') };
   const result = await clientFor(invocation).call('volumes.restore', input, { signal, timeoutMs: 0 });
   const what = `the volumes of ${result.service} to snapshot ${result.snapshot} of ${formatTimestamp(result.at)}`;
-  const { service, closer } = result;
-  if (closer !== undefined)
-    output.note(
-      printable(
-        `Only ${closer.node} has a snapshot nearer to that time, of ${formatTimestamp(closer.at)}. To use it, run \`robonet volume move ${service} --to ${closer.node}\`, then \`robonet volume restore ${service} --snapshot ${closer.snapshot}\`.`,
-      ),
-    );
   if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`);
   output.document('volume-restore', result);
   output.line(`Restored ${what}.`);
@@ -134,14 +166,18 @@ export async function removeVolume(invocation: Invocation, context: VerbContext)
   const { output, signal } = context;
   const client = clientFor(invocation);
   const input = { ...inputOf(invocation), reason: invocation.text('reason') };
-  const { service, volumes } = await client.call('volumes.remove', { ...input, dryRun: true }, { signal });
-  const what = `the volumes of ${service} (${volumes.join(', ')}) with all copies and snapshots`;
+  const snapshot = invocation.text('snapshot');
+  const remove = async (dryRun: boolean): Output<'volumes.remove'> =>
+    snapshot === undefined
+      ? client.call('volumes.remove', { ...input, dryRun }, { signal })
+      : { volumes: [], ...(await client.call('volumes.remove-snapshot', { ...input, snapshot, dryRun }, { signal })) };
+  const { service, volumes, description: what = `the volumes of ${service}` } = await remove(true);
   if (input.dryRun) return sayWould(context, `delete ${what}, after approval`);
   output.note(`About to delete ${what}. This cannot be undone.`);
   if (!invocation.flag('yes')) await confirm(signal);
-  const { request } = await client.call('volumes.remove', input, { signal });
+  const { request } = await remove(false);
   await approved(client, { request, value: null }, context);
-  output.document('volume-remove', { service, volumes });
+  output.document('volume-remove', { service, volumes, snapshot });
   output.line(`Removed ${what}. A node that is offline deletes its copy when it is back.`);
   return undefined;
 }

@@ -12,7 +12,7 @@ const EXEMPT = {
   'it is an interface itself':
     'do, verbs, ui, voice listen, voice ask, voice switch, voice setup, voice settings, voice phrase *',
   'it works on a file that the caller writes or builds': `apply, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev, plugin sign, plugin upgrade,
-    plugin script, seed *, forge batch, forge fetch-model, app config, image push, volume import`,
+    plugin script, seed *, forge batch, forge fetch-model, app config, image push, volume import, volume get`,
   'it takes a command line or a definition':
     'service run, app exec, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
   'it runs until it is interrupted': 'kv watch',
@@ -21,7 +21,7 @@ const EXEMPT = {
   'it shows, takes or signs with a credential': `secret set, store key, store s3-key *, forge api, approve, deny, operator key, operator add, operator revoke, context *,
     identity *, federation *, plugin trust, plugin revoke`,
   'it cannot be undone, so its own command shows what is lost':
-    'node close, leave, secret revoke, store prune, store purged, forge remove',
+    'node close, leave, secret revoke, store prune, store purged, forge remove, volume retention',
   'it changes who may decide':
     'policy quorum, policy admission, policy rights, node verify, node allow, alerts adopt, workflow adopt',
   'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,

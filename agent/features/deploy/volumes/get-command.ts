@@ -1,0 +1,78 @@
+/** `robonet volume get`. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createReadStream, lstatSync, statSync } from 'node:fs';
+import { mkdtemp, realpath, rename, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join, posix } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { clientFor } from '#agent/cli/connection.ts';
+import { withProgress } from '#agent/lib/volumes/archive.ts';
+import { refused } from '#agent/lib/volumes/errors.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+
+export async function getFromVolume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const [volume = '', typed = '', given = '.'] = invocation.arguments;
+  const path = posix.normalize(typed).replace(/^\/|\/$/g, '');
+  const target =
+    statSync(given, { throwIfNoEntry: false })?.isDirectory() === true ? join(given, basename(path)) : given;
+  if (target === '-' && output.json)
+    throw new Fault('RN-CLI-001', 'standard output takes the file, so --json needs a target');
+  const client = clientFor(invocation);
+  const input = { volume, path, at: invocation.number('at'), snapshot: invocation.text('snapshot') };
+  await Array.fromAsync(client.stream('volumes.export', { ...input, dryRun: true }, { signal }));
+  if (target !== '-' && lstatSync(target, { throwIfNoEntry: false }) !== undefined)
+    throw new Fault('RN-CLI-001', printable(`${target} exists`), { next: 'Name a new file or folder.' });
+  const archive = client.stream('volumes.export', input, { signal });
+  const what = printable(`${path} from ${volume} to ${target}`);
+  // The first piece shows that the path exists.
+  if (invocation.flag('dryRun')) for await (const _ of archive) return sayWould(context, `copy ${what}`);
+
+  const unwritable = (error: unknown): never => {
+    throw isFault(error)
+      ? error
+      : refused(printable(`${target} cannot be written: ${messageOf(error)}`), 'Name another target.');
+  };
+  const staging = await mkdtemp(join(target === '-' ? tmpdir() : dirname(target), '.robonet-')).catch(unwritable);
+  try {
+    const entry = await extract(withProgress(archive, context, { bytes: 0 }), await realpath(staging), path).catch(
+      unwritable,
+    );
+    if (target === '-') return await printFile(entry, context);
+    await rename(entry, target).catch(unwritable);
+  } finally {
+    await rm(staging, { recursive: true, force: true });
+  }
+  output.document('volume-get', { path, target });
+  output.line(`Copied ${what}.`);
+  return undefined;
+}
+
+/** Returns where the entry is. */
+async function extract(archive: AsyncIterable<Uint8Array>, folder: string, path: string): Promise<string> {
+  const tar = spawn(
+    'tar',
+    ['-x', '--ignore-zeros', '--no-same-owner', '--no-same-permissions', '-f', '-', '-C', folder],
+    { stdio: ['pipe', 'ignore', 'ignore'] },
+  );
+  await Promise.all([once(tar, 'close'), pipeline(archive, tar.stdin)]);
+  if (tar.exitCode !== 0) throw new Error('tar could not unpack it; check the free space');
+  const entry = join(folder, path);
+  if ((await realpath(dirname(entry))) !== dirname(entry)) throw new Error('its path contains a link');
+  return entry;
+}
+
+async function printFile(file: string, { output, signal }: VerbContext): Promise<undefined> {
+  if (!lstatSync(file).isFile())
+    throw new Fault('RN-CLI-001', 'only a regular file can go to standard output', { next: 'Name a target.' });
+  for await (const piece of createReadStream(file) as AsyncIterable<Buffer>) {
+    output.passOn('stdout', piece);
+    await output.drained(signal);
+  }
+}
