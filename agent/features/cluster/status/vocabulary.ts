@@ -2,6 +2,10 @@
 import { counted, listing, listOf, momentWords } from '#agent/platform/contract/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { type Answer, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
+import { presenceAnswer } from './presence-answer.ts';
+
+const ABSENT =
+  'dead, gone, lost, missing, kaput, toast, silent, away, offline, down, off, unreachable, unresponsive, disconnected';
 
 function doctorAnswer({ findings }: OutputOf<Api['doctor']>): Answer {
   const rows = findings
@@ -84,6 +88,32 @@ export const vocabulary: Vocabulary = {
             ? 'This node has recorded no network partition.'
             : `The last partition lasted from ${momentWords(report.from)} to ${momentWords(report.until)}; \`robonet heal-report\` has the details.`,
       }),
+    }),
+    frame({
+      method: 'status',
+      commands: ['nodes'],
+      examples: ['is ({nodes}|any node) dead'],
+      nouns: [
+        `${ABSENT}, alive, back, breathing, with us, =died, hear from, heard from`,
+        '=is, =are, =has, =have, which, any, when, =dead',
+      ],
+      coversNegation: 'nodes',
+      coversPast: true,
+      also: 'since, since when, how long, what time, last, online, up, slow, asleep, sleeping, broken, completely, totally, for good, pi',
+      isUnspoken: true,
+      slots: { nodes: { type: 'nodes' } },
+      input: () => ({}),
+      answer: presenceAnswer,
+    }),
+    frame({
+      method: 'status',
+      commands: ['nodes'],
+      examples: ['how many of {nodes} are there'],
+      nouns: ['how many'],
+      isUnspoken: true,
+      slots: { nodes: { type: 'nodes', isRequired: true } },
+      input: () => ({}),
+      answer: presenceAnswer,
     }),
   ],
 };

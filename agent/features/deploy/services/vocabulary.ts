@@ -36,9 +36,10 @@ import {
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { nodesWithout, servicesNotOn } from './absence-answer.ts';
+import { dependantsOf, nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
+import { portWords } from './port-answer.ts';
 import { stateWord, stoppedServices } from './state-words.ts';
 import { usageAnswer } from './usage-answer.ts';
 
@@ -255,6 +256,14 @@ async function rollout(
   return service.state === 'healthy' ? 'done' : 'running';
 }
 
+const ABOUT_PORTS =
+  'use, using, used, listen, run, publish, expose, open, serve, reach, connect, mapped, bound, was, tcp, udp, http, available';
+
+function portsAnswer(services: readonly ServiceView[]): Answer {
+  const sentences = services.flatMap((service) => [portWords(service), ...(isUp(service) ? [] : [stateOf(service)])]);
+  return { text: sentences.join(' ') || 'There is no such service.' };
+}
+
 const ranking = (measure: 'memory' | 'CPU', words: string): AnyFrame =>
   frame({
     method: 'services.list',
@@ -312,7 +321,9 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['service list'],
       examples: ['what is running [on {node}]'],
-      nouns: ['=what is running, =what runs, =anything running, =what is currently running, =what is still running'],
+      nouns: [
+        '=what is running, =what runs, =anything running, =what is currently running, =what is still running, =what is on, =what lives on, =what is installed on, =what is hosted on, =what depends on',
+      ],
       precedes: SERVICE,
       isUnspoken: true,
       slots: { node: { type: 'node' } },
@@ -359,7 +370,12 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['service list'],
       examples: ['which services are stopped'],
-      nouns: ['service', '=stopped'],
+      nouns: [
+        'service, app',
+        '=stopped, =removed, =deleted, =uninstalled, i stop, i remove, i delete, turned off, switched off',
+      ],
+      also: 'was, were, recently, lately',
+      coversPast: true,
       precedes: SERVICE,
       slots: { node: { type: 'node' } },
       input: () => ({}),
@@ -412,12 +428,12 @@ export const vocabulary: Vocabulary = {
       ],
       nouns: [
         `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
-          started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, update go through, update work, update succeed, update finish, finished, done, came back, come back, not load,
+          started, live, about, show, there, placed, deployed, serving, answering, look, behaving, update on, update go through, update work, update succeed, update finish, finished, done, came back, come back, not load,
         not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, accepting connections, taking requests, serving requests, slow, sluggish, flaky, flapping`,
       ],
       coversNegation: true,
-      also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts,
-        will, loading, open, opening, work, connect, reach, access, anywhere, any more, currently on, image tag, tag, desired, wanted, page`,
+      also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts,
+        will, loading, open, opening, work, connect, reach, access, anywhere, any more, currently on, desired, wanted, page`,
       slots: { name, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       coversPast: true,
@@ -521,9 +537,9 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['what image does {name} run'],
       nouns: [
-        'what image, which image, what tag, which tag, what command, which command, image of, command of, command line',
+        'what image, which image, what tag, which tag, what command, which command, image of, command of, command line, =version, =tag, what version, which version, what release, which release',
       ],
-      also: 'run, use, using, container, docker, start, execute',
+      also: 'run, use, using, container, docker, start, execute, installed, deployed, number, image',
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ([service], { name }) => {
@@ -553,11 +569,8 @@ export const vocabulary: Vocabulary = {
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ([service], { name }) => {
-        const { links = [], replicas = [], spec } = service ?? {};
-        const direct =
-          spec?.port === undefined
-            ? ''
-            : ` It listens on port ${String(spec.port)} of ${listOf(replicas.map(({ node }) => node)) || 'no node'}.`;
+        const links = service?.links ?? [];
+        const direct = service === undefined ? '' : ` ${portWords(service)}`;
         const text = `${name} is not published; \`robonet service update ${name} --publish\` gives it a name.${direct}`;
         const trouble = service === undefined || isUp(service) ? '' : ` ${stateOf(service)}`;
         return { text: (links.length === 0 ? text : `${name} is at ${listOf(links)}.`) + trouble };
@@ -774,7 +787,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service stop', 'app down'],
       examples: ['stop and remove the service {name}', '(stop|shut down|turn off) [the] {name} [service|app]'],
       verbs: `stop, stop and remove, shut down, shutdown, shut off, turn off, switch off, take down, take offline, bring down, tear down, spin down, kill, halt, terminate, undeploy,
-        stop running, close, close down, power off, power down, disable, deactivate`,
+        stop running, close, close down, power off, power down, disable, deactivate, pause, suspend`,
       also: `${EVERYWHERE}, all, whole, entire, completely, for good, permanently, altogether`,
       slots: { name },
       input: ({ name }) => ({ name }),
@@ -880,6 +893,51 @@ export const vocabulary: Vocabulary = {
         node: { type: 'node', isRequired: true, after: 'to, onto' },
       },
       command: ({ name, node }) => ['service', 'update', name, '--on', node],
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['what port does {name} use'],
+      nouns: ['port, what port, which port, port number'],
+      also: ABOUT_PORTS,
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: portsAnswer,
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['what ports do the apps use'],
+      nouns: ['port', 'app, application, container'],
+      also: ABOUT_PORTS,
+      precedes: SERVICE,
+      isUnspoken: true,
+      slots: { port: { type: 'number' } },
+      input: () => ({}),
+      answer: portsAnswer,
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['what happens if {node} fails'],
+      nouns: [
+        `=dies, =died, =fails, =failed, =breaks, =broke, =crashes, goes down, went down, goes offline, i unplug, i lose, i lost`,
+        '=if',
+      ],
+      also: 'happen, will, lose, lost, data, app, service, survive, keep running, keep working, work, safe, ok, affected, sd card, disk, tomorrow',
+      isUnspoken: true,
+      coversPast: true,
+      slots: { node: { type: 'node', isRequired: true }, name: { type: SERVICE } },
+      input: ({ name }) => ({ name }),
+      answer: async (all, { node }, { api }) => {
+        const hasVolumes = all.some(({ spec }) => spec.volumes !== undefined);
+        return dependantsOf(
+          node,
+          all,
+          hasVolumes ? await api.call('volumes.list', {}) : [],
+          await api.call('status', {}),
+        );
+      },
     }),
   ],
   progress: { 'services.restart': rollout, 'services.scale': rollout, 'services.rollback': rollout },

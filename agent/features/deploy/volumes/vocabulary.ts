@@ -27,7 +27,7 @@ const COPIES =
   'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, would take over, will take over, takes over, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
         second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
-        copied, ago, how long ago, at risk, lose, if node dies, if its node dies, if node fails, if it failed over, survive, belong, has, when, last, was`;
+        copied, ago, how long ago, at risk, lose, if node dies, if its node dies, if node fails, if it failed over, survive, belong, has, when, last, was, pi, elsewhere, else, photo, file, page, document`;
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
 
@@ -108,7 +108,9 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.list',
       commands: ['volume list'],
       examples: ['how much disk space does {volume} use'],
-      nouns: ['disk space, much space, much disk, much storage, disk usage'],
+      nouns: [
+        'disk space, much space, much disk, much storage, disk usage, how big, how large, size, much data, much room',
+      ],
       also: 'take, take up, use, using, used',
       slots: { volume },
       input: ({ volume }) => ({ volume }),
@@ -119,7 +121,8 @@ export const vocabulary: Vocabulary = {
       commands: ['volume show'],
       examples: ['where is the data of {volume}'],
       nouns: [
-        `data, storage, ${COPIES}, backed up, second copy, spare copy, its files, keep its state, its state kept, keep state, primary, keep files, store files, database stored, database kept, database live`,
+        `data, storage, ${COPIES}, backed up, second copy, spare copy, its files, keep its state, its state kept, keep state, primary, keep files, store files, database stored, database kept, database live,
+        keep its, store its, save its`,
       ],
       coversNegation: true,
       also: ABOUT_VOLUMES,
@@ -164,7 +167,7 @@ export const vocabulary: Vocabulary = {
       examples: ['restore the volumes of {volume} to {time}'],
       verbs:
         'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset, bring back, get back, go back, return, set back, turn back, wind back',
-      nouns: ['volume, data, database, snapshot, pages, content, contents, files'],
+      nouns: ['volume, data, database, snapshot, pages, content, contents, files, how it was, way it was, as it was'],
       also: TO_A_TIME,
       slots: { volume, time: { type: 'moment', isRequired: true } },
       input: ({ volume, time }) => ({ volume, at: time }),

@@ -3,17 +3,19 @@ import { phrases } from '#agent/lib/queries/question.ts';
 import { findWords, replaceAll, type Word } from './tokenize.ts';
 
 const ANYWHERE =
-  phrases(`please, pls, plz, kindly, thank you very much, thank you so much, thank you, thanks a lot, thanks so much, thanks in advance, many thanks, thanks, thx,
+  phrases(`thanks a million, thanks a bunch, thanks very much, please and thank you, please, pls, plz, kindly, thank you very much, thank you so much, thank you, thanks a lot, thanks so much, thanks in advance, many thanks, thanks, thx,
   cheers, for me, for us, if you do not mind, if you would not mind, if you can, if you could, if you would, if possible, if that is ok, if that is okay, real quick, quickly,
   if it is not too much trouble, when you get a chance, when you have a moment, when you have a minute, when you get a minute, when you have time, when you have a chance, whenever you can, if you have a moment, if you have a minute, if you please, if you have time, when you get a moment, when you have a second, when you get a sec, when you can,
-  much appreciated, do me a favor and, do me a favour and, go ahead and, be a dear and, gracefully, safely, cleanly, simply, i appreciate it, no rush, ta, by the way, if it is possible, if you are able, when possible, my friend, mate, buddy, tia, ty, thanx, pleas, plse`);
+  much appreciated, that would be great, that would be lovely, if you would be so kind, no hurry, pretty please, just in case, just to be safe, do me a favor and, do me a favour and, go ahead and, be a dear and, gracefully, safely, cleanly, simply, i appreciate it, no rush, ta, by the way, if it is possible, if you are able, when possible, my friend, mate, buddy, tia, ty, thanx, pleas, plse`);
 const GREETINGS =
   phrases(`hello there, hi there, hey there, hello, hi, hey, yo, good morning, good afternoon, good evening, robonet, dear, excuse me, sorry to bother you but,
   sorry to bother you, sorry but, sorry, quick question, hope you are well, i hope you are well, hope all is well, morning all, greetings, pardon me, one more thing, by the way, btw, listen, ugh, out of curiosity, just curious, just wondering, oops, whoops, question, silly question, dumb question, one question, i have a question, good day, dear sir, sir, hiya, so, well, oh, actually, right, alright, ok, okay, yes, yeah, and`);
 const REQUESTS =
-  `(?:can|could|would|will) you(?: be so kind as to| be able to| mind| possibly| maybe)?|do you (?:mind|think you (?:can|could))|any chance you (?:can|could)
+  `(?:can|could|would|will) you(?: please)?(?: be so \\w+ as to| be \\w+ enough to| be an? \\w+ and| care to| perhaps| be able to| mind| possibly| maybe)?|do you (?:mind|think you (?:can|could))|any chance you (?:can|could)
   |(?:i|we) (?:would |really |just )?(?:like|love|want|need)(?: you)?(?: to)?|(?:me )?(?:want|need)(?: you)? to|(?:me )?want|need(?= (?:reboot|restart|shut|know|see))|mind|i would (?:really |greatly )?(?:appreciate(?: it)?|be (?:very |most )?(?:grateful|happy|glad)|love it)(?: if you(?: could| would)?| for)?
   |it would be (?:great|nice|good|helpful|lovely|awesome) if you(?: could| would)?|i (?:was wondering|wonder) if you(?: could| would| can)?|would it be possible (?:for you )?to
+  |be (?:an?|so) \\w+ (?:and|as to)|(?:may|can|could|might) i (?:ask|get|trouble|bother) you to|(?:i am )?sorry (?:to|for) (?:\\w+ ){1,4}(?:, )?but|i hate to \\w+(?: you)?(?: ,)? but|feel free to|help me(?: to)?(?= (?:re|up|sh|st|mo|ba))
+  |(?:if|when|whenever) you (?:have|get|have got|find|can spare) (?:a|the|some) (?:spare |free )?(?:sec|second|minute|moment|chance|time)
   |lets|(?:it is )?time to|try(?: to|(?= \\w+ing )|(?!.* again))|just|now|first(?! (?:\\d+|few|one|lines?|entry|entries|error|(?:run|backup|snapshot) of|version|time)\\b)|then|also|next(?! run of| backup| scheduled)|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
     /\n */g,
     '',

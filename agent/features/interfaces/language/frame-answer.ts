@@ -2,11 +2,13 @@
 import { listOf, withLead } from '#agent/platform/contract/answers.ts';
 import type { Answer, AnswerContext } from '#agent/platform/contract/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
+import { missingFrom } from './answer-type.ts';
 import { withProblems } from './feature-problems.ts';
 import type { Fill, Said } from './fill-frame.ts';
 import { type CompiledFrame, isNameType } from './frame-words.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast, ONLY_PRESENT } from './tense.ts';
 import { rangeOf } from './time-range.ts';
+import { textOf } from './tokenize.ts';
 
 type Slots = Readonly<Record<string, unknown>>;
 
@@ -42,6 +44,10 @@ export async function answerOfFrame(
   const ignored = fills.filter(({ slot }) => !read.has(slot.name)).map(({ typed }) => `"${typed}"`);
   return withLead(
     answer,
+    missingFrom(
+      `${answer.text} ${(answer.rows ?? []).flatMap((row) => Object.values(row).filter((cell) => typeof cell === 'string')).join(' ')}`,
+      textOf(said.utterance.words),
+    ),
     past === undefined || coversPast(frame) ? '' : ONLY_PRESENT,
     ignored.length === 0 ? '' : `This is not limited to ${listOf(ignored)}.`,
   );

@@ -44,10 +44,10 @@ const QUESTION_FILLERS = `of, on, for, to, at, in, by, from, about, across, with
         inform, lookup, obtain, explain, present, at this moment, at this time, right this minute, as of now, in general, by now, possibly, basically, anyway, at home, in house,
         at least one, ours, mine, setup, existing, there exist, want to know, like to know, love, wish, hoping, need to know, double check, peek, glance, somewhere, someplace,
         whichever, whatever, what machine, what node, whose, floating around, lying around, kicking around, hanging around, knocking about, in there, in here, on here, handy, by chance,
-        honestly, please tell, so that i know, to be sure, for sure, once more, as things stand, for now, up to now, until now`;
+        honestly, poor, poor old, little, damn, bloody, stupid, on earth, heck, hell, definitely, truly, finally, or what, please tell, so that i know, to be sure, for sure, once more, as things stand, for now, up to now, until now`;
 const NEGATIONS = 'not, no, no longer, without';
 const ORDER_FILLERS =
-  'of, on, for, to, in, called, just, now, right now, right away, straight away, immediately, asap, for now, from now on, at once, this instant';
+  'of, on, for, to, in, called, just, now, right now, right away, straight away, immediately, asap, for now, from now on, at once, this instant, damn, bloody, stupid, for time being, for moment';
 
 export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/g) ?? [];
 

@@ -41,7 +41,7 @@ const MISSING: Readonly<Record<string, string>> = {
   moment: 'to which time?',
 };
 const PROHIBITION =
-  /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) )/;
+  /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) (?!.* (dies|died|fails|failed|breaks|broke|(goes|went) down)$))/;
 /** Verbs of orders that can also ask for something. */
 const ALSO_ASKS = /^(open|search|scan|inspect|verify|validate|go|use|hold)$/;
 /** A sentence is matched several times, with more names each time, and always against the same frames. */

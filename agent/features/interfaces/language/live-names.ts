@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { STRIKER_SKILL } from '#agent/lib/forge/names.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { NameType } from '#agent/platform/contract/vocabulary.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Names } from './frame-words.ts';
 import type { Lexicon } from './lexicon.ts';
@@ -10,11 +11,14 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 
 const UNUSED = new Error('the feature is not in use');
 
-/** A type that the caller may not read, or that cannot be read now, is left out. */
+export type Unavailable = Set<NameType>;
+
+/** A type that the caller may not read is left out. So is one that cannot be read now, which is added to `unavailable`. */
 export async function loadNames(
   types: readonly NameType[],
   api: ApiCaller,
   { skills }: Pick<Lexicon, 'skills'>,
+  unavailable: Unavailable = new Set(),
 ): Promise<Names> {
   if (types.length === 0) return new Map();
   const signal = AbortSignal.timeout(LIMITS.namesMsMax);
@@ -24,9 +28,12 @@ export async function loadNames(
   const entries = types.map(async (type): Promise<readonly (readonly [NameType, readonly string[]])[]> => {
     try {
       const names = await Promise.race([type.list(lister), timedOut]);
+      if (names === undefined) unavailable.add(type);
       return names === undefined ? [] : [[type, names]];
     } catch (error) {
       if (error === UNUSED) return [[type, []]];
+      const isTemporary = isFault(error) && (error.exit === EXIT.unavailable || error.exit === EXIT.tryAgain);
+      if (isTemporary || signal.aborted) unavailable.add(type);
       if (isFault(error) || signal.aborted) return [];
       throw error;
     }

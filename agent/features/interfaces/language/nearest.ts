@@ -2,7 +2,10 @@
 import type { Feature } from '#agent/platform/feature.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { Said } from './fill-frame.ts';
-import { type CompiledFrame, FILLER_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
+import { type CompiledFrame, FILLER_KEYS, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
+import { changeVerbsOf } from './frames.ts';
+
+const HOW_TO = /^(?:how to|(?:how )?(?:do|can|could|should) (?:i|we))(?= )/;
 
 /** Other words for the last word of a command. */
 const SYNONYMS: Readonly<Record<string, string>> = {
@@ -34,6 +37,7 @@ interface CommandForms {
 interface WordList {
   readonly position: number;
   readonly listCount: number;
+  readonly role: 'verb' | 'noun' | 'name';
 }
 
 type Entry = readonly [word: string, list: WordList];
@@ -71,15 +75,22 @@ export function nearestCommand(
   if (grams.some(({ text }) => said.lexicon.isName(text))) keys.add(keyOf('node'));
   for (const [type, list] of names)
     if (grams.some(({ typed }) => list.includes(typed))) keys.add(keyOf(type.nouns.split(',')[0] ?? ''));
-  const keyList = [...keys].filter((key) => key.split(' ').length <= 2);
-  const texts = [...new Set(grams.map(({ text }) => text))];
+  const keyList = [...keys].filter((key) => key.split(' ').length <= 2 && !GENERAL_KEYS.has(key));
+  // Only the verb that the request begins with says what is wanted.
+  const start = HOW_TO.exec(said.grams.map(([word]) => word?.text).join(' '))?.[0].split(' ').length ?? 0;
+  const texts = said.grams[start]?.map(({ text }) => text) ?? [];
   const { byKey, byVerb } = indexOf(frames);
+  const isOrder = texts.some((text) => changeVerbsOf(frames).has(text) || said.lexicon.get(text)?.kind === 'change');
   const saidLists = new Set(
     [...keyList.flatMap((key) => byKey.get(key) ?? []), ...texts.flatMap((text) => byVerb.get(text) ?? [])].map(
       ([, list]) => list,
     ),
   );
   const ofFrames = [...Map.groupBy(saidLists, ({ position }) => position)]
+    .filter(([position, lists]) => {
+      const isOfSameMood = (frames[position]?.verbs.size !== 0) === isOrder;
+      return isOfSameMood && lists.some(({ role }) => role === (isOrder ? 'verb' : 'noun'));
+    })
     .sort(([a], [b]) => a - b)
     .map(([position, lists]) => ({
       command: frames[position]?.frame.commands[0],
@@ -87,7 +98,10 @@ export function nearestCommand(
     }));
   const ofCommands = formsOf(commands).map(({ command, words }) => {
     const hits = words.filter((forms) => forms.some((form) => keys.has(form))).length;
-    return { command, score: 1.1 * hits - 1.1 * (words.length - hits) };
+    const verb = words.at(-1) ?? [];
+    const isVerbSaid = verb.some((form) => texts.includes(form));
+    const fitsMood = isVerbSaid || (!isOrder && !changeVerbsOf(frames).has(verb[0] ?? '') && verb[0] !== 'rm');
+    return { command, score: fitsMood ? 1.1 * hits - 1.1 * (words.length - hits) : 0 };
   });
   return [...ofFrames, ...ofCommands].filter(({ score }) => score > 0.3).sort((a, b) => b.score - a.score)[0]?.command;
 }
@@ -97,11 +111,14 @@ function indexOf(frames: readonly CompiledFrame[]): FrameIndex {
   if (known !== undefined) return known;
   const entries = frames.map(({ verbs, nouns, slots }, position) => {
     const lists = [...nouns, ...slots.filter(({ type }) => isNameType(type)).map(({ words }) => words)];
-    const entriesOf = (words: Iterable<string>): readonly Entry[] => {
-      const list = { position, listCount: lists.length + Math.sign(verbs.size) };
+    const entriesOf = (words: Iterable<string>, role: WordList['role']): readonly Entry[] => {
+      const list = { position, role, listCount: lists.length + Math.sign(verbs.size) };
       return [...words].map((word) => [word, list]);
     };
-    return { keys: lists.flatMap((list) => entriesOf(list.keys())), verbs: entriesOf(verbs) };
+    return {
+      keys: lists.flatMap((list, at) => entriesOf(list.keys(), at < nouns.length ? 'noun' : 'name')),
+      verbs: entriesOf(verbs, 'verb'),
+    };
   });
   const byWord = (kind: 'keys' | 'verbs'): FrameIndex['byKey'] =>
     Map.groupBy(

@@ -124,6 +124,10 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
     /^(?:are|is) (?:all )?(?:my |the |our )?schedules? (?:ok|okay|fine|healthy|working|running|blocked)\??$/i,
     'list the schedules',
   ],
+  [
+    /^(?:do (?:i|we) (?:need|have) to do anything|(?:is there )?anything (?:for me|i (?:need|have)) to do)\b.*/i,
+    'is everything ok',
+  ],
   [/^systemctl (restart|status|stop)\b/i, '$1'],
   [/^(?:docker(?: compose)?|podman) (logs|restart|stop|images)\b/i, '$1'],
   [/^journalctl(?: -u)?\b/i, 'logs'],

@@ -11,10 +11,11 @@ import { correctionIn } from './correction.ts';
 import { explained } from './explain.ts';
 import { saidOf } from './fill-frame.ts';
 import { compileFrame, type Names } from './frame-words.ts';
+import { changeVerbsOf } from './frames.ts';
 import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
 import { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
-import { loadNames } from './live-names.ts';
+import { loadNames, type Unavailable } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
 import { withNodeNames } from './node-set.ts';
 import { paraphrase } from './paraphrase.ts';
@@ -28,6 +29,7 @@ import {
   type Reading,
   type Rejection,
 } from './reading.ts';
+import { mayHaveReason, withoutReason } from './reason.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
 import { type Declared, Loading, NamesNeeded, nameTypesOf } from './vocabularies.ts';
@@ -84,6 +86,7 @@ async function inItsTense(
   api: ApiCaller,
 ): Promise<Reading> {
   const isPlan = reading.kind === 'graph';
+  if (!isPlan && reading.lacksNames === true) return reading;
   if (isPlan && (changesSomething(reading) || !isOnlyPresent(reading))) return reading;
   const sentence = (isPlan ? reading.sentence : undefined) ?? typed;
   if (!isAboutPast(utteranceOf(sentence, mesh.lexicon)?.words ?? [])) return reading;
@@ -160,10 +163,22 @@ async function readInAnyWording(
   if (reading.kind === 'graph' || sentence.length > LIMITS.correctedCharactersMax) return reading;
   const plain = paraphrase(sentence);
   const { frames } = await loadVocabularies(features);
-  const names = await loadNames(mayHaveRemark(plain ?? sentence) ? nameTypesOf(frames) : [], api, mesh.lexicon);
+  const wordings = plain === undefined ? [sentence] : [sentence, plain];
+  const hasClauses = wordings.some((text) => mayHaveRemark(text) || mayHaveReason(text));
+  const names = await loadNames(hasClauses ? nameTypesOf(frames) : [], api, mesh.lexicon);
+  const bare = withoutReason(sentence, {
+    isName: (word) =>
+      (mesh.lexicon.get(word)?.kind === 'name' && !/^pis?$/.test(word)) ||
+      [...names.values()].some((list) => list.includes(word)),
+    isVerbOfChange: (word) =>
+      changeVerbsOf(frames).has(word) || (mesh.lexicon.get(word)?.kind === 'change' && !/(?:ing|s)$/.test(word)),
+  });
   const requests = [
     ...(plain === undefined ? [] : [{ sentence: plain, mayChange: true }]),
     ...requestsIn(plain ?? sentence, { ...mesh, frames, names }),
+    ...bare
+      .flatMap((text) => [text, paraphrase(text) ?? []].flat())
+      .map((text) => ({ sentence: text, mayChange: true })),
   ];
   for (const request of requests) {
     const plan = await readWithNames(request.sentence, mesh, features, api, undefined);
@@ -193,10 +208,11 @@ async function readWithNames(
   );
   const loading = new Loading();
   let names: Names = new Map();
+  const unavailable: Unavailable = new Set();
   const read = async (types: readonly NameType[]): Promise<Reading> => {
     const missing = types.filter((type) => !loading.requested.has(type));
     for (const type of missing) loading.requested.add(type);
-    names = new Map([...names, ...(await loadNames(missing, api, lexicon))]);
+    names = new Map([...names, ...(await loadNames(missing, api, lexicon, unavailable))]);
     try {
       return readSentence(sentence, lexicon, { frames, intents, names, now, loading }, previous);
     } catch (error) {
@@ -209,6 +225,11 @@ async function readWithNames(
   // An unknown word may be a name, which must not be corrected or blamed, or a typo that hides which names are needed.
   const hidden = hasUnknownWord(sentence, lexicon, { frames, intents, names, now }) ? nameTypesOf(frames) : [];
   if (hidden.some((type) => !loading.requested.has(type))) reading = await read(hidden);
+  if (unavailable.size > 0 && hasUnknownWord(sentence, lexicon, { frames, intents, names, now })) {
+    const kinds = new Set([...unavailable].map(({ nouns }) => nouns.split(',')[0] ?? ''));
+    const message = `the mesh did not list its ${[...kinds].slice(0, LIMITS.choicesMax).join(', ')} names, which this sentence may need. Try again, or see \`robonet status\``;
+    return { kind: 'unclear', message, choices: [], lacksNames: true };
+  }
   if (reading.kind === 'graph') return reading;
   if (reading.nodeSet !== undefined) {
     const named = await withNodeNames(sentence, reading.nodeSet, lexicon, api);

@@ -87,6 +87,8 @@ export interface Rejection {
   /** A prohibition, or a question about a change. */
   readonly isNotAnOrder?: boolean;
   readonly nodeSet?: NodeSet | undefined;
+  /** An unknown word may be a name that could not be loaded. */
+  readonly lacksNames?: true;
   /** The nearest command, without `robonet`. */
   readonly command?: string | undefined;
 }

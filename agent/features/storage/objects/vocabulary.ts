@@ -375,10 +375,10 @@ export const vocabulary: Vocabulary = {
       commands: ['store versions'],
       examples: ['which stored files were deleted [{range}]'],
       nouns: [
-        '=deleted, =removed, anyone delete, someone delete, anybody delete',
-        `was, were, did, who, which, what, has, got`,
+        '=deleted, =removed, anyone delete, someone delete, anybody delete, i delete, we delete, i remove, =erased, =deletions, in trash, in bin, in recycle bin',
+        `was, were, did, who, which, what, has, have, got, any, anything, show, list`,
       ],
-      also: `${STORE}, from, file, object, document, recently`,
+      also: `${STORE}, from, file, object, document, recently, lately, last, latest, recent, accidentally, by accident, by mistake`,
       slots: { range: { type: 'range' } },
       input: () => ({ name: '', isPrefix: true }),
       answer: (versions, { range }) => {

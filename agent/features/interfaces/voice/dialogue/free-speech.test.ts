@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_SETTINGS } from '../common/settings.ts';
 import { chooseTranscript } from './free-speech.ts';
+import { INITIAL_STATE, step } from './machine.ts';
 import { Phrasebook } from './phrasebook.ts';
 
 const settings = { ...DEFAULT_SETTINGS, language: 'en', phrases: [{ phrase: 'wake up', meaning: 'reboot attic' }] };
@@ -12,11 +13,21 @@ const choose = (text, free, doubted) =>
   );
 
 test('a freely decoded question replaces a worse match, and a freely decoded order never does', async () => {
-  expect(await choose('reboot attic', 'show the errors from today')).toEqual({
+  expect(await choose('attic memory', 'show the errors from today')).toEqual({
     text: 'show the errors from today',
     confidence: 0.8,
   });
-  expect(await choose('attic memory', 'attic reboot')).toEqual({ text: 'attic memory', confidence: 0.7 });
+  expect((await choose('attic memory', 'attic reboot')).text).toBe('attic memory');
+});
+
+test.each([
+  ['attic', 'attic'],
+  ['attic health', 'reboot attic'],
+  ['reboot attic', 'attic health'],
+])('asks before it answers what may be a misheard order: "%s" or "%s"', async (text, free) => {
+  const heard = { type: 'heard', ...(await choose(text, free)) };
+  const { effects } = step(INITIAL_STATE, heard, { settings, phrasebook });
+  expect(effects).toMatchObject([{ type: 'say', reply: { kind: 'question' } }]);
 });
 
 test('an order that other words fit better counts only if it is said again', async () => {

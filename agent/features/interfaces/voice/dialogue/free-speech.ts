@@ -1,7 +1,7 @@
 /** Chooses between the two decodings of an utterance. Freely decoded speech can be a question, and can rule out an order, but is never one. */
 import type { Transcript } from '../common/transcript.ts';
 import { COMMANDS, type Request } from './command-table.ts';
-import type { Context } from './machine.ts';
+import { CONFIDENCE_LIMITS, type Context } from './machine.ts';
 
 /** Any word order fits a little better than a template. These are the gains in confidence that count. */
 const GAINS = { question: 0.18, noOrder: 0.02, doubt: { lenient: 0.2, normal: 0.12, strict: 0.08 } } as const;
@@ -36,8 +36,15 @@ export async function chooseTranscript(
     one.command === 'sentence'
       ? dialogue.isQuestion(one.text)
       : ['mesh', 'query'].includes(COMMANDS[one.command].group);
-  if (gain >= GAINS.question && freeRequest !== undefined && (await onlyReads(freeRequest)))
-    return { text: freeText, confidence: Math.max(confidence, free.confidence - PENALTY) };
+  const isOrder = (one: Request | undefined): boolean => one !== undefined && phrasebook.isOrder(one);
+  // If one decoding is a question and the other an order, the user is asked before the question is answered.
+  const { unclear } = CONFIDENCE_LIMITS[settings.strictness];
+  if (gain >= GAINS.question && freeRequest !== undefined && (await onlyReads(freeRequest))) {
+    const better = Math.max(confidence, free.confidence - PENALTY);
+    return { text: freeText, confidence: isOrder(request) ? Math.min(better, unclear) : better };
+  }
+  if (gain >= 0 && isOrder(freeRequest) && !isOrder(request))
+    return { text, confidence: Math.min(confidence, unclear) };
   const letters = text.replaceAll(' ', '');
   const hasOtherWords = freeText
     .split(' ')

@@ -154,8 +154,13 @@ function hear<Action>(
   const { command } = request;
   const isImmediate = command === 'slower' || command === 'faster' || command === 'mute';
   const needsConsent = !isImmediate && command !== 'sentence' && COMMANDS[command].adjust !== undefined;
+  // A bare name is what remains of an order whose verb was not heard.
+  const lacksVerb = nodes.length === 0 && command === 'health' && phrasebook.nodesIn(text).length > 0;
   const isCertain =
-    requests.length === 1 && !needsConsent && confidence >= doubtful + (isImmediate ? IMMEDIATE_MARGIN : 0);
+    requests.length === 1 &&
+    !lacksVerb &&
+    !needsConsent &&
+    confidence >= doubtful + (isImmediate ? IMMEDIATE_MARGIN : 0);
   return isCertain || command === 'stop' || command === 'repeat'
     ? perform(state, request, context)
     : offer(state, requests, context);

@@ -1,0 +1,141 @@
+/**
+ * Finds the request in a sentence that also gives a reason: "shut down the shed pi, I have to move it". A reason is
+ * recognised by its grammar, so it may have any content words. Pure.
+ */
+import { phrases } from '#agent/lib/queries/question.ts';
+
+const anyOf = (list: string): string => `(?:${phrases(list).join('|')})`;
+
+const CONJUNCTION =
+  anyOf(`because of, because, 'cause, cause, cos, coz, cuz, since, as, seeing as, given that, now that,
+  so that, so, before, while, in case, just in case, in order to, due to, otherwise, to, for`);
+const BOUNDARY = new RegExp(`(?:[,;:.!?]+| [-–—]+) +(?:(${CONJUNCTION}) )?|—| \\(| (${CONJUNCTION}) `, 'gi');
+const PRONOUN =
+  anyOf(`i, im, ive, we, it, its, they, he, she, there, theres, that, thats, this, nobody, no one, nothing,
+  someone, somebody, something, everyone, everybody, everything, people, things`);
+const FINITE_VERB =
+  anyOf(`is, are, was, were, has, have, had, can, cannot, will, does, did, \\w+n'?t, keeps?, kept, seems?,
+  looks?, feels?, sounds?, needs?, wants?, says?, gets?, got, went, came, broke, froze, hangs?, takes?, makes?, made, ran,
+  runs, uses, eats, shows, gives, \\w{2,}ed`);
+/** A subject and a verb, or a statement without its "I" or "it". */
+const STATEMENT = new RegExp(
+  `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s \\w+ing\\b|` +
+    `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|seems|looks|keeps|too|can'?t) |(?:\\w+ )?\\w{2,}ing\\b)`,
+  'i',
+);
+const PURPOSE = new RegExp(
+  `^${anyOf(`save, free, be, make, fix, clear, get, let, see, keep, avoid, pick up, apply, swap, replace, clean, cool, give,
+    test, check, finish, help, reduce, maintenance, repairs?, cleaning, safety, good measure, peace of mind`)}\\b`,
+  'i',
+);
+const QUESTION =
+  /^(?:is|are|was|were|has|have(?! to)|do|does|did|can(?!'t)|could|would|will|should|what|why|which|who|how|where|when)\b/i;
+/** A clause with one of these limits, delays, corrects, quotes or withdraws the request. */
+const QUALIFIER = new RegExp(
+  `\\b${anyOf(`if, unless, when, whenever, once, until, till, provided, providing, assuming, long as, soon as, only, except,
+    excluding, including, keeping, leaving out, skipping, using the, starting, but, then, first, also, as well, without,
+    instead, rather, meant?, ignore, skip, leave, stays?, remains?, alone, exempt, other, others, rest, the one, that one,
+    later, tomorrow, tonight, midnight, noon, afterwards, wait, yet, next \\w+, every \\w+, on \\w+day, at \\d\\w*,
+    in \\w+ (?:minutes?|hours?|days?), mind, kidding, joking, joke, (?:that|it) back, cancel, forget, scratch, maybe,
+    perhaps, sure, wonder, wondering, idea, hypothetically, pretend, example, dry run, already, myself, mistake to, forbid\\w*,
+    never, must not, mustn'?t, should not, shouldn'?t, (?:not|\\w+n'?t) (?:want|need) (?:you|that|to), not (?:now|needed|necessary)`)}\\b` +
+    `|^(?:no(?! one)|not|don'?t|do not|and|or|after)\\b|\\b(?:said|says?|typed|wrote|asked|told \\w+|not|\\w+n't)$`,
+  'i',
+);
+const SEVERAL = /\b(?:all|every\w*|each|both|nodes|machines|pis|apps|services)\b/i;
+const REFERENCE = /\b(?:it|its|them|that one)\b/i;
+const BOUNDARIES_MAX = 6;
+
+export interface Known {
+  /** Whether the word names a node, an app or another thing of this mesh. */
+  isName(word: string): boolean;
+  isVerbOfChange(word: string): boolean;
+}
+
+export function mayHaveReason(sentence: string): boolean {
+  return sentence.search(BOUNDARY) >= 0;
+}
+
+/** The requests that remain without a reason before them, after them or both. The longest is first. */
+export function withoutReason(sentence: string, known: Known): readonly string[] {
+  const text = sentence.replaceAll('’', "'").replace(/[\s.!)]+$/, '');
+  const boundaries = [...text.matchAll(BOUNDARY)].slice(0, BOUNDARIES_MAX).map((match) => ({
+    start: match.index + (match[0].startsWith('?') ? 1 : 0),
+    end: match.index + match[0].length,
+    conjunction: (match[1] ?? match[2])?.toLowerCase(),
+  }));
+  const openings = boundaries.filter(
+    ({ start, conjunction = 'so' }) => conjunction === 'so' && isReason(text.slice(0, start), undefined, known),
+  );
+  const endings = boundaries.filter(({ end, conjunction }) => isReason(text.slice(end), conjunction, known));
+  return [undefined, ...openings]
+    .flatMap((opening) =>
+      [undefined, ...endings].flatMap((ending) => {
+        const request = text.slice(opening?.end, ending?.start);
+        const reason = `${text.slice(0, opening?.start ?? 0)} ${text.slice(ending?.end ?? text.length)}`.trim();
+        return request === '' || reason === '' ? [] : (complete(request, reason, known) ?? []);
+      }),
+    )
+    .sort((a, b) => b.length - a.length);
+}
+
+function isReason(text: string, conjunction: string | undefined, known: Known): boolean {
+  const clauses = text.split(/[,;.!] +| and /);
+  const isPurpose = /^(?:to|for|in order to)$/.test(conjunction ?? '');
+  const isRequest = (clause: string): boolean => {
+    const [first = '', second = ''] = wordsIn(clause.replace(/^please /i, ''));
+    // "Power is out" and "update broke it" begin with a noun.
+    const isSubject = new RegExp(`^(?:${FINITE_VERB}|cut|outage|supply)$`).test(second);
+    return (
+      QUESTION.test(clause) || /^(?:show|list|tell|check)$/.test(first) || (known.isVerbOfChange(first) && !isSubject)
+    );
+  };
+  if (text.includes('?') || clauses.some((clause) => QUALIFIER.test(clause))) return false;
+  if (clauses.slice(isPurpose ? 1 : 0).some(isRequest)) return false;
+  if (isPurpose) return PURPOSE.test(text);
+  // "As it was" and "before it broke" name an earlier state.
+  if (
+    /^(?:as|before|since|while)$/.test(conjunction ?? '') &&
+    /^\w+ (?:was|were|\w{2,}[^e]ed|broke|left|went|last)\b/.test(text)
+  )
+    return false;
+  if (/^(?:before|while)$/.test(conjunction ?? '')) return /^(?:i|we)\b/i.test(text);
+  return (
+    /^(?:because|due to)/.test(conjunction ?? '') || /^just (?:in case|to be safe)$/i.test(text) || STATEMENT.test(text)
+  );
+}
+
+/** Undefined if the reason may decide what the request is about. */
+function complete(request: string, reason: string, known: Known): string | undefined {
+  const own = wordsIn(request).filter((word) => known.isName(word));
+  const others = [...new Set(wordsIn(reason))].filter((word) => known.isName(word) && !own.includes(word));
+  const [other] = others;
+  if (own.length === 0 && REFERENCE.test(request)) {
+    const isClear = other !== undefined && others.length === 1 && isTopic(other, reason);
+    return isClear ? request.replace(REFERENCE, other) : undefined;
+  }
+  if (other === undefined) return request;
+  // "Reboot all nodes, the nas is busy" may exclude it, and "restart web, mqtt is stuck too" may include it.
+  const mayChangeTargets =
+    own.length === 0 || SEVERAL.test(request) || /\btoo$|\b(?:needs?|wants?|should)\b/i.test(reason);
+  return mayChangeTargets ? undefined : request;
+}
+
+/** Whether the name is the subject or object itself. In "the light in the kitchen is on", it is neither. */
+function isTopic(name: string, reason: string): boolean {
+  const words = wordsIn(reason).filter((word) => !/^(?:the|my|our|pi|app|node|service|think|new)$/.test(word));
+  const at = words.indexOf(name);
+  const before = words[at - 1] ?? '';
+  const after = words[at + 1];
+  const endsPhrase = after === undefined || new RegExp(`^(?:${FINITE_VERB}|to|any|anymore|now|again)$`).test(after);
+  return endsPhrase && !/^(?:in|on|of|at|to|from|by|near|for|behind|under)$/.test(before);
+}
+
+function wordsIn(text: string): readonly string[] {
+  return (
+    text
+      .toLowerCase()
+      .replaceAll(/'s\b/g, '')
+      .match(/\w+(?:['./-]\w+)*/g) ?? []
+  );
+}
