@@ -207,7 +207,7 @@ describe('a command', () => {
     expect(scan.steps[0]).toMatchObject({ kind: 'query', needs: ['ai-inference'] });
     expect(scan.anomalies).toContainEqual({
       name: 'shed',
-      text: 'setuid file /usr/local/bin/helper: 2 others have none',
+      text: expect.stringMatching(/^high risk: setuid file \/usr\/local\/bin\/helper: /),
     });
   });
 

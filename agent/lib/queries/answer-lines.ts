@@ -12,10 +12,7 @@ export function anomalyLines(
 ): readonly string[] {
   const lines = anomalies.map(({ name, text }) => `${paint(printable(name))}: ${printable(text)}`);
   if (count < COMPARED_MIN)
-    return [
-      ...lines,
-      `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes`,
-    ];
+    return [...lines, `only ${String(count)} responded; comparing nodes needs at least ${String(COMPARED_MIN)} nodes`];
   return lines.length === 0 ? [`no anomalies among ${String(count)} nodes`] : lines;
 }
 

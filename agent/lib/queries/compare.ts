@@ -2,7 +2,8 @@
  * Compares the answers of many nodes: groups equal ones and finds outliers. Pure. Only values that should be alike are compared, such as how full a disk is but
  * not its size.
  */
-import type { Column, Question, Row, Unit, Value } from './question.ts';
+import { type Column, type Question, RISKS, type Row, type Unit, type Value } from './question.ts';
+import { questionOf } from './registry.ts';
 import { wordingOf } from './wording.ts';
 
 /** What one node answered. */
@@ -102,6 +103,7 @@ const NEWS: Readonly<Partial<Record<Unit, { readonly least: number; readonly sha
 
 /** The anomalies of each node, sorted by name. Includes values that are suspicious in themselves, unless nearly all nodes have them. */
 export function anomaliesOf(question: Question, answers: readonly Answered[]): readonly Anomaly[] {
+  if (question.isJudged === true) return rankedAnomalies(question, answers);
   const subjects = question.columns.filter(({ isSubject }) => isSubject === true);
   const spoken = (row: Row): string => subjects.map((column) => String(row[column.name] ?? '')).join(' ');
   // For log messages, only a message that other nodes lack is an anomaly.
@@ -124,6 +126,28 @@ export function anomaliesOf(question: Question, answers: readonly Answered[]): r
     return [...odd, ...compared.filter(({ name }) => !odd.some((one) => one.name === name))];
   });
   return found.sort((a, b) => (a.name === b.name ? (a.text < b.text ? -1 : 1) : a.name < b.name ? -1 : 1));
+}
+
+/** What the nodes find suspicious, highest risk first, and then what only sets a node apart from its peers. */
+function rankedAnomalies({ isJudged: _, ...question }: Question, answers: readonly Answered[]): readonly Anomaly[] {
+  const subjects = question.columns.filter(({ isSubject }) => isSubject === true);
+  const subjectOf = (row: Row): string => subjects.map(({ name }) => String(row[name])).join(' ');
+  const all = answers.flatMap(({ name, rows }) => rows.map((row) => ({ name, row, subject: subjectOf(row) })));
+  const holders = Map.groupBy(all, ({ subject }) => subject);
+  const judged = RISKS.flatMap((risk) =>
+    all
+      .filter(({ row }) => row['risk'] === risk && row['reason'] != null)
+      .map(({ name, row, subject }) => ({ name, text: `${risk} risk: ${subject}: ${String(row['reason'])}` })),
+  );
+  const isUnjudged = (row: Row): boolean =>
+    holders.get(subjectOf(row))?.every((one) => one.row['risk'] == null) === true;
+  const rest = answers.map(({ name, rows }) => ({ name, rows: rows.filter(isUnjudged) }));
+  return [...judged, ...anomaliesOf(question, rest)];
+}
+
+/** Whether so few nodes can show no anomaly in these queries. */
+export function lacksPeers(questions: readonly string[], count: number): boolean {
+  return count < COMPARED_MIN && !questions.every((name) => questionOf(name)?.isJudged === true);
 }
 
 function oddByItself(

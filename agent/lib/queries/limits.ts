@@ -1,5 +1,5 @@
 /** Limits of queries to many nodes. */
-import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const QUESTION_LIMITS = {
   /** Rows of one answer; the least important ones are dropped. */
@@ -12,8 +12,12 @@ export const QUESTION_LIMITS = {
   slackMs: 3 * SECOND,
   /** Bytes of one answer after it was unpacked; a larger one is not read. */
   answerBytesMax: 1024 * 1024,
-  /** Files of each kind that one security scan lists. */
+  /** World-writable files that one security scan lists. */
   filesMax: 50,
+  /** How long security scans keep reporting a change. */
+  changeReportedMs: 7 * DAY,
+  /** Failed logins in a day that a security scan takes as normal. */
+  failedLoginsMax: 20,
   /** How long a search of the disk or for outdated packages may take. */
   searchMsMax: 45 * SECOND,
   /** An answer is cached for as long as it took to compute, and at least this long. */

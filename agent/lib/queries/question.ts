@@ -19,6 +19,10 @@ export interface Column {
   readonly odd?: Readonly<Record<string, string>>;
 }
 
+/** Highest first. `none` marks what the mesh itself has set up. */
+export const RISKS = ['high', 'medium', 'low', 'none'] as const;
+export type Risk = (typeof RISKS)[number];
+
 export type Value = string | number | null;
 export type Row = Readonly<Record<string, Value>>;
 
@@ -70,6 +74,8 @@ export interface Question {
   readonly columns: readonly Column[];
   /** Shows the answers as a matrix, with one column for each value of `by` and `value` in the cells. */
   readonly matrix?: { readonly by: string; readonly value: string };
+  /** Each node judges its own rows, in the columns `risk` and `reason`, so anomalies need no peers. */
+  readonly isJudged?: true;
   /** Kinds of rows that can be asked for alone, which is faster. */
   readonly subjects?: readonly string[];
   /** The answer reveals people or weak points, so it requires T2. */

@@ -29,25 +29,32 @@ export const WATCH_QUESTIONS = [
   },
   {
     name: 'security',
-    summary: 'open ports, risky files, weak SSH settings, failed logins and outdated packages',
+    summary: 'accounts, keys, sudo rules, SSH settings, listeners, start-up entries, risky files and pending updates',
     needs: '/proc; for outdated packages, apt',
     columns: [
       {
         name: 'finding',
         unit: 'text',
-        text: '`open port`, `setuid file`, `file that all may change`, `SSH setting`, `failed logins`, `outdated packages`',
+        text: '`account`, `password of`, `group member`, `SSH key`, `sudo rule`, `start-up entry`, `system setting`, `system program`, `preloaded library`, `security updates`, `scan`, `open port`, `setuid file`, `file that all may change`, `SSH setting`, `failed logins`, `outdated packages`',
         isSubject: true,
       },
       { name: 'what', unit: 'text', text: 'which', isSubject: true },
       { name: 'count', unit: 'count', text: 'a count; empty for a single item' },
+      {
+        name: 'risk',
+        unit: 'text',
+        text: "`high`, `medium` or `low` if there is a reason; `none` for the mesh's own ports",
+      },
+      { name: 'reason', unit: 'text', text: 'why it is suspicious, or since when it is new or changed' },
     ],
+    isJudged: true,
     subjects: [OUTDATED],
     isPrivate: true,
     tookMsMax: 60 * SECOND,
     speech: {
       nouns:
         phrases(`security, secure, securely, insecure, hardened, security hole, security risk, weakness, vulnerability, vulnerabilities, vulnerable, failed login, failed login attempt, failed ssh login, failed ssh login attempt,
-        package, outdated, setuid, setuid file, ssh setting, weak ssh setting, failed to log in, root login, password login, break in, break into, tried to break in, tried to break into, intrusion, world-writable, trying to log in, tried to log in, trying to break in, trying to get in, break-in attempt, login attempt, login failure, weak spot, weakness, security hole, security risk`),
+        package, outdated, setuid, setuid file, ssh setting, weak ssh setting, failed to log in, root login, password login, break in, break into, tried to break in, tried to break into, intrusion, tampering, tampered with, backdoor, sudo rule, world-writable, trying to log in, tried to log in, trying to break in, trying to get in, break-in attempt, login attempt, login failure, weak spot, weakness, security hole, security risk`),
       adjectives: [
         {
           says: phrases(`updates, upgrades, patches, pending update, out of date, out-of-date, need updating, need an update, need update, need to be updated, need upgrading,

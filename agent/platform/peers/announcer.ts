@@ -17,6 +17,15 @@ export interface Announcement {
   readonly drain?: Capabilities['drain'];
 }
 
+const INFERENCE = '(?:ai|llm|(?:ai[-_])?inference)';
+const INFERENCE_SKILL = new RegExp(
+  `^(?!folder=|query=)[^=]+=${INFERENCE}$|^${INFERENCE}=(?!(?:false|no|none|off|0)$)`,
+  'i',
+);
+
+/** A skill or label such as `skill=ai-inference`, `role=ai` or `ai=true`. */
+const isForInference = (skill: string): boolean => INFERENCE_SKILL.test(skill);
+
 export class Announcer {
   readonly #node: Pick<MeshNode, 'announceSelf'>;
   readonly #settings: EffectiveSettings;
@@ -59,6 +68,7 @@ export class Announcer {
       ...Object.keys(folders).map((folder) => `folder=${folder}`),
       ...Object.entries(labels).map(([key, value]) => `${key}=${value}`),
     ]);
+    if ([...all].some(isForInference)) all.add('ai-inference');
     this.#node.announceSelf({
       name,
       capabilities: { ...machine, skills: [...all], labels: { ...labels }, ...(drain === undefined ? {} : { drain }) },

@@ -3,7 +3,7 @@ import type { Conclusion } from '#agent/lib/plans/conclusion.ts';
 import { type Found, missingValuesOf, rowPasses } from '#agent/lib/plans/findings.ts';
 import { conditionsOf, type Graph, stepOf } from '#agent/lib/plans/graph.ts';
 import { named, type Verbs } from '#agent/lib/plans/verbs.ts';
-import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
+import { lacksPeers } from '#agent/lib/queries/compare.ts';
 import type { Question, Row } from '#agent/lib/queries/question.ts';
 import { cell } from '#agent/lib/queries/values.ts';
 import { OUTDATED } from '#agent/lib/queries/watch.ts';
@@ -128,7 +128,8 @@ function mainClauses(stage: Graph, conclusion: Conclusion, names: readonly strin
     const odd = [...new Set(anomalies.map(({ name }) => name))];
     if (odd.length > 0)
       return [`${listOf(odd)} ${odd.length === 1 ? 'stands' : 'stand'} out among ${counted(names.length, 'node')}`];
-    if (names.length >= COMPARED_MIN) return [`nothing stands out among ${counted(names.length, 'node')}`];
+    if (!lacksPeers(stepOf(stage, 'scatter')?.questions ?? [], names.length))
+      return [`nothing stands out among ${counted(names.length, 'node')}`];
   }
   const isComplete = unknown.length + silent.length + failed.length === 0;
   const used = [...conditionsOf(stage), ...stage.filter((step) => step.kind === 'rank')].map(

@@ -44,7 +44,8 @@ const DESCRIBERS: Readonly<Record<string, Describer>> = {
         3,
       ) || 'no other node'
     }`,
-  security: (rows) => `has ${counted(rows.length, 'security finding')}`,
+  security: (rows) =>
+    `has ${counted(rows.length, 'security finding')} (${String(rows.filter(({ reason }) => reason != null).length)} suspicious)`,
   ports: (rows) =>
     `has ${
       listOf(

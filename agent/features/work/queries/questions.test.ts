@@ -1,5 +1,5 @@
 /** Nodes that ask each other, each on a machine that is staged in a folder. */
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
@@ -12,7 +12,7 @@ import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { statusReaders } from '#test/kit/status-readers.ts';
 import { packAnswer, unpackAnswer } from './answer-codec.ts';
 import { processes } from './answers/others.ts';
-import { failedLogins, openPorts, riskyFiles, sshSettings } from './answers/security.ts';
+import { failedLogins, openPorts, sshSettings } from './answers/security.ts';
 import type { Row } from '#agent/lib/queries/question.ts';
 import { type AskedMesh, Questions } from './questions.ts';
 import { questionOf, QUESTIONS } from '#agent/lib/queries/registry.ts';
@@ -201,7 +201,7 @@ describe('a security scan', () => {
       'proc/net/tcp6': `${head}0: 00000000000000000000000000000000:115C 0:0 0A\n1: 00000000000000000000000001000000:0019 0:0 0A\n`,
       'proc/net/udp': `${head}0: 00000000:14E9 0:0 07\n1: 00000000:C350 0:0 07\n`,
     };
-    expect(openPorts(openFacts(stage('ports', files))).map(({ what }) => what)).toEqual([
+    expect(openPorts(openFacts(stage('ports', files)), () => ({ risk: 'medium' })).map(({ what }) => what)).toEqual([
       'tcp 22 (ssh)',
       'tcp 4444',
       'udp 5353',
@@ -217,14 +217,8 @@ describe('a security scan', () => {
     expect(sshSettings(openFacts(stage('ssh', files))).map(({ what }) => what)).toEqual(['PermitRootLogin yes']);
   });
 
-  it('finds files that give rights or that all may change, and counts failed logins of the last day', async () => {
-    const at = stage('files', { 'bin/up': '', 'etc/open': '', 'etc/fine': '' });
-    chmodSync(join(at, 'bin/up'), 0o4755);
-    chmodSync(join(at, 'etc/open'), 0o666);
-    expect((await riskyFiles([at])).map(({ finding, what }) => [finding, what])).toEqual([
-      ['setuid file', join(at, 'bin/up')],
-      ['file that all may change', join(at, 'etc/open')],
-    ]);
+  it('counts failed logins of the last day', () => {
+    const at = stage('files', { btmp: '' });
     const records = Buffer.alloc(3 * 384);
     for (const [place, seconds] of [1_000, 200_000, 200_500].entries())
       records.writeUInt32LE(seconds, place * 384 + 340);

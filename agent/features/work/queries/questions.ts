@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { select } from '#agent/platform/peers/selection.ts';
+import type { FeatureState } from '#agent/platform/state/state.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -84,10 +85,12 @@ export class Questions {
   readonly #mesh: AskedMesh;
   readonly #facts: FactsRoot;
   readonly #health: HealthSource;
+  readonly #state: FeatureState;
   readonly #fresh = new SingleFlight<readonly Row[]>();
   readonly #scanner: PortScanner;
 
-  constructor(mesh: AskedMesh, facts: FactsRoot, health: HealthSource) {
+  constructor(mesh: AskedMesh, facts: FactsRoot, health: HealthSource, state: FeatureState) {
+    this.#state = state;
     this.#health = health;
     this.#mesh = mesh;
     this.#facts = facts;
@@ -131,7 +134,7 @@ export class Questions {
   #own({ name }: Question & { readonly name: QuestionName }, wanted: string | undefined): Promise<readonly Row[]> {
     const subject = questionOf(name)?.subjects?.find((known) => known === wanted);
     return this.#fresh.get(`${name} ${subject ?? ''}`, async () =>
-      ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, health: this.#health, subject }),
+      ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, health: this.#health, state: this.#state, subject }),
     );
   }
 

@@ -2,8 +2,8 @@
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { Questions } from './questions.ts';
 
-export async function start({ node, use }: Platform): Promise<Service<'queries'>> {
-  const queries = new Questions(node, (await use('hardware')).facts, await use('status'));
+export async function start({ node, use, state }: Platform): Promise<Service<'queries'>> {
+  const queries = new Questions(node, (await use('hardware')).facts, await use('status'), state);
   return {
     api: { ask: (request) => queries.ask(request), 'queries.installed': () => queries.source?.questions() ?? [] },
     provides: {

@@ -2,7 +2,7 @@
 import { wordsFault } from '#agent/lib/actions/orderable.ts';
 import { actionOf } from '#agent/lib/actions/registry.ts';
 import { selectNodes } from '#agent/lib/plans/select.ts';
-import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
+import { COMPARED_MIN, lacksPeers } from '#agent/lib/queries/compare.ts';
 import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -22,7 +22,10 @@ export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>,
   const targets = selectNodes(status, stepOf(steps, 'query') ?? { kind: 'query', needs: [], on: [] }).map(
     ({ name }) => name,
   );
-  if (stepOf(steps, 'synthesize')?.as === 'anomalies' && targets.length < COMPARED_MIN)
+  if (
+    stepOf(steps, 'synthesize')?.as === 'anomalies' &&
+    lacksPeers(stepOf(steps, 'scatter')?.questions ?? [], targets.length)
+  )
     throw new Fault(
       'RN-TASK-007',
       `${targets.join(' and ')} cannot be compared: finding anomalies needs at least ${String(COMPARED_MIN)} nodes`,

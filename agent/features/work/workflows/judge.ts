@@ -1,6 +1,6 @@
 /** Summarizes the answers to a query in one line, and decides whether its alert condition is met. Pure. */
 import { concludeFrom, reasonWords } from '#agent/lib/plans/conclusion.ts';
-import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
+import { COMPARED_MIN, lacksPeers } from '#agent/lib/queries/compare.ts';
 import { findingsOf, type Found, type Gathered } from '#agent/lib/plans/findings.ts';
 import { type Graph, type Step, stepOf } from '#agent/lib/plans/graph.ts';
 import { SCHEDULE_LIMITS as LIMITS } from '#agent/lib/plans/limits.ts';
@@ -27,7 +27,7 @@ export function judge(steps: Graph, gathered: Gathered, verbs = BUILT_IN): RunEn
   // Nobody knows whether there is anything to tell.
   if (count === 0) return ended('failed', `no node responded: ${absentWords(absent)}`, absent);
   const more = absent.length === 0 ? '' : `; no answer from ${absentWords(absent)}`;
-  if (anomalies !== null && count < COMPARED_MIN)
+  if (anomalies !== null && lacksPeers(stepOf(steps, 'scatter')?.questions ?? [], count))
     return ended(
       'failed',
       `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes${more}`,

@@ -7,6 +7,7 @@ export interface Listener {
   readonly port: number;
   /** `0.0.0.0` and `::` stand for all addresses. */
   readonly address: string;
+  readonly inode: string;
 }
 
 /** States of such sockets in `/proc/net`. */
@@ -18,13 +19,13 @@ export function listenersOf(facts: Pick<FactsRoot, 'text'>): readonly Listener[]
     [`/proc/net/${kind}`, `/proc/net/${kind}6`]
       .flatMap((file) => (facts.text(file) ?? '').split('\n').slice(1))
       .flatMap((line): readonly Listener[] => {
-        const [, local = '', , state] = line.trim().split(/\s+/);
+        const { 1: local = '', 3: state, 9: inode = '' } = line.trim().split(/\s+/);
         const [hex = '', port = ''] = local.split(':');
         if (state !== LISTENS[kind]) return [];
         const address = addressOf(hex);
         return address.startsWith('127.') || address === '::1'
           ? []
-          : [{ kind, port: Number.parseInt(port, 16), address }];
+          : [{ kind, port: Number.parseInt(port, 16), address, inode }];
       }),
   );
 }

@@ -1,31 +1,91 @@
-/**
- * A read-only scan for weaknesses. System programs do the long searches, at the lowest priority. Findings are compared across nodes, and those unique to one
- * node stand out.
- */
+/** A scan for weaknesses and tampering. It changes nothing but its own record, with which the next scan is compared. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { join } from 'node:path';
+import { type FactsRoot, openFacts } from '#agent/lib/facts/facts-root.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hasPackageLists } from '#core/node/package-lists.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
 import type { Row } from '#agent/lib/queries/question.ts';
 import { OUTDATED } from '#agent/lib/queries/watch.ts';
+import { accountFindings } from '../scan/accounts.ts';
+import { collectEvidence } from '../scan/evidence.ts';
+import { fileFindings } from '../scan/files.ts';
+import type { Finding } from '../scan/finding.ts';
+import { recordOf, rowsOf, type ScanRecord, scanRecord } from '../scan/history.ts';
+import { type SocketJudge, socketJudge } from '../scan/sockets.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';
 import { outputOf } from './program.ts';
 
-const SEARCHED = ['/bin', '/sbin', '/usr', '/etc', '/opt', '/srv', '/var', '/home', '/root'];
 /** UDP ports from here on are ephemeral client ports. */
 const RANDOM_PORT_FIRST = 32_768;
+const SECURITY_UPDATES = 'security updates';
+const SSH_SETTINGS = [
+  { name: 'PermitRootLogin', fallback: 'prohibit-password', weak: /^yes/, warning: 'root may log in with a password' },
+  { name: 'PasswordAuthentication', fallback: 'yes', weak: /^yes/ },
+  { name: 'PermitEmptyPasswords', fallback: 'no', weak: /^yes/, warning: 'an account without a password may log in' },
+  { name: 'PermitUserEnvironment', fallback: 'no', weak: /^yes/ },
+  {
+    name: 'AuthorizedKeysFile',
+    fallback: '',
+    weak: /(?:^|\s)(?!(?:%h\/)?\.ssh\/authorized_keys2?(?:\s|$))\S/,
+    warning: 'keys in other files are not checked',
+  },
+  {
+    name: 'AuthorizedKeysCommand',
+    fallback: 'none',
+    weak: /^(?!none)/,
+    warning: 'a program decides which keys may log in',
+  },
+];
 
-export const security: Answerer = async ({ facts, subject }) => {
-  if (subject === OUTDATED) return outdatedPackages();
-  const searches = await Promise.all([riskyFiles(), outdatedPackages()]);
-  return [...openPorts(facts), ...sshSettings(facts), ...failedLogins(systemClock.wall()), ...searches.flat()];
+export const security: Answerer = async ({ subject, state }) => {
+  if (subject === OUTDATED) return (await outdatedPackages()).filter(({ finding }) => finding === OUTDATED);
+  const file = state.file({ name: 'security-scan.json' });
+  const previous = file.readJson((json) => scanRecord.parse(json)).value;
+  const { rows, record } = await scan('/', previous, systemClock.wall());
+  if (record !== undefined) file.writeJson(record);
+  return rows;
 };
 
+/** An incomplete scan has no record, because the next one would report all that it missed as new. */
+export async function scan(
+  root: string,
+  previous: ScanRecord | undefined,
+  now: number,
+  updates = outdatedPackages(),
+): Promise<{ readonly rows: readonly Row[]; readonly record: ScanRecord | undefined }> {
+  const facts = openFacts(root);
+  const evidence = await collectEvidence(root);
+  const hasEnded = evidence('end').length > 0;
+  const isComplete = hasEnded && evidence('shadow').length > 0;
+  const findings = [
+    ...accountFindings(evidence),
+    ...sshSettings(facts),
+    ...(hasEnded ? [...openPorts(facts, socketJudge(evidence, process.pid)), ...fileFindings(evidence)] : []),
+  ];
+  const counts = [...failedLogins(now, join(root, 'var/log/btmp')), ...(await updates)].map(judgeCount);
+  const gaps: readonly Finding[] = isComplete
+    ? []
+    : [{ finding: 'scan', what: 'incomplete', risk: 'high', warning: 'it ran out of time, or the agent is not root' }];
+  const record = recordOf(findings, previous, now);
+  return { rows: rowsOf([...gaps, ...counts, ...findings], record), record: isComplete ? record : undefined };
+}
+
+type Count = Required<Pick<Finding, 'finding' | 'what' | 'count'>>;
+
+function judgeCount(row: Count): Finding {
+  const { finding, count } = row;
+  if (count === null) return { ...row, risk: 'low', warning: 'security updates may be pending' };
+  if (finding === SECURITY_UPDATES)
+    return { ...row, risk: 'medium', warning: `${String(count)} to install with \`robonet update-packages\`` };
+  const isGuessing = finding !== OUTDATED && count > LIMITS.failedLoginsMax;
+  return { ...row, risk: 'medium', warning: isGuessing ? `${String(count)} attempts` : undefined };
+}
+
 /** Ports that may be reachable, named from `/etc/services`. This and the other checks are exported for tests. */
-export function openPorts(facts: FactsRoot): readonly Row[] {
+export function openPorts(facts: FactsRoot, judge: SocketJudge): readonly Finding[] {
   const names = new Map(
     [...(facts.text('/etc/services') ?? '').matchAll(/^([\w-]+)\s+(\d+)\/(tcp|udp)/gm)].map(([, name, port, kind]) => [
       `${kind ?? ''} ${port ?? ''}`,
@@ -33,16 +93,17 @@ export function openPorts(facts: FactsRoot): readonly Row[] {
     ]),
   );
   const open = listenersOf(facts).filter(({ kind, port }) => kind === 'tcp' || port < RANDOM_PORT_FIRST);
-  const ports = new Set(open.map(({ kind, port }) => `${kind} ${String(port)}`));
-  return [...ports].map((port) => ({
+  const ports = Map.groupBy(open, ({ kind, port }) => `${kind} ${String(port)}`);
+  return [...ports].map(([port, sockets]) => ({
     finding: 'open port',
     what: names.has(port) ? `${port} (${names.get(port) ?? ''})` : port,
-    count: null,
+    risk: 'none',
+    ...sockets.map(({ inode }) => judge(inode)).find(({ risk }) => risk !== 'none'),
   }));
 }
 
 /** Risky `sshd` settings. The first occurrence of a setting counts, as it does for `sshd`. */
-export function sshSettings(facts: FactsRoot): readonly Row[] {
+export function sshSettings(facts: FactsRoot): readonly Finding[] {
   const main = facts.text('/etc/ssh/sshd_config');
   if (main === null) return [];
   const parts = facts.list('/etc/ssh/sshd_config.d').filter((name) => name.endsWith('.conf'));
@@ -50,13 +111,11 @@ export function sshSettings(facts: FactsRoot): readonly Row[] {
     .map((part) => part.split(/^\s*Match\s/im)[0])
     .join('\n');
   const valueOf = (name: string, otherwise: string): string =>
-    new RegExp(`^\\s*${name}[\\s=]+(\\S+)`, 'im').exec(text)?.[1]?.toLowerCase() ?? otherwise;
-  const weak = [
-    ['PermitRootLogin', valueOf('PermitRootLogin', 'prohibit-password')],
-    ['PasswordAuthentication', valueOf('PasswordAuthentication', 'yes')],
-    ['PermitEmptyPasswords', valueOf('PermitEmptyPasswords', 'no')],
-  ].filter(([, value]) => value === 'yes');
-  return weak.map(([name = '', value = '']) => ({ finding: 'SSH setting', what: `${name} ${value}`, count: null }));
+    new RegExp(`^\\s*${name}[\\s=]+"?([^#"\\n]+)`, 'im').exec(text)?.[1]?.trim().toLowerCase() ?? otherwise;
+  return SSH_SETTINGS.flatMap(({ name, fallback, weak, warning }): readonly Finding[] => {
+    const value = valueOf(name, fallback);
+    return weak.test(value) ? [{ finding: 'SSH setting', what: `${name} ${value}`, risk: 'high', warning }] : [];
+  });
 }
 
 /** Records of `btmp`, as glibc lays them out on 64-bit Linux. x86-64 keeps the narrow fields of its 32-bit programs; ARM does not. */
@@ -65,7 +124,7 @@ const RECORD_ARM64 = { recordBytes: 400, timeAt: 344 };
 const RECORDS_MAX = 2_000;
 
 /** Failed logins of the last day. */
-export function failedLogins(now: number, path = '/var/log/btmp', arch = process.arch): readonly Row[] {
+export function failedLogins(now: number, path = '/var/log/btmp', arch = process.arch): readonly Count[] {
   const { recordBytes, timeAt } = arch === 'arm64' ? RECORD_ARM64 : RECORD_X64;
   let file: number;
   try {
@@ -87,44 +146,22 @@ export function failedLogins(now: number, path = '/var/log/btmp', arch = process
   }
 }
 
-/** Setuid, setgid and world-writable files. */
-export async function riskyFiles(folders: readonly string[] = SEARCHED): Promise<readonly Row[]> {
-  const which = [
-    '(',
-    '-type',
-    'f',
-    '-perm',
-    '/6000',
-    '-printf',
-    's%p\\n',
-    ')',
-    '-o',
-    '(',
-    '-type',
-    'f',
-    '-perm',
-    '-0002',
-    '-printf',
-    'w%p\\n',
-    ')',
-  ];
-  const lines = ((await outputOf('find', [...folders, '-xdev', ...which])) ?? '').split('\n').sort();
-  const named = (mark: string, finding: string): readonly Row[] =>
-    lines
-      .filter((line) => line.startsWith(mark))
-      .slice(0, LIMITS.filesMax)
-      .map((line) => ({ finding, what: line.slice(1), count: null }));
-  return [...named('s', 'setuid file'), ...named('w', 'file that all may change')];
-}
-
 /** No row means that the node is up to date, and a row without a count that this is unknown. */
-export async function outdatedPackages(aptOptions: readonly string[] = []): Promise<readonly Row[]> {
+export async function outdatedPackages(aptOptions: readonly string[] = []): Promise<readonly Count[]> {
   const aptGet = (words: readonly string[]): Promise<string | null> => outputOf('apt-get', [...aptOptions, ...words]);
-  const unknown = (why: string): readonly Row[] => [{ finding: OUTDATED, what: `unknown ${why}`, count: null }];
+  const unknown = (why: string): readonly Count[] => [{ finding: OUTDATED, what: `unknown ${why}`, count: null }];
   const plan = await aptGet(['-s', '-o', 'Debug::NoLocking=1', 'upgrade']);
   if (plan === null) return unknown('without apt');
-  const count = plan.split('\n').filter((line) => line.startsWith('Inst ')).length;
-  if (count > 0) return [{ finding: OUTDATED, what: 'all', count }];
+  const upgrades = plan.split('\n').filter((line) => line.startsWith('Inst '));
+  const counts = [
+    { finding: OUTDATED, what: 'all', count: upgrades.length },
+    {
+      finding: SECURITY_UPDATES,
+      what: 'pending',
+      count: upgrades.filter((line) => /\(.*-security/i.test(line)).length,
+    },
+  ];
+  if (upgrades.length > 0) return counts.filter(({ count }) => count > 0);
   const hasSummary = /^\d+ upgraded, /m.test(plan);
   if (!hasSummary) return unknown('because apt failed');
   return (await hasPackageLists(aptGet)) ? [] : unknown('without package lists; run `apt-get update`');

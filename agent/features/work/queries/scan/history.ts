@@ -1,0 +1,49 @@
+/** Compares a scan with the previous one. Pure. */
+import * as z from 'zod';
+import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { RISKS, type Row } from '#agent/lib/queries/question.ts';
+import { momentWords } from '#agent/platform/contract/answers.ts';
+import type { Finding } from './finding.ts';
+
+const change = z.object({ kind: z.enum(['new', 'changed']), since: z.number(), foundAt: z.number() });
+export const scanRecord = z.object({
+  at: z.number(),
+  findings: z.record(z.string(), z.object({ digest: z.string(), change: change.optional() })),
+});
+export type ScanRecord = z.infer<typeof scanRecord>;
+
+const keyOf = ({ finding, what }: Finding): string => `${finding} ${what}`;
+
+/** A change stays on record for a while, so that one person's scan does not hide it from the next. */
+export function recordOf(findings: readonly Finding[], previous: ScanRecord | undefined, now: number): ScanRecord {
+  const changeOf = (finding: Finding): z.infer<typeof change> | undefined => {
+    if (previous === undefined || finding.risk === 'none') return undefined;
+    const before = previous.findings[keyOf(finding)];
+    if (before?.digest !== (finding.digest ?? ''))
+      return { kind: before === undefined ? 'new' : 'changed', since: previous.at, foundAt: now };
+    return now - (before.change?.foundAt ?? now) < LIMITS.changeReportedMs ? before.change : undefined;
+  };
+  return {
+    at: now,
+    findings: Object.fromEntries(
+      findings.map((finding) => [keyOf(finding), { digest: finding.digest ?? '', change: changeOf(finding) }]),
+    ),
+  };
+}
+
+/** The highest risk is first, because a long answer is cut at its end. */
+export function rowsOf(findings: readonly Finding[], record: ScanRecord): readonly Row[] {
+  const rows = [...new Map(findings.map((one) => [keyOf(one), one]))].flatMap(
+    ([key, { finding, what, count = null, risk, warning, isLocal }]) => {
+      const changed = record.findings[key]?.change;
+      const reason =
+        [warning, changed && `${changed.kind} since the scan of ${momentWords(changed.since)}`]
+          .filter(Boolean)
+          .join('; ') || null;
+      if (reason === null && isLocal === true) return [];
+      return [{ finding, what, count, risk: reason !== null || risk === 'none' ? risk : null, reason }];
+    },
+  );
+  const rankOf = ({ risk }: (typeof rows)[number]): number => RISKS.indexOf(risk ?? 'none');
+  return rows.sort((a, b) => rankOf(a) - rankOf(b));
+}
