@@ -18,7 +18,7 @@ export const FILLERS =
   output, look up, look into, look over, go through, go over, name, work out, identify, spot, detect, search, look for, looking for, out of them,
   of the bunch, of all, under the hood, this minute, as of now, so far, live, real, actual, exact, rough, short summary, little bit, near, nearing, close to, approaching,
   remind me what, tail, dump, grab, fetch, pull, showed up, popped up, nearly, almost, roughly, around, quite a bit, a bit, these days, actually, really need, inspect, review, examine, query, ask, help me, would help, help, be aware of, aware of, trouble you, bother you, -h, trying to, figure out, find me, interested in, idea, any idea, happen to, in celsius,
-  feel, feels, feeling, possibly, basically, anyway, at this moment, at this time, at home, in the house, inform, peek, glance, by now, in general`);
+  poor, poor old, damn, bloody, stupid, on earth, feel, feels, feeling, possibly, basically, anyway, at this moment, at this time, at home, in the house, inform, peek, glance, by now, in general`);
 
 /** Words with a grammatical role, by that role. */
 export const KEYWORDS = {

@@ -108,7 +108,13 @@ test('no sentence of the blind sets gets a wrong plan', async () => {
 test('an unknown word leaves no plan, and a prohibition or a doubt no change', async () => {
   const wrong = [];
   for (const sentence of single) {
-    for (const said of [`xyzzy ${sentence}`, `${sentence} xyzzy`])
+    // A reason may have any words, so the unknown one goes into each clause.
+    const clauses = sentence.split(/(?=, | because | for maintenance)/);
+    const variants = [
+      clauses.map((clause) => clause.replace(/^(, )?/, '$1xyzzy ')),
+      clauses.map((clause) => `${clause} xyzzy`),
+    ];
+    for (const said of variants.map((parts) => parts.join(' ')))
       if ((await readOnNamedMesh(said)).kind === 'graph') wrong.push(said);
     const reading = await readOnNamedMesh(sentence);
     if (reading.kind !== 'graph' || !changesSomething(reading)) continue;

@@ -1,9 +1,11 @@
 /** The command that is nearest to a sentence without a plan. Pure. */
+import type { NameType } from '#agent/platform/contract/vocabulary.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { Said } from './fill-frame.ts';
-import { type CompiledFrame, FILLER_KEYS, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
+import { type CompiledFrame, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
 import { changeVerbsOf } from './frames.ts';
+import { textOf } from './tokenize.ts';
 
 const HOW_TO = /^(?:how to|(?:how )?(?:do|can|could|should) (?:i|we))(?= )/;
 
@@ -33,17 +35,6 @@ interface CommandForms {
   readonly words: readonly (readonly string[])[];
 }
 
-/** One word list of the frame at `position`, which has `listCount` of them. */
-interface WordList {
-  readonly position: number;
-  readonly listCount: number;
-  readonly role: 'verb' | 'noun' | 'name';
-}
-
-type Entry = readonly [word: string, list: WordList];
-type FrameIndex = Readonly<Record<'byKey' | 'byVerb', ReadonlyMap<string, readonly Entry[]>>>;
-
-const frameIndexes = new WeakMap<readonly CompiledFrame[], FrameIndex>();
 const commandForms = new WeakMap<readonly string[], readonly CommandForms[]>();
 const commandLists = new WeakMap<readonly Feature[], readonly string[]>();
 
@@ -64,70 +55,59 @@ export function commandsOf(features: readonly Feature[]): readonly string[] {
   return commands;
 }
 
+/** Undefined unless a command accounts for most of the sentence's content words. */
 export function nearestCommand(
   said: Said,
   frames: readonly CompiledFrame[],
   names: Names,
   commands: readonly string[],
 ): string | undefined {
-  const grams = said.grams.flat();
-  const keys = new Set([...said.keys].filter((key) => !FILLER_KEYS.question.has(key)));
-  if (grams.some(({ text }) => said.lexicon.isName(text))) keys.add(keyOf('node'));
-  for (const [type, list] of names)
-    if (grams.some(({ typed }) => list.includes(typed))) keys.add(keyOf(type.nouns.split(',')[0] ?? ''));
-  const keyList = [...keys].filter((key) => key.split(' ').length <= 2 && !GENERAL_KEYS.has(key));
+  const words = said.grams.flatMap((here) => here.slice(0, 1));
   // Only the verb that the request begins with says what is wanted.
-  const start = HOW_TO.exec(said.grams.map(([word]) => word?.text).join(' '))?.[0].split(' ').length ?? 0;
-  const texts = said.grams[start]?.map(({ text }) => text) ?? [];
-  const { byKey, byVerb } = indexOf(frames);
-  const isOrder = texts.some((text) => changeVerbsOf(frames).has(text) || said.lexicon.get(text)?.kind === 'change');
-  const saidLists = new Set(
-    [...keyList.flatMap((key) => byKey.get(key) ?? []), ...texts.flatMap((text) => byVerb.get(text) ?? [])].map(
-      ([, list]) => list,
-    ),
-  );
-  const ofFrames = [...Map.groupBy(saidLists, ({ position }) => position)]
-    .filter(([position, lists]) => {
-      const isOfSameMood = (frames[position]?.verbs.size !== 0) === isOrder;
-      return isOfSameMood && lists.some(({ role }) => role === (isOrder ? 'verb' : 'noun'));
+  const start = HOW_TO.exec(textOf(words))?.[0].split(' ').length ?? 0;
+  const openings = said.grams[start]?.map(({ text }) => text) ?? [];
+  const isOrder = openings.some((text) => changeVerbsOf(frames).has(text) || said.lexicon.get(text)?.kind === 'change');
+  const content = words.filter(({ key }) => !GENERAL_KEYS.has(key));
+  const isNode = (text: string): boolean => said.lexicon.get(text)?.kind === 'name';
+  const typesOf = (typed: string): readonly NameType[] =>
+    [...names].flatMap(([type, list]) => (list.includes(typed) ? [type] : []));
+  const ofFrames = frames
+    .filter(({ verbs }) => (isOrder ? openings.some((text) => verbs.has(text)) : verbs.size === 0))
+    .filter(({ nouns }) => nouns.every((list) => [...said.keys].some((key) => list.has(key))))
+    .map(({ frame, verbs, nouns, also, slots }) => {
+      const own = said.grams
+        .flat()
+        .filter(
+          ({ text, key, typed }) =>
+            verbs.has(text) ||
+            [also, ...nouns].some((list) => list.has(key)) ||
+            slots.some(
+              ({ type, words }) =>
+                words.has(key) ||
+                (isNameType(type)
+                  ? typesOf(typed).includes(type)
+                  : (type === 'node' || type === 'nodes') && isNode(text)),
+            ),
+        );
+      const covered = content.filter((word) => own.some((gram) => gram.start <= word.start && gram.next >= word.next));
+      return { command: frame.commands[0], covered: covered.length };
+    });
+  const kindsOf = ({ text, typed }: (typeof words)[number]): readonly string[] =>
+    isNode(text) ? [keyOf('node')] : typesOf(typed).map(({ nouns }) => keyOf(nouns.split(',')[0] ?? ''));
+  const meanings = content.map((word) => [word.key, ...kindsOf(word)]);
+  const ofCommands = formsOf(commands)
+    .filter(({ words: parts }) => parts.every((forms) => meanings.flat().some((key) => forms.includes(key))))
+    .filter(({ words: parts }) => {
+      const last = parts.at(-1) ?? [];
+      return isOrder
+        ? last.some((form) => openings.includes(form))
+        : !last.some((form) => changeVerbsOf(frames).has(form));
     })
-    .sort(([a], [b]) => a - b)
-    .map(([position, lists]) => ({
-      command: frames[position]?.frame.commands[0],
-      score: lists.length - 0.8 * ((lists[0]?.listCount ?? 0) - lists.length),
-    }));
-  const ofCommands = formsOf(commands).map(({ command, words }) => {
-    const hits = words.filter((forms) => forms.some((form) => keys.has(form))).length;
-    const verb = words.at(-1) ?? [];
-    const isVerbSaid = verb.some((form) => texts.includes(form));
-    const fitsMood = isVerbSaid || (!isOrder && !changeVerbsOf(frames).has(verb[0] ?? '') && verb[0] !== 'rm');
-    return { command, score: fitsMood ? 1.1 * hits - 1.1 * (words.length - hits) : 0 };
-  });
-  return [...ofFrames, ...ofCommands].filter(({ score }) => score > 0.3).sort((a, b) => b.score - a.score)[0]?.command;
-}
-
-function indexOf(frames: readonly CompiledFrame[]): FrameIndex {
-  const known = frameIndexes.get(frames);
-  if (known !== undefined) return known;
-  const entries = frames.map(({ verbs, nouns, slots }, position) => {
-    const lists = [...nouns, ...slots.filter(({ type }) => isNameType(type)).map(({ words }) => words)];
-    const entriesOf = (words: Iterable<string>, role: WordList['role']): readonly Entry[] => {
-      const list = { position, role, listCount: lists.length + Math.sign(verbs.size) };
-      return [...words].map((word) => [word, list]);
-    };
-    return {
-      keys: lists.flatMap((list, at) => entriesOf(list.keys(), at < nouns.length ? 'noun' : 'name')),
-      verbs: entriesOf(verbs, 'verb'),
-    };
-  });
-  const byWord = (kind: 'keys' | 'verbs'): FrameIndex['byKey'] =>
-    Map.groupBy(
-      entries.flatMap((one) => one[kind]),
-      ([word]) => word,
-    );
-  const index = { byKey: byWord('keys'), byVerb: byWord('verbs') };
-  frameIndexes.set(frames, index);
-  return index;
+    // A command takes arguments, so one more word may be its own.
+    .map(({ command, words: parts }) => ({ command, covered: parts.length + 0.5 }));
+  return [...ofFrames, ...ofCommands]
+    .filter(({ covered }) => 2 * covered > content.length)
+    .sort((a, b) => b.covered - a.covered)[0]?.command;
 }
 
 /** For each word of a command, the keys that stand for it. Commands that are everyday words are left out. */

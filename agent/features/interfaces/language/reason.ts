@@ -35,7 +35,7 @@ const QUALIFIER = new RegExp(
   `\\b${anyOf(`if, unless, when, whenever, once, until, till, provided, providing, assuming, long as, soon as, only, except,
     excluding, including, keeping, leaving out, skipping, using the, starting, but, then, first, also, as well, without,
     instead, rather, meant?, ignore, skip, leave, stays?, remains?, alone, exempt, other, others, rest, the one, that one,
-    later, tomorrow, tonight, midnight, noon, afterwards, wait, yet, next \\w+, every \\w+, on \\w+day, at \\d\\w*,
+    later, tomorrow, tonight, midnight, noon, afterwards, wait, yet, next \\w+, every \\w+, on (?!holiday)\\w+day, at \\d\\w*,
     in \\w+ (?:minutes?|hours?|days?), mind, kidding, joking, joke, (?:that|it) back, cancel, forget, scratch, maybe,
     perhaps, sure, wonder, wondering, idea, hypothetically, pretend, example, dry run, already, myself, mistake to, forbid\\w*,
     never, must not, mustn'?t, should not, shouldn'?t, (?:not|\\w+n'?t) (?:want|need) (?:you|that|to), not (?:now|needed|necessary)`)}\\b` +

@@ -156,6 +156,8 @@ describe('an answer on the wire', () => {
     finding: 'setuid file',
     what: `/usr/${String(at * 7_919)}/${'x'.repeat(at)}`,
     count: null,
+    risk: null,
+    reason: null,
   }));
 
   it('is cut where a newcomer may not say more, and says how much is missing', () => {

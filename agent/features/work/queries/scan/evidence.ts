@@ -91,7 +91,7 @@ export type Evidence = (section: Section) => readonly string[];
 export async function collectEvidence(root: string): Promise<Evidence> {
   const limit = String(LIMITS.searchMsMax / SECOND);
   const { child, ended } = await startRootUnit(['/usr/bin/timeout', limit, 'nice', 'sh', '-s', root]);
-  child.stdin.end(`{${SCRIPT}} </dev/null\n`);
+  child.stdin?.end(`{${SCRIPT}} </dev/null\n`);
   const [output] = await Promise.all([text(child.stdout), ended]);
   const sections = Map.groupBy(output.split('\n'), (line) => line.slice(0, line.indexOf(' ')));
   return (section) => (sections.get(section) ?? []).map((line) => line.slice(section.length + 1)).filter(Boolean);

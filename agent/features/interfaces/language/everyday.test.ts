@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { features } from '#agent/features.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
+import { missingFrom } from './answer-type.ts';
+import { interpret } from './planner.ts';
+
+test.each([
+  ['shut down the attic pi, I have to move it', 'shut down pi-attic'],
+  ['I have to move the attic pi, shut it down', 'shut down pi-attic'],
+  ["I'm going on holiday so turn off the kitchen pi", 'shut down pi-kitchen'],
+  ["restart immich because the photos won't load", 'restart immich'],
+  ['stop immich to save some memory', 'stop immich'],
+  ['drain nas so I can swap the sd card', 'drain nas'],
+  ['would you be a darling and reboot nas', 'reboot nas'],
+])('a reason or politeness leaves the order: %s', async (sentence, plain) => {
+  expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });
+});
+
+test.each([
+  'reboot nas, I changed my mind',
+  'reboot nas, I am joking',
+  'my son said, reboot nas',
+  'shut down nas, I have to move it tomorrow',
+  'shut down nas, I need that only if it is hot',
+  'reboot all nodes, the nas is busy',
+  'restart web, mqtt is stuck too',
+  'the light in the kitchen is on, turn it off',
+  'the nas fan is loud, turn it off',
+  'reboot nas as soon as the backup has finished',
+  'stop web for an hour',
+  'stop web, it is slow, and wipe the disk',
+])('a clause that may limit or withdraw the order is no reason: %s', async (sentence) => {
+  expect((await readOnNamedMesh(sentence)).kind).not.toBe('graph');
+});
+
+test('a name that cannot be loaded is not called meaningless', async () => {
+  const call = (method) =>
+    method === 'services.list' ? Promise.reject(new Fault('RN-MESH-021', 'late')) : namesApi.call(method);
+  const reading = await interpret('is immich up', { lexicon: namedLexicon, now: NOW }, features, { call });
+  expect(reading.message).toMatch(/^the mesh did not list its .*service/);
+});
+
+test.each([
+  ["what is the wiki's password", undefined],
+  ['turn up the heating', undefined],
+  ['how do I stop the wiki', 'service stop'],
+])('suggests only a related command: %s', async (sentence, command) => {
+  expect((await readOnNamedMesh(sentence)).command).toBe(command);
+});
+
+async function answerTo(sentence, output) {
+  const api = { call: async () => ({ problems: [] }) };
+  return (await (await readOnNamedMesh(sentence)).intent.answer(output, { api, now: NOW })).text;
+}
+
+test('answers with the port, and with the time when a node was last seen', async () => {
+  const spec = { replicas: 1, containers: { web: { ports: [{ host: 8081, container: 80 }] } } };
+  const wiki = { name: 'wiki', state: 'healthy', spec, replicas: [{ node: 'nas' }] };
+  expect(await answerTo('what port does the wiki use', [wiki])).toBe('wiki uses port 8081 (port 80 in web) on nas.');
+  const nodes = [{ name: 'nas', liveness: 'down', lastSeen: NOW }];
+  for (const sentence of ['is the nas dead', 'since when is nas offline'])
+    expect(await answerTo(sentence, { nodes })).toMatch(/^nas is offline; it was last seen on .*14:30/);
+});
+
+test('an answer without the kind of value that was asked for says so', () => {
+  expect(missingFrom('wiki is healthy.', 'which port is wiki on')).toBe('The port is unknown.');
+  expect(missingFrom('wiki started at 14:30.', 'when did wiki start')).toBe('');
+});
