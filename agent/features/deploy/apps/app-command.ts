@@ -2,8 +2,8 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { stateWord } from '#agent/features/deploy/services/state-words.ts';
-import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/stop-service.ts';
+import { stateWord } from '#agent/lib/services/state-words.ts';
+import { conditionOfStop, stopAndWait } from '#agent/lib/services/stop-service.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

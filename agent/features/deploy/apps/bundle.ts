@@ -8,8 +8,8 @@ import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { refusal } from './load.ts';
-import type { LocalPath } from './translation/mounts.ts';
+import { refusal } from '#agent/lib/compose/load.ts';
+import type { LocalPath } from '#agent/lib/compose/translation/mounts.ts';
 
 /** JSON around a path and its content. */
 const ENTRY_BYTES = 48;

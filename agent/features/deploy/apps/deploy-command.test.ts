@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RETRY_LINE } from '#agent/features/deploy/services/versions.ts';
+import { RETRY_LINE } from '#agent/lib/services/versions.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
 
 const pin = { digest: `sha256:${'a'.repeat(64)}`, architectures: ['x64'] };

@@ -4,18 +4,18 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { pullImages } from '#agent/lib/images/pull-progress.ts';
 import { contract, type ServiceSpec } from '#agent/features/deploy/services/contract.ts';
-import { awaitRollout, reportRollout, viewOf } from '#agent/features/deploy/services/rollout-progress.ts';
-import { RETRY_LINE, rolledBack } from '#agent/features/deploy/services/versions.ts';
-import { reportVolumes } from '#agent/features/deploy/services/volume-options.ts';
+import { awaitRollout, reportRollout, viewOf } from '#agent/lib/services/rollout-progress.ts';
+import { RETRY_LINE, rolledBack } from '#agent/lib/services/versions.ts';
+import { reportVolumes } from '#agent/lib/services/volume-options.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { type Deployment, planApp, planChange } from './deployment.ts';
-import { errors } from './errors.ts';
+import { errors } from '#agent/lib/compose/errors.ts';
 import { checkContainer, findApp } from './find-app.ts';
-import { deployable, optionsOf, readApp } from './load.ts';
+import { deployable, optionsOf, readApp } from '#agent/lib/compose/load.ts';
 
 export async function up(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const read = deployable(readApp(optionsOf(invocation, context)), context);

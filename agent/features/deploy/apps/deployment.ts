@@ -19,13 +19,13 @@ import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { putBundle, readBundle } from './bundle.ts';
 import { describeChanges } from './difference.ts';
-import { errors } from './errors.ts';
-import { APP_LIMITS as LIMITS } from './limits.ts';
+import { errors } from '#agent/lib/compose/errors.ts';
+import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { hostsFor, pinned } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
-import type { App } from './translation/app.ts';
-import { PRIVATE_VALUES } from './translation/draft.ts';
-import { pendingDigest } from './translation/mounts.ts';
+import type { App } from '#agent/lib/compose/translation/app.ts';
+import { PRIVATE_VALUES } from '#agent/lib/compose/translation/draft.ts';
+import { pendingDigest } from '#agent/lib/compose/translation/mounts.ts';
 
 export interface Deployment {
   readonly name: string;

@@ -7,8 +7,8 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { errors } from './errors.ts';
-import type { App } from './translation/app.ts';
+import { errors } from '#agent/lib/compose/errors.ts';
+import type { App } from '#agent/lib/compose/translation/app.ts';
 
 /** The nodes that may run the app, now or after a failover. */
 export async function hostsFor(

@@ -9,8 +9,8 @@ import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { errors } from './errors.ts';
-import type { App } from './translation/app.ts';
+import { errors } from '#agent/lib/compose/errors.ts';
+import type { App } from '#agent/lib/compose/translation/app.ts';
 
 /** Keeps the transaction small; the next deployment deletes more. */
 const REPLACED_MAX = 2;

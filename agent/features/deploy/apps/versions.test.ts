@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { serviceSpec } from '#agent/features/deploy/services/contract.ts';
-import { versionOf } from '#agent/features/deploy/services/versions.ts';
-import { readApp } from './load.ts';
+import { versionOf } from '#agent/lib/services/versions.ts';
+import { readApp } from '#agent/lib/compose/load.ts';
 
 test.each([
   ['e7fc560ac1267afb3f4c24211426ca4c', { command: ['httpd'] }],

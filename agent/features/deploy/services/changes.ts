@@ -10,7 +10,7 @@ import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
 import { KEYS, type Records } from './records.ts';
 import type { Registry } from './registry.ts';
-import { versionOf } from './versions.ts';
+import { versionOf } from '#agent/lib/services/versions.ts';
 
 export class Changes {
   readonly close: () => void;

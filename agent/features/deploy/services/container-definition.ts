@@ -3,9 +3,9 @@ import { isBoundToNode, startOrder, type ContainerSpec } from '#agent/platform/w
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { effectiveContainers, imagesOf, secretValuesOf } from './containers.ts';
+import { effectiveContainers, imagesOf, secretValuesOf } from '#agent/lib/services/containers.ts';
 import type { ServiceSpec } from './contract.ts';
-import { errors } from './errors.ts';
+import { errors } from '#agent/lib/services/errors.ts';
 import type { Parts } from './parts.ts';
 
 /** Pins each image to a digest, and a service with a host path or a device to its nodes. An image that was pinned before keeps its digest. */

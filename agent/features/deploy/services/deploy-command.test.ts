@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
-import { diffOf } from './versions.ts';
+import { diffOf } from '#agent/lib/services/versions.ts';
 
 const JOURNAL = [
   { text: 'serving /srv/www', version: 'a54755e5' },

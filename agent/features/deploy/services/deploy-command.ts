@@ -10,13 +10,13 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { describePrivileges, describeProgram, MAIN_CONTAINER } from './containers.ts';
+import { describePrivileges, describeProgram, MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
 import type { ServiceSpec } from './contract.ts';
-import { readEnvFiles } from './env-file.ts';
-import { errors } from './errors.ts';
-import { awaitRollout, reportRollout, viewOf } from './rollout-progress.ts';
-import { rolledBack } from './versions.ts';
-import { parseVolume, reportVolumes, withVolumes } from './volume-options.ts';
+import { readEnvFiles } from '#agent/lib/services/env-file.ts';
+import { errors } from '#agent/lib/services/errors.ts';
+import { awaitRollout, reportRollout, viewOf } from '#agent/lib/services/rollout-progress.ts';
+import { rolledBack } from '#agent/lib/services/versions.ts';
+import { parseVolume, reportVolumes, withVolumes } from '#agent/lib/services/volume-options.ts';
 
 const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['needs', { needs: '' }],

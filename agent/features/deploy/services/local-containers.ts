@@ -8,9 +8,9 @@ import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { bundlesOf, effectiveContainers, imagesOf } from './containers.ts';
+import { bundlesOf, effectiveContainers, imagesOf } from '#agent/lib/services/containers.ts';
 import type { ExecOutput, ServiceSpec } from './contract.ts';
-import { errors } from './errors.ts';
+import { errors } from '#agent/lib/services/errors.ts';
 import type { Parts } from './parts.ts';
 import type { Assignment } from './records.ts';
 

@@ -7,9 +7,9 @@ import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { NodeReport, ServiceSpec } from './contract.ts';
-import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import type { Records } from './records.ts';
-import { portsOf } from './versions.ts';
+import { portsOf } from '#agent/lib/services/versions.ts';
 import { hasVolumes, type VolumeLink } from './volume-link.ts';
 
 /** Undefined for a node that does not respond. */

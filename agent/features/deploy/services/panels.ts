@@ -4,9 +4,9 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Block, Cell, Panel, Tone } from '#agent/platform/contract/panel.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { describePrivileges, describeProgram } from './containers.ts';
+import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
 import type { ServiceView } from './contract.ts';
-import { stateWord } from './state-words.ts';
+import { stateWord } from '#agent/lib/services/state-words.ts';
 
 const TONES: Readonly<Record<string, Tone>> = {
   healthy: 'good',

@@ -9,7 +9,7 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';
 import type { Records } from './records.ts';
-import { isPrivileged, versionOf, withdraws } from './versions.ts';
+import { isPrivileged, versionOf, withdraws } from '#agent/lib/services/versions.ts';
 import { hasVolumes } from './volume-link.ts';
 
 /**

@@ -15,11 +15,11 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeReport, ServiceSpec } from './contract.ts';
-import { errors } from './errors.ts';
-import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { errors } from '#agent/lib/services/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import type { Nodes } from './nodes.ts';
 import type { Records } from './records.ts';
-import { portsOf } from './versions.ts';
+import { portsOf } from '#agent/lib/services/versions.ts';
 
 const STARTING_POLL_MS = 500;
 

@@ -6,9 +6,9 @@ import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { changeAction, dataFolder, type DataFolder, serviceName, serviceSpec, type ServiceSpec } from './contract.ts';
-import { errors } from './errors.ts';
+import { errors } from '#agent/lib/services/errors.ts';
 import { type Change, rollbackVersion } from './history.ts';
-import { versionOf } from './versions.ts';
+import { versionOf } from '#agent/lib/services/versions.ts';
 
 export const KEYS = {
   definitions: 'trusted/definitions/',

@@ -9,15 +9,15 @@ import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
 import { checkPushers, withPins } from './container-definition.ts';
-import { describePrivileges, describeProgram, stopPeriodOf } from './containers.ts';
+import { describePrivileges, describeProgram, stopPeriodOf } from '#agent/lib/services/containers.ts';
 import { type Applied, type ChangeAction, serviceSpec, type ServiceSpec } from './contract.ts';
-import { errors } from './errors.ts';
+import { errors } from '#agent/lib/services/errors.ts';
 import { type Change, withChange } from './history.ts';
-import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
 import { type Definition, KEYS } from './records.ts';
-import { diffOf, isPrivileged, RETRY_LINE, rolledBack, versionOf } from './versions.ts';
+import { diffOf, isPrivileged, RETRY_LINE, rolledBack, versionOf } from '#agent/lib/services/versions.ts';
 import { hasVolumes } from './volume-link.ts';
 
 type Request = Pick<ParsedInputOf<Api['services.apply']>, 'name' | 'spec'> &

@@ -5,12 +5,12 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';
-import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
 import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
-import { versionOf } from './versions.ts';
+import { versionOf } from '#agent/lib/services/versions.ts';
 import { hasVolumes } from './volume-link.ts';
 
 export class Scheduler {

@@ -9,7 +9,7 @@ import type {
   ServiceWorkload,
   Workloads,
 } from '#agent/platform/workloads/workloads.ts';
-import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { prepareGroup } from './local-containers.ts';
 import type { Publisher } from './publisher.ts';
 import type { Assignment } from './records.ts';

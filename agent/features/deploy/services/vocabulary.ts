@@ -40,7 +40,7 @@ import { dependantsOf, nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
 import { portWords } from './port-answer.ts';
-import { stateWord, stoppedServices } from './state-words.ts';
+import { stateWord, stoppedServices } from '#agent/lib/services/state-words.ts';
 import { usageAnswer } from './usage-answer.ts';
 
 const SERVICE: NameType = {

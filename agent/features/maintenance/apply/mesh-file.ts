@@ -4,7 +4,7 @@ import type { Setting } from '#agent/lib/config/catalog.ts';
 import type { ChangeRequest } from '#agent/features/cluster/config/contract.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/contract.ts';
 import { isMap } from '#agent/platform/config/values.ts';
-import { MAIN_CONTAINER } from '#agent/features/deploy/services/containers.ts';
+import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { imageReference } from '#agent/platform/workloads/container-spec.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';

@@ -1,6 +1,6 @@
 /** The state of a service, as people read it in lists, sentences and on the web page. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { ServiceView } from './contract.ts';
+import type { ServiceView } from './view.ts';
 
 /** The API calls a service that wants and has no replica healthy, although nothing runs. */
 export function stateWord({ state, spec, replicas }: ServiceView): string {

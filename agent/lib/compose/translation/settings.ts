@@ -1,7 +1,7 @@
 /** The `x-robonet` section, which Docker ignores. */
-import { child, entriesOf, type Field, type Findings, itemsOf, textOf } from '../compose/field.ts';
-import { anything, dictionary, duration, flag, integer, oneOrMore, record, text } from '../compose/forms.ts';
-import { nanosecondsOf } from '../compose/short-forms.ts';
+import { child, entriesOf, type Field, type Findings, itemsOf, textOf } from '../parser/field.ts';
+import { anything, dictionary, duration, flag, integer, oneOrMore, record, text } from '../parser/forms.ts';
+import { nanosecondsOf } from '../parser/short-forms.ts';
 
 const form = record({
   on: oneOrMore(text),

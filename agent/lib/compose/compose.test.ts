@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { Findings } from './compose/field.ts';
-import { documentOf, loadProject } from './compose/project.ts';
-import { describeChanges } from './difference.ts';
+import { Findings } from './parser/field.ts';
+import { documentOf, loadProject } from './parser/project.ts';
+import { describeChanges } from '#agent/features/deploy/apps/difference.ts';
 import { appOf } from './translation/app.ts';
 
 /** `files` are in /opt/kim/My_Shop. An empty name after the last slash is an empty folder. */

@@ -1,9 +1,9 @@
 /** A Compose project as a service. Pure, apart from what it reads through `Host`. */
-import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/contract.ts';
+import { serviceName, type ServiceSpec, serviceSpec } from '#agent/lib/services/spec.ts';
 import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
-import { child, entriesOf, type Field, type Findings, textOf, toJson } from '../compose/field.ts';
-import type { Project } from '../compose/project.ts';
-import { type Host, RESOURCES } from '../compose/sources.ts';
+import { child, entriesOf, type Field, type Findings, textOf, toJson } from '../parser/field.ts';
+import type { Project } from '../parser/project.ts';
+import { type Host, RESOURCES } from '../parser/sources.ts';
 import { containerOf } from './container.ts';
 import { Draft } from './draft.ts';
 import { type LocalPath, Mounts } from './mounts.ts';

@@ -8,7 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { startPeriodOf, stopPeriodOf } from './containers.ts';
-import type { ServiceView } from './contract.ts';
+import type { ServiceView } from './view.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 

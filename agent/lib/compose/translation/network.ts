@@ -1,7 +1,7 @@
 /** Ports, names and network modes. All containers of an app share one private network. */
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
-import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '../compose/field.ts';
-import { portRange } from '../compose/short-forms.ts';
+import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '../parser/field.ts';
+import { portRange } from '../parser/short-forms.ts';
 import type { Draft } from './draft.ts';
 
 type Port = NonNullable<ContainerSpec['ports']>[number];

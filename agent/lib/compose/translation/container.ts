@@ -1,8 +1,8 @@
 /** One Compose service as a container. */
 import { relative } from 'node:path';
-import { SERVICE_LIMITS } from '#agent/features/deploy/services/limits.ts';
+import { SERVICE_LIMITS } from '#agent/lib/services/limits.ts';
 import { type ContainerSpec, containerSpec, type ContainerValue } from '#agent/platform/workloads/container-spec.ts';
-import { child, entriesOf, type Field, itemsOf, textOf } from '../compose/field.ts';
+import { child, entriesOf, type Field, itemsOf, textOf } from '../parser/field.ts';
 import type { Draft } from './draft.ts';
 import type { Mounts } from './mounts.ts';
 import { aliasesOf, networkOf, portsOf } from './network.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { serviceSpec, type ServiceSpec } from './contract.ts';
+import { serviceSpec, type ServiceSpec } from './spec.ts';
 
 /** Fields that the options name or write differently. */
 const LABELS: Readonly<Record<string, readonly [label: string, format?: (value: number) => string]>> = {

@@ -1,5 +1,5 @@
 /** Reports every key that the translation has not used. */
-import { child, type Field } from '../compose/field.ts';
+import { child, type Field } from '../parser/field.ts';
 import type { Draft } from './draft.ts';
 
 /** The first row whose pattern matches the start of a key's path applies. An error: the app cannot work without the key. */

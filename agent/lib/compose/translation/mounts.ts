@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { basename, relative } from 'node:path';
 import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
-import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '../compose/field.ts';
-import { bytesOf, cleanPath } from '../compose/short-forms.ts';
-import { readText } from '../compose/sources.ts';
+import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '../parser/field.ts';
+import { bytesOf, cleanPath } from '../parser/short-forms.ts';
+import { readText } from '../parser/sources.ts';
 import type { Draft } from './draft.ts';
 import { numberOf, type Settings } from './settings.ts';
 

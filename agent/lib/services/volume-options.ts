@@ -4,7 +4,7 @@ import { describeCopies } from '#agent/features/deploy/volumes/describe.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from './spec.ts';
 
 export interface VolumeOption {
   readonly name: string;

@@ -7,7 +7,7 @@ import {
   type ContainerValue,
   publishedPorts,
 } from '#agent/platform/workloads/container-spec.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from './spec.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
 /** The name of the container that `--image` makes. */
