@@ -111,6 +111,7 @@ declare module '#core/node/command-line/invocation.ts' {
     facts: true;
     file: true;
     fingerprint: true;
+    forwardedFor: true;
     from: true;
     health: true;
     healthCmd: true;
@@ -136,6 +137,7 @@ declare module '#core/node/command-line/invocation.ts' {
     place: true;
     priority: true;
     reason: true;
+    redirect: true;
     replacedBy: true;
     replaces: true;
     resume: true;

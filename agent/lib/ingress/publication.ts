@@ -26,6 +26,12 @@ export interface Publication {
   readonly address: string | undefined;
   readonly allow: readonly string[];
   readonly backends: readonly Backend[];
+  readonly redirect?: boolean | undefined;
+  readonly forwardedFor?: boolean | undefined;
+  /** NAME.DOMAIN, if the mesh has a domain. */
+  readonly meshHost?: string | undefined;
+  /** The web page has no service and no backends: every proxy serves it in its own process. */
+  readonly isPage?: boolean;
 }
 
 /** A port of this node that a replica needs. */
@@ -39,6 +45,14 @@ export interface Candidate {
 }
 
 export const DNS_SUFFIX = '.internal';
+export const HTTP_PORT = 80;
+export const HTTPS_PORT = 443;
+
+/** The proxy shares these ports among all names. */
+export const isWebPort = ({ port, protocol }: Port): boolean =>
+  protocol === 'tcp' && (port === HTTP_PORT || port === HTTPS_PORT);
+export const isServedBy = ({ service, isPage, backends }: Publication, proxy: string): boolean =>
+  service !== null || isPage === true || backends.some(({ node }) => node === proxy);
 
 export function publicationOf(
   service: string,
@@ -46,15 +60,20 @@ export function publicationOf(
   hasHttp: boolean,
   backends: readonly Backend[] = [],
 ): Publication {
-  const { name = service, ports = [], domains = [], address, allow = [] } = spec;
+  const { name = service, ports = [], domains = [], address, allow = [], redirect, forwarded_for: forwardedFor } = spec;
   const forwarded = ports.map(({ port, target = port, protocol = 'tcp' }) => ({ port, target, protocol }));
-  return { name, service, hasHttp, ports: forwarded, domains, address, allow, backends };
+  return { name, service, hasHttp, ports: forwarded, domains, address, allow, backends, redirect, forwardedFor };
 }
 
-export const hostsOf = ({ name, domains }: Pick<Publication, 'name' | 'domains'>): readonly string[] => [
+export const hostsOf = ({
+  name,
+  domains,
+  meshHost,
+}: Pick<Publication, 'name' | 'domains' | 'meshHost'>): readonly string[] => [
   `${name}.local`,
   name + DNS_SUFFIX,
   ...domains,
+  ...(meshHost === undefined || domains.includes(meshHost) ? [] : [meshHost]),
 ];
 export const isSamePort = (a: Port, b: Port): boolean => a.port === b.port && a.protocol === b.protocol;
 export const holderOf = ({ name, service }: Publication): string =>
@@ -62,11 +81,22 @@ export const holderOf = ({ name, service }: Publication): string =>
 /** The secret that holds a name's certificate and key. */
 export const certificateSecret = (name: string): string => `https-${name}`;
 
-export function linksOf({ name, hasHttp, ports, domains, address }: Publication, hasHttps: boolean): string[] {
+/** `secured` are the hosts that a certificate of the whole mesh covers. They come first, and only with HTTPS. */
+export function linksOf(
+  { name, hasHttp, ports, domains, address }: Publication,
+  hasOwnCertificate: boolean,
+  secured: readonly string[] = [],
+): string[] {
   const host = `${name}.local`;
-  const schemes = hasHttp ? ['http', ...(hasHttps ? ['https'] : [])] : [];
-  const web = schemes.flatMap((scheme) => [host, ...domains].map((each) => `${scheme}://${each}`));
-  const links = [...web, ...ports.map(({ port, protocol }) => `${protocol}://${host}:${String(port)}`)];
+  const others = [host, ...domains].filter((each) => !secured.includes(each));
+  const schemes = hasHttp ? ['http', ...(hasOwnCertificate ? ['https'] : [])] : [];
+  const links = [
+    ...secured.map((each) => `https://${each}`),
+    ...schemes.flatMap((scheme) => others.map((each) => `${scheme}://${each}`)),
+    ...ports
+      .filter((each) => !hasHttp || !isWebPort(each))
+      .map(({ port, protocol }) => `${protocol}://${host}:${String(port)}`),
+  ];
   return [...(links.length > 0 ? links : [host]), ...(address === undefined ? [] : [address])];
 }
 
@@ -75,7 +105,7 @@ export function overlapOf(wanted: Publication, other: Publication): string | und
   const host = hostsOf(wanted).find((each) => hostsOf(other).includes(each));
   if (host !== undefined) return host;
   if (wanted.address !== undefined && wanted.address === other.address) return wanted.address;
-  const port = wanted.ports.find((each) => other.ports.some((theirs) => isSamePort(theirs, each)));
+  const port = wanted.ports.find((each) => !isWebPort(each) && other.ports.some((theirs) => isSamePort(theirs, each)));
   return port && `port ${String(port.port)}/${port.protocol}`;
 }
 

@@ -11,7 +11,7 @@ export const allowOption: OptionSpec = {
 };
 
 export const publishOptions: readonly OptionSpec[] = [
-  { flags: '--publish', text: 'make it reachable at NAME.local; each of the next five options implies this' },
+  { flags: '--publish', text: 'make it reachable at NAME.local; each of the next seven options implies this' },
   { flags: '--name <name>', text: 'publish it under another name than its own' },
   {
     flags: '--publish-port <port>',
@@ -21,6 +21,8 @@ export const publishOptions: readonly OptionSpec[] = [
   { flags: '--domain <host>', text: 'also answer to this DNS name (repeatable)', repeatable: true },
   { flags: '--address <ip>', text: 'a free IPv4 address of your network that moves with it' },
   allowOption,
+  { flags: '--redirect <switch>', text: 'whether HTTP redirects to HTTPS once that is on', choices: ['on', 'off'] },
+  { flags: '--forwarded-for <switch>', text: 'whether requests get X-Forwarded-For', choices: ['on', 'off'] },
 ];
 
 /** `Web.local` is `web`. */
@@ -33,12 +35,16 @@ export function publishOf(base: PublishSpec | undefined, invocation: Invocation)
   const ports = invocation.texts('publishPort');
   const domains = invocation.texts('domain');
   const allow = invocation.texts('allowFrom');
+  const redirect = invocation.text('redirect');
+  const forwardedFor = invocation.text('forwardedFor');
   const given = {
     ...(name !== undefined && { name: bareName(name) }),
     ...(address !== undefined && { address }),
     ...(ports.length > 0 && { ports: ports.map(forwardedPort) }),
     ...(domains.length > 0 && { domains: domains.map((domain) => domain.toLowerCase()) }),
     ...(allow.length > 0 && { allow }),
+    ...(redirect !== undefined && { redirect: redirect === 'on' }),
+    ...(forwardedFor !== undefined && { forwarded_for: forwardedFor === 'on' }),
   };
   const wantsHttp = invocation.flag('publish') || domains.length > 0;
   if (!wantsHttp && Object.keys(given).length === 0) return base;

@@ -7,6 +7,13 @@ export const publishedName = z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,48}[a-z0-
   error: 'expected at most 50 lowercase letters, digits and inner dashes, without .local',
 });
 
+export const domainName = z
+  .string()
+  .max(253)
+  .regex(/^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?!local$)[a-z][a-z0-9-]{0,62}$/, {
+    error: 'expected a lowercase DNS name outside .local',
+  });
+
 export const publishSpec = z.strictObject({
   name: publishedName.optional().describe("answers at NAME.local; default: the service's name"),
   http: z
@@ -25,19 +32,7 @@ export const publishSpec = z.strictObject({
     .readonly()
     .optional()
     .describe('forwarded from every node'),
-  domains: z
-    .array(
-      z
-        .string()
-        .max(253)
-        .regex(/^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?!local$)[a-z][a-z0-9-]{0,62}$/, {
-          error: 'expected a lowercase DNS name outside .local',
-        }),
-    )
-    .max(8)
-    .readonly()
-    .optional()
-    .describe('further host names'),
+  domains: z.array(domainName).max(8).readonly().optional().describe('further host names'),
   address: z.ipv4({ error: 'expected an IPv4 address' }).optional().describe('a floating address'),
   allow: z
     .array(
@@ -47,5 +42,7 @@ export const publishSpec = z.strictObject({
     .readonly()
     .optional()
     .describe('clients besides those on local networks'),
+  redirect: z.boolean().optional().describe('false keeps plain HTTP beside HTTPS; true redirects every client'),
+  forwarded_for: z.boolean().optional().describe('false leaves out X-Forwarded-For'),
 });
 export type PublishSpec = Readonly<z.infer<typeof publishSpec>>;

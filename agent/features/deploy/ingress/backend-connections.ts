@@ -1,4 +1,4 @@
-/** Persistent connections to backends, for requests without a body. Each carries one request at a time. */
+/** Connections to backends. Each carries one request at a time. */
 import { connect, type Socket } from 'node:net';
 import { SECOND } from '#core/time/time.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
@@ -30,11 +30,27 @@ export class BackendConnections {
   readonly #idle = new Map<string, Connection[]>();
   readonly #sockets = new Set<Socket>();
 
-  /** `head` is the whole request. */
+  /** For a request that can be repeated: `head` is all of it, and an idle connection may carry it. */
   send(host: string, port: number, method: string, head: string, receiver: Receiver): Exchange {
     const key = `${host} ${String(port)}`;
     const idle = this.#idle.get(key)?.pop();
     return (idle ?? this.#open(key, host, port)).send(method, head, receiver, idle !== undefined);
+  }
+
+  /** Uses a new connection, which shows that the backend is alive. Nothing has been sent before `onConnect`. */
+  sendOnce(
+    host: string,
+    port: number,
+    method: string,
+    head: string,
+    receiver: Receiver,
+    onConnect: (socket: Socket) => void,
+  ): Exchange {
+    const connection: Connection = new Connection(host, port, () => connection.socket.destroy());
+    const { socket } = connection;
+    this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)));
+    socket.once('connect', () => onConnect(socket));
+    return connection.send(method, head, receiver, false);
   }
 
   close(): void {
@@ -82,10 +98,7 @@ class Connection {
       .on('timeout', () => this.#receiver ?? this.socket.destroy())
       .on('end', () => this.#read(null))
       .on('error', (error) => this.#fail(error, this.#wasIdle))
-      .on('close', () => {
-        this.#fail(new Error('it closed the connection'), this.#wasIdle);
-        this.#parser.close();
-      });
+      .on('close', () => this.#fail(new Error('it closed the connection'), this.#wasIdle));
   }
 
   send(method: string, head: string, receiver: Receiver, wasIdle: boolean): Exchange {

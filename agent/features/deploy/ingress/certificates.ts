@@ -1,20 +1,33 @@
-/** The TLS certificates of published names, from the secrets `https-NAME`. */
+/** The TLS certificates of published names: from the secret `https-NAME`, the domain or the local authority. */
 import { X509Certificate } from 'node:crypto';
-import type { Socket } from 'node:net';
-import { createSecureContext, createServer, type SecureContext, type Server } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY } from '#core/time/time.ts';
-import { certificateSecret, hostsOf, type Publication } from '#agent/lib/ingress/publication.ts';
+import { certificateSecret, DNS_SUFFIX, hostsOf, linksOf, type Publication } from '#agent/lib/ingress/publication.ts';
+import type { Directory } from './directory.ts';
+import type { KeyKind } from './https-records.ts';
+import type { MeshKeys } from './mesh-keys.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+/** A certificate from a private authority is valid from this long ago, in case this node's clock is ahead. */
+const BACKDATE_MS = 365 * DAY;
 
 interface Loaded {
+  readonly kind: KeyKind | 'own';
+  /** It is loaded again when this changes. */
   readonly source: string;
   readonly context: SecureContext;
+  /** The hosts of the name that it is valid for. */
+  readonly hosts: readonly string[];
   readonly expiresAt: number;
   readonly uncovered: readonly string[];
+}
+
+interface Choice extends Pick<Loaded, 'kind' | 'context'> {
+  /** False for a name's own certificate that does not cover the host. */
+  readonly isValid: boolean;
 }
 
 /** Public authorities sign no `.local` name, so a name with domains needs only those. */
@@ -30,34 +43,37 @@ export function uncoveredHosts(
 export class Certificates {
   readonly #platform: Platform;
   readonly #secrets: Secrets;
-  readonly #loaded = new Map<string, Loaded>();
-  readonly #failures = new Map<string, string>();
-  readonly #server: Server;
+  readonly #directory: Directory;
+  readonly #keys: MeshKeys;
+  /** By name, in the order of preference. */
+  #loaded = new Map<string, readonly Loaded[]>();
+  #failures = new Map<string, string>();
+  #byHost = new Map<string, Choice>();
 
-  constructor(
-    platform: Platform,
-    secrets: Secrets,
-    nameOf: (host: string) => string | undefined,
-    onConnection: (socket: Socket) => void,
-  ) {
+  constructor(platform: Platform, secrets: Secrets, directory: Directory, keys: MeshKeys) {
     this.#platform = platform;
     this.#secrets = secrets;
-    this.#server = createServer(
-      {
-        ALPNProtocols: ['http/1.1'],
-        handshakeTimeout: 30_000,
-        SNICallback: (host, done) => done(null, this.#loaded.get(nameOf(host.toLowerCase()) ?? '')?.context),
-      },
-      onConnection,
-    ).on('tlsClientError', (_error, socket) => socket.destroy());
+    this.#directory = directory;
+    this.#keys = keys;
   }
 
-  accept(socket: Socket): void {
-    this.#server.emit('connection', socket);
+  find(host: string): Choice | undefined {
+    return this.#byHost.get(host);
   }
 
-  isOn({ name, hasHttp }: Publication): boolean {
-    return hasHttp && this.#secrets.readers(certificateSecret(name)).length > 0;
+  /** Whether the name has a certificate of its own. */
+  isOn({ name, hasHttp, isPage }: Publication): boolean {
+    return hasHttp && isPage !== true && this.#secrets.readers(certificateSecret(name)).length > 0;
+  }
+
+  linksOf(publication: Publication): string[] {
+    const { name, hasHttp, meshHost } = this.#directory.withMeshHost(publication);
+    const isIssued = (this.#keys.get('domain') ?? this.#keys.newestIssued()) !== undefined;
+    const secured = [
+      ...(meshHost !== undefined && isIssued ? [meshHost] : []),
+      ...(this.#directory.authority === undefined ? [] : [`${name}.local`]),
+    ];
+    return linksOf(publication, this.isOn(publication), hasHttp ? secured : []);
   }
 
   failureOf(name: string): string | undefined {
@@ -65,11 +81,11 @@ export class Certificates {
   }
 
   expiryOf(name: string): number | undefined {
-    return this.#loaded.get(name)?.expiresAt;
+    return this.#loadedOf(name, 'own')?.expiresAt;
   }
 
   uncoveredHostsOf(name: string): readonly string[] {
-    return this.#loaded.get(name)?.uncovered ?? [];
+    return this.#loadedOf(name, 'own')?.uncovered ?? [];
   }
 
   /** What a client must trust. */
@@ -77,45 +93,65 @@ export class Certificates {
     return `${(await this.#read(name)).match(CERTIFICATE)?.at(-1) ?? ''}\n`;
   }
 
+  /** Replaces all at once, so that no handshake finds a host without its certificate. */
   async refresh(publications: readonly Publication[]): Promise<void> {
-    const wanted = publications.filter((each) => this.isOn(each));
-    for (const map of [this.#loaded, this.#failures])
-      for (const name of map.keys()) if (!wanted.some((each) => each.name === name)) map.delete(name);
-    for (const publication of wanted)
+    const loaded = new Map<string, readonly Loaded[]>();
+    const failures = new Map<string, string>();
+    const byHost = new Map<string, Choice>();
+    for (const publication of publications.filter(({ hasHttp }) => hasHttp)) {
+      const { name } = publication;
+      const all: Loaded[] = [];
       try {
-        await this.#load(publication);
-        this.#failures.delete(publication.name);
+        if (this.isOn(publication)) all.push(await this.#load(publication, 'own', await this.#read(name)));
       } catch (error) {
-        this.#loaded.delete(publication.name);
-        this.#failures.set(
-          publication.name,
-          `the secret ${certificateSecret(publication.name)} gives no certificate and key: ${messageOf(error)}`,
-        );
+        failures.set(name, `the secret ${certificateSecret(name)} gives no certificate and key: ${messageOf(error)}`);
       }
+      for (const kind of ['domain', 'local'] as const) {
+        const held = this.#keys.get(kind);
+        if (held !== undefined) all.push(await this.#load(publication, kind, held.pem));
+      }
+      loaded.set(name, all);
+      for (const host of hostsOf(publication)) {
+        const valid = all.find(({ hosts }) => hosts.includes(host));
+        const chosen = valid ?? all.find(({ kind }) => kind === 'own');
+        if (chosen !== undefined) byHost.set(host, { ...chosen, isValid: valid !== undefined });
+      }
+    }
+    this.#loaded = loaded;
+    this.#failures = failures;
+    this.#byHost = byHost;
+  }
+
+  #loadedOf(name: string, kind: Loaded['kind']): Loaded | undefined {
+    return this.#loaded.get(name)?.find((each) => each.kind === kind);
   }
 
   #read(name: string): Promise<string> {
     return this.#secrets.read(certificateSecret(name), `name ${name}`, { allowStale: true });
   }
 
-  /** A secret with an authority's certificate signs a new one each day. */
-  async #load(publication: Publication): Promise<void> {
-    const pem = await this.#read(publication.name);
-    const hosts = hostsOf(publication);
-    const now = this.#platform.clock.now().wall;
+  /** An authority signs a new certificate each day. */
+  async #load(publication: Publication, kind: Loaded['kind'], pem: string): Promise<Loaded> {
+    const { name } = publication;
+    const domains = publication.domains.filter((host) => kind !== 'local' || host.endsWith(DNS_SUFFIX));
+    const hosts = hostsOf(kind === 'domain' ? publication : { name, domains });
+    const now = this.#platform.clock.wall();
     const source = [pem, ...hosts, Math.floor(now / DAY)].join(' ');
-    if (this.#loaded.get(publication.name)?.source === source) return;
+    const before = this.#loadedOf(name, kind);
+    if (before?.source === source) return before;
     const first = new X509Certificate(pem);
     const isAuthority = first.ca && first.subjectAltName === undefined;
+    const issuedAt = Math.max(first.validFromDate.getTime() + DAY, now - BACKDATE_MS);
     const pair = isAuthority
-      ? (await import('#agent/platform/http/certificate.ts')).issueCertificate(pem, hosts, now)
+      ? (await import('#agent/platform/http/certificate.ts')).issueCertificate(pem, hosts, issuedAt)
       : { cert: pem, key: pem };
-    const uncovered = isAuthority ? [] : uncoveredHosts(first, publication);
-    this.#loaded.set(publication.name, {
+    return {
+      kind,
       source,
       context: createSecureContext(pair),
+      hosts: hosts.filter((host) => isAuthority || first.checkHost(host) !== undefined),
       expiresAt: first.validToDate.getTime(),
-      uncovered,
-    });
+      uncovered: isAuthority ? [] : uncoveredHosts(first, { name, domains }),
+    };
   }
 }

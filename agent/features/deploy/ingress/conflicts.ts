@@ -7,9 +7,16 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { checkAddress, programOn } from './address-scripts.ts';
 import type { Directory } from './directory.ts';
 import { errors } from './errors.ts';
-import { DNS_PORT, type Gateway, HTTP_PORT, HTTPS_PORT } from './gateway.ts';
+import { DNS_PORT, type Gateway } from './gateway.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { holderOf, overlapOf, type Publication } from '#agent/lib/ingress/publication.ts';
+import {
+  holderOf,
+  hostsOf,
+  HTTP_PORT,
+  isWebPort,
+  overlapOf,
+  type Publication,
+} from '#agent/lib/ingress/publication.ts';
 
 const PROBED_NODES_MAX = 16;
 /** A probe starts up to three units, which is slow on a busy board. A command waits 15 s for its answer. */
@@ -22,6 +29,8 @@ export async function checkPublication(
   directory: Directory,
   wanted: Publication,
 ): Promise<void> {
+  const reserved = hostsOf(wanted).find((host) => directory.isReserved(host));
+  if (reserved !== undefined) throw refused(`${reserved} is taken by the web page; choose another with --name`);
   const all = directory.publications();
   const before = all.find(
     ({ service, name }) => service === wanted.service && (service !== null || name === wanted.name),
@@ -29,7 +38,7 @@ export async function checkPublication(
   const others = all.filter((each) => each !== before);
   if (others.length >= LIMITS.namesMax) throw refused(`a mesh has at most ${String(LIMITS.namesMax)} names`);
   for (const other of others) {
-    const overlap = overlapOf(wanted, other);
+    const overlap = overlapOf(before?.name === wanted.name ? wanted : directory.withMeshHost(wanted), other);
     if (overlap !== undefined) throw refused(`${overlap} is taken by ${holderOf(other)}`);
   }
   const namesake = members
@@ -37,7 +46,9 @@ export async function checkPublication(
     .find(({ name, liveness }) => name.toLowerCase() === wanted.name && liveness !== 'left');
   if (namesake !== undefined && before?.name !== wanted.name)
     throw refused(`${wanted.name}.local is taken by the node ${namesake.name}; choose another with --name`);
-  const web = wanted.ports.find(({ port, protocol }) => protocol === 'tcp' && [HTTP_PORT, HTTPS_PORT].includes(port));
+  const web = wanted.ports.find(
+    (each) => isWebPort(each) && (each.target === each.port || (each.port === HTTP_PORT && !wanted.hasHttp)),
+  );
   if (web !== undefined)
     throw refused(`port ${String(web.port)}/tcp is taken by the HTTP proxy; use --publish for a web server`);
 
@@ -45,7 +56,9 @@ export async function checkPublication(
     service: wanted.service,
     name: before?.name === wanted.name ? undefined : wanted.name,
     ports: wanted.ports.filter(
-      (each) => before?.ports.some(({ port, protocol }) => port === each.port && protocol === each.protocol) !== true,
+      (each) =>
+        !isWebPort(each) &&
+        before?.ports.some(({ port, protocol }) => port === each.port && protocol === each.protocol) !== true,
     ),
     hasHttp: wanted.hasHttp && before?.hasHttp !== true,
     address: before?.address === wanted.address ? undefined : wanted.address,

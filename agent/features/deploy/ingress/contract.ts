@@ -1,9 +1,11 @@
 /** What the ingress feature offers to clients and other features. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
+import { domainSettings, httpsView, keyBundle, keyKind, localSettings } from './https-records.ts';
 import type { OccupiedPort, Publication } from '#agent/lib/ingress/publication.ts';
 import { publishedName, publishSpec } from '#agent/lib/ingress/publish-spec.ts';
 
@@ -56,6 +58,20 @@ export const contract = {
       input: z.strictObject({ name: publishedName, dryRun }),
       output: z.null(),
     },
+    'ingress.https': {
+      summary: "The mesh's local authority and domain certificate. Needs no quorum.",
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: httpsView,
+    },
+    'ingress.set-https': {
+      summary: 'Set the local authority or the domain, after its secret. Null turns one off.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ local: localSettings.nullish(), domain: domainSettings.nullish() }),
+      output: z.object({ request: z.string() }),
+    },
     'ingress.dependants': dependantsMethod,
     'ingress.certificate': {
       summary: "The last certificate of a name's chain, as PEM; null without HTTPS.",
@@ -92,6 +108,12 @@ export const contract = {
         .object({ taken: z.string().nullable(), noHttp: z.string().nullable(), noAddress: z.string().nullable() })
         .nullable(),
     },
+    'ingress.key': {
+      summary: 'A mesh-wide certificate with its private key; null if this node has another.',
+      access: 'work',
+      input: z.object({ kind: keyKind, fingerprint: z.string().max(128) }),
+      output: keyBundle.nullable(),
+    },
     'ingress.authority': {
       summary: "The last certificate of a name's chain.",
       access: 'read',
@@ -108,11 +130,26 @@ export const contract = {
     PROXY_LIMITED: 'a node cannot open a port, read a certificate or hold an address; other nodes serve that name',
     CERTIFICATE_MISMATCH: 'the certificate of a published name is for other hosts',
     CERTIFICATE_EXPIRING: 'the certificate of a published name expires within three weeks',
+    CERTIFICATE_EXPOSED: 'a node that is now banned has the key of a mesh-wide certificate',
+    CERTIFICATE_RENEWED: "this node got a certificate for the mesh's domain",
+    RENEWAL_FAILING: "the certificate of the mesh's domain was not issued or renewed",
+    DOMAIN_RECORD_FAILING: "the address record of the mesh's domain could not be updated",
     ADDRESS_MOVED: 'this node took or gave up a floating address',
   },
 } as const satisfies Contract;
 
+export interface Page {
+  readonly name: string;
+  /** Gets HTTPS requests from local networks. Without it the name is only reserved. */
+  readonly handle?: ((request: IncomingMessage, response: ServerResponse) => void) | undefined;
+}
+
 export interface Ingress {
+  /** Serves the web page under a name, which wins over those of services. */
+  setPage(page: Page | undefined): void;
+  linksOf(publication: Publication): string[];
+  /** Where a container of this node reaches each published host. An undefined address is this node. */
+  hosts(): readonly { readonly host: string; readonly service: string | null; readonly address: string | undefined }[];
   /** Replaces the published services, and the ports that replicas need on this node. */
   setServices(publications: readonly Publication[], occupied: readonly OccupiedPort[]): void;
   /** Throws if something that it newly asks for is taken. */

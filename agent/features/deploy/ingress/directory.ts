@@ -1,11 +1,25 @@
 /** The published names, and which nodes can serve each, from the local copy of the store. */
+import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { hasFailedFeature } from '#agent/platform/health/health.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
-import type { Backend, Candidate, OccupiedPort, Publication } from '#agent/lib/ingress/publication.ts';
+import {
+  type Backend,
+  type Candidate,
+  hostsOf,
+  isServedBy,
+  type OccupiedPort,
+  type Publication,
+  publicationOf,
+} from '#agent/lib/ingress/publication.ts';
 import { publishedName, publishSpec } from '#agent/lib/ingress/publish-spec.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import type { Page } from './contract.ts';
+import { type DomainSettings, domainSettings, type KeyKind, keyKind, localSettings } from './https-records.ts';
+
+export const HTTPS_KEYS = 'approved/https/';
 
 const addedName = z.object({
   port: z.int().min(1).max(65_535),
@@ -18,8 +32,14 @@ type AddedName = z.infer<typeof addedName>;
 /** Why a node cannot serve a name or hold an address, by that name or address. */
 export type Obstacles = Readonly<Record<string, string>>;
 
-/** `addresses` are its IPv4 addresses on LANs. */
-const proxyRecord = z.object({ obstacles: z.record(z.string(), z.string()), addresses: z.array(z.ipv4()).readonly() });
+const proxyRecord = z.object({
+  obstacles: z.record(z.string(), z.string()),
+  /** Its IPv4 addresses on LANs. */
+  addresses: z.array(z.ipv4()).readonly(),
+  /** The mesh-wide certificates that it serves. */
+  keys: z.array(keyKind).readonly().default([]),
+});
+type ProxyRecord = z.infer<typeof proxyRecord>;
 
 export const subjectOf = (name: string, { port, on, allow = [] }: Omit<AddedName, 'author'>): string =>
   `name ${name} ${[port, ...on, ...allow].join(' ')}`;
@@ -27,17 +47,60 @@ export const subjectOf = (name: string, { port, on, allow = [] }: Omit<AddedName
 export class Directory {
   readonly added: FeatureStore<AddedName>;
   /** Under `NODE/proxy`, for each node that is a proxy. */
-  readonly proxies: FeatureStore<z.infer<typeof proxyRecord>>;
+  readonly proxies: FeatureStore<ProxyRecord>;
   services: readonly Publication[] = [];
   occupied: readonly OccupiedPort[] = [];
   /** This node's own, which the store may not have yet. Undefined if it is no proxy. */
-  own: Obstacles | undefined;
+  own: ProxyRecord | undefined;
+  page: Page | undefined;
+  readonly #local: FeatureStore<X509Certificate>;
+  readonly #domain: FeatureStore<DomainSettings>;
   readonly #platform: Platform;
 
   constructor(platform: Platform) {
     this.#platform = platform;
     this.added = platform.store.at('trusted/names/', addedName);
     this.proxies = platform.store.at('nodes/', proxyRecord);
+    const parsed = localSettings.transform(({ certificate }) => new X509Certificate(certificate));
+    this.#local = platform.store.at(HTTPS_KEYS, parsed).cached();
+    this.#domain = platform.store.at(HTTPS_KEYS, domainSettings).cached();
+  }
+
+  /** The certificate of the local authority. */
+  get authority(): X509Certificate | undefined {
+    return this.#local.local.get('local')?.value;
+  }
+
+  get domain(): Entry<DomainSettings> | undefined {
+    return this.#domain.local.get('domain');
+  }
+
+  get hasHttps(): boolean {
+    return this.authority !== undefined || this.domain !== undefined;
+  }
+
+  /** Adds NAME.DOMAIN. That leads to any proxy, so a name that only some nodes serve gets none. */
+  withMeshHost(publication: Publication): Publication {
+    const domain = this.domain?.value.domain;
+    const isEverywhere = publication.service !== null || publication.isPage === true;
+    return domain !== undefined && isEverywhere
+      ? { ...publication, meshHost: `${publication.name}.${domain}` }
+      : publication;
+  }
+
+  /** An app under a host of the web page could use the keys of paired devices. */
+  isReserved(host: string): boolean {
+    return this.page !== undefined && hostsOf(this.withMeshHost(pageNamed(this.page.name))).includes(host);
+  }
+
+  isOnline(node: string): boolean {
+    return this.#platform.members.online().some(({ aid }) => aid === node);
+  }
+
+  /** One LAN address of each online proxy that serves this certificate, in a stable order. */
+  addressesWith(kind: KeyKind): string[] {
+    const serving = this.online().filter(({ keys }) => keys.includes(kind));
+    return serving.flatMap(({ addresses }) => addresses[0] ?? []).sort();
   }
 
   publications(): readonly Publication[] {
@@ -64,32 +127,47 @@ export class Directory {
       ];
     });
     // Two commands at the same moment can take one name. The same one wins on every node.
-    return [...this.services, ...added].filter(
-      ({ name }, index, all) => all.findIndex((other) => other.name === name) === index,
+    const others = [...this.services, ...added].filter(
+      ({ name }, index, all) => name !== this.page?.name && all.findIndex((other) => other.name === name) === index,
     );
+    const page = this.page?.handle === undefined ? [] : [pageNamed(this.page.name)];
+    const all = [...page, ...others].map((each) => this.withMeshHost(each));
+    // A further domain never wins over a host that follows from another's name.
+    const owners = new Map(all.flatMap((each) => hostsOf({ ...each, domains: [] }).map((host) => [host, each])));
+    return all.map((each) => ({
+      ...each,
+      domains: each.domains.filter((host) => (owners.get(host) ?? each) === each && !this.isReserved(host)),
+    }));
   }
 
   /** A name from `name add` whose nodes have all been removed. */
-  isOrphaned({ service, backends }: Publication): boolean {
-    return service === null && backends.every(({ node }) => this.#platform.members.get(node) === undefined);
+  isOrphaned({ service, isPage, backends }: Publication): boolean {
+    return (
+      service === null &&
+      isPage !== true &&
+      backends.every(({ node }) => this.#platform.members.get(node) === undefined)
+    );
   }
 
   /** The online proxies. */
-  online(): readonly (Candidate & { readonly obstacles: Obstacles })[] {
-    const stored = new Map(this.proxies.local.list('').entries.map(({ key, value }) => [key, value.obstacles]));
+  online(): readonly (Candidate & ProxyRecord)[] {
     return this.#platform.members.online().flatMap((member) => {
-      const obstacles = member.self ? this.own : stored.get(`${member.aid}/proxy`);
-      if (obstacles === undefined || hasFailedFeature(member, 'ingress')) return [];
-      return [{ node: member.aid, isDraining: member.capabilities?.drain !== undefined, obstacles }];
+      const record = member.self ? this.own : this.proxies.local.list(`${member.aid}/proxy`).entries[0]?.value;
+      if (record === undefined || hasFailedFeature(member, 'ingress')) return [];
+      const keys = member.access?.rights.work === true ? record.keys : [];
+      return [{ ...record, keys, node: member.aid, isDraining: member.capabilities?.drain !== undefined }];
     });
   }
 
-  /** The nodes that can answer for a name, and with `address` also hold that. */
-  candidates({ name, service, backends }: Publication, address?: string, online = this.online()): readonly Candidate[] {
+  /** The nodes that can answer for a name, and with `address` also hold that. Those with HTTPS displace the others. */
+  candidates(publication: Publication, address?: string, online = this.online()): readonly Candidate[] {
+    const { name, hasHttp } = publication;
     const isFree = (obstacles: Obstacles): boolean =>
       !Object.hasOwn(obstacles, name) && !Object.hasOwn(obstacles, address ?? name);
-    return online.filter(
-      ({ node, obstacles }) => isFree(obstacles) && (service !== null || backends.some((each) => each.node === node)),
-    );
+    const able = online.filter(({ node, obstacles }) => isFree(obstacles) && isServedBy(publication, node));
+    const secure = able.filter(({ keys }) => keys.includes('local'));
+    return hasHttp && address === undefined && secure.length > 0 ? secure : able;
   }
 }
+
+const pageNamed = (name: string): Publication => ({ ...publicationOf(name, {}, true), service: null, isPage: true });

@@ -8,23 +8,34 @@ import { contract } from './contract.ts';
 import type { Directory, Obstacles } from './directory.ts';
 import { serveDnsTcp, serveDnsUdp, type Zone } from './dns.ts';
 import { FloatingAddress } from './floating-address.ts';
-import { HttpProxy } from './http-proxy.ts';
+import { keyKind } from './https-records.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { type Listener, Listeners } from './listeners.ts';
+import { MeshKeys } from './mesh-keys.ts';
 import { MulticastNames } from './multicast-names.ts';
 import { isReserved, type Lan, Networks } from './networks.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
-import { chooseNode, hostsOf, isSamePort, type Port, type Publication } from '#agent/lib/ingress/publication.ts';
+import {
+  chooseNode,
+  hostsOf,
+  HTTP_PORT,
+  HTTPS_PORT,
+  isSamePort,
+  isServedBy,
+  isWebPort,
+  type Port,
+  type Publication,
+} from '#agent/lib/ingress/publication.ts';
 import { Reachability } from './reachability.ts';
+import { WebServer } from './web-server.ts';
 
 export const DNS_PORT = 53;
-export const HTTP_PORT = 80;
-export const HTTPS_PORT = 443;
 
 export class Gateway {
   readonly networks: Networks;
   readonly names: MulticastNames;
+  readonly keys: MeshKeys;
   readonly certificates: Certificates;
   readonly reachability: Reachability;
   readonly listeners = new Listeners(() => this.sync());
@@ -34,8 +45,7 @@ export class Gateway {
   served: readonly Publication[] = [];
   readonly #platform: Platform;
   readonly #directory: Directory;
-  readonly #http = new HttpProxy((host) => this.#byHost.get(host));
-  #byHost = new Map<string, Pool>();
+  readonly #web: WebServer;
   #isClosed = false;
 
   constructor(platform: Platform, directory: Directory, secrets: Secrets) {
@@ -47,12 +57,14 @@ export class Gateway {
     );
     this.reachability = new Reachability(this.networks);
     this.names = new MulticastNames(() => `robonet=${platform.node.ownStatus().mesh?.id.slice(0, 16) ?? ''}`);
-    this.certificates = new Certificates(
-      platform,
-      secrets,
-      (host) => this.#byHost.get(host)?.publication.name,
-      (socket) => this.#http.accept(socket),
-    );
+    this.keys = new MeshKeys(platform, directory, secrets);
+    this.certificates = new Certificates(platform, secrets, directory, this.keys);
+    this.#web = new WebServer({
+      directory,
+      certificates: this.certificates,
+      networks: this.networks,
+      listeners: this.listeners,
+    });
   }
 
   get servesDns(): boolean {
@@ -78,15 +90,15 @@ export class Gateway {
     this.networks.refresh();
     const all = this.#directory.publications();
     const isProxy = this.isProxy(all);
-    this.served = isProxy
-      ? all.filter(({ service, backends }) => service !== null || backends.some(({ node }) => node === self))
-      : [];
+    this.served = isProxy ? all.filter((each) => isServedBy(each, self)) : [];
     this.#updatePools();
     this.listeners.set([
+      ...(isProxy ? this.#webListeners() : []),
       ...this.served.flatMap((each) => this.#listenersOf(each)),
       ...(this.servesDns ? this.#dnsListeners() : []),
     ]);
-    this.#directory.own = isProxy && (all.length > 0 || this.servesDns) ? this.#obstacles() : undefined;
+    const hasWork = all.length > 0 || this.servesDns || this.#directory.hasHttps;
+    this.#directory.own = isProxy && hasWork ? this.#ownRecord() : undefined;
     const online = this.#directory.online();
     const choice = (lan: Lan): Map<string, boolean> => {
       const neighbours = online.filter(
@@ -103,9 +115,8 @@ export class Gateway {
 
   /** Tells the other nodes what this one can serve. */
   async report(): Promise<void> {
-    const { own, proxies } = this.#directory;
+    const { own: record, proxies } = this.#directory;
     const key = `${this.#platform.members.self().aid}/proxy`;
-    const record = own && { obstacles: own, addresses: this.networks.lans.slice(0, 4).map(({ address }) => address) };
     if (isDeepStrictEqual(proxies.local.get(key)?.value, record)) return;
     await (record === undefined ? proxies.delete(key) : proxies.put(key, record));
   }
@@ -124,7 +135,32 @@ export class Gateway {
       ...[...this.addresses.values()].map((address) => address.want(undefined)),
     ]);
     this.listeners.close();
-    this.#http.close();
+    this.#web.close();
+  }
+
+  /** Where a container of this node reaches a name: the node of a replica has its ports too. Undefined: this node. */
+  addressOf({ backends }: Publication): string | undefined {
+    const self = this.#platform.members.self().aid;
+    const healthy = backends.filter(({ state }) => state === 'healthy');
+    const usable = healthy.length > 0 ? healthy : backends.filter(({ state }) => state !== 'offline');
+    if (usable.some(({ node }) => node === self)) return undefined;
+    return usable.map(({ node }) => this.networks.hostOf(node)).find(Boolean);
+  }
+
+  /** Why the proxy does not have a port that it wants. */
+  portObstacle(port: Port): string | undefined {
+    const occupant = this.#occupant(port);
+    if (occupant === undefined) return this.listeners.failureOf(port.port, port.protocol);
+    return `service ${occupant} uses port ${String(port.port)}`;
+  }
+
+  #ownRecord(): Directory['own'] {
+    const isListening = this.listeners.has(HTTPS_PORT, 'tcp') && !this.listeners.isOpening(HTTPS_PORT, 'tcp');
+    return {
+      obstacles: this.#obstacles(),
+      addresses: this.networks.lans.slice(0, 4).map(({ address }) => address),
+      keys: keyKind.options.filter((kind) => isListening && this.keys.get(kind) !== undefined),
+    };
   }
 
   #updatePools(): void {
@@ -134,14 +170,15 @@ export class Gateway {
         .list()
         .flatMap(({ aid, self, liveness }) => (self || liveness === 'up' || liveness === 'suspect' ? [aid] : [])),
     );
-    this.#byHost = new Map();
     for (const publication of this.served) {
       const pool = this.pools.get(publication.name) ?? new Pool(publication, this.networks);
       this.pools.set(publication.name, pool);
       pool.update(publication);
-      if (publication.hasHttp)
-        for (const host of [...hostsOf(publication), publication.address ?? []].flat()) this.#byHost.set(host, pool);
     }
+    this.#web.set(
+      this.served.flatMap(({ name }) => this.pools.get(name) ?? []),
+      this.#platform.members.self().aid,
+    );
     for (const [name, pool] of this.pools) {
       pool.abortWhere((node) => !alive.has(node));
       if (pool.isIdle && !this.served.some((each) => each.name === name)) this.pools.delete(name);
@@ -162,12 +199,18 @@ export class Gateway {
     return this.#directory.occupied.find((each) => isSamePort(each, port))?.service;
   }
 
+  #webListeners(): readonly Listener[] {
+    const wanted = this.served.flatMap((each) => [...this.#webPorts(each), ...each.ports]);
+    const all: readonly Listener[] = [
+      { purpose: 'http', protocol: 'tcp', port: HTTP_PORT, onConnection: (socket) => this.#web.acceptHttp(socket) },
+      { purpose: 'https', protocol: 'tcp', port: HTTPS_PORT, onConnection: (socket) => this.#web.acceptHttps(socket) },
+    ];
+    return all
+      .filter((each) => this.#directory.hasHttps || wanted.some((port) => isSamePort(port, each)))
+      .filter((each) => this.#occupant(each) === undefined);
+  }
+
   #listenersOf(publication: Publication): readonly Listener[] {
-    const web = this.#webPorts(publication).map((each): Listener =>
-      each.port === HTTP_PORT
-        ? { ...each, purpose: 'http', onConnection: (socket) => this.#http.accept(socket) }
-        : { ...each, purpose: 'https', onConnection: (socket) => this.certificates.accept(socket) },
-    );
     const forwarded = publication.ports.flatMap(({ port, protocol }) => {
       const route = (): readonly [Pool, number] | undefined => this.#routeOf({ port, protocol });
       const onConnection: Listener['onConnection'] = (socket) => {
@@ -184,7 +227,7 @@ export class Gateway {
         onSocket: (socket) => forwardUdp(socket, route),
       }));
     });
-    return [...web, ...forwarded].filter((each) => this.#occupant(each) === undefined);
+    return forwarded.filter((each) => !isWebPort(each) && this.#occupant(each) === undefined);
   }
 
   #routeOf({ port, protocol }: Port): readonly [Pool, number] | undefined {
@@ -248,11 +291,9 @@ export class Gateway {
   #obstacles(): Obstacles {
     const found: [string, string | undefined][] = this.served.flatMap((publication) => {
       const { name, service, address, ports } = publication;
-      const blocked = [...this.#webPorts(publication), ...ports].map(({ port, protocol }) => {
-        const occupant = this.#occupant({ port, protocol });
-        if (occupant === undefined) return this.listeners.failureOf(port, protocol);
-        return occupant === service ? undefined : `service ${occupant} uses port ${String(port)}`;
-      });
+      const blocked = [...this.#webPorts(publication), ...ports].map((port) =>
+        this.#occupant(port) === service ? undefined : this.portObstacle(port),
+      );
       const own: [string, string | undefined] = [name, blocked.find(Boolean) ?? this.certificates.failureOf(name)];
       return address === undefined
         ? [own]

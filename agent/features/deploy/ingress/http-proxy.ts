@@ -1,91 +1,145 @@
-/** Forwards HTTP by host name. A request is repeated only if no backend has received it, or if it is a GET, HEAD or OPTIONS without a body. */
-import {
-  Agent,
-  type ClientRequest,
-  createServer,
-  type IncomingMessage,
-  request as send,
-  type Server,
-  type ServerResponse,
-  STATUS_CODES,
-} from 'node:http';
+/**
+ * Forwards HTTP by host name. A request is repeated only if no backend has received it, or if it is a GET, HEAD or
+ * OPTIONS without a body.
+ */
+import { createServer, IncomingMessage, type Server, STATUS_CODES } from 'node:http';
+import { createServer as createHttp2Server, type Http2Server } from 'node:http2';
 import type { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
-import { BackendConnections } from './backend-connections.ts';
+import { BackendConnections, type Receiver } from './backend-connections.ts';
+import {
+  fieldsOf,
+  hasBody,
+  headOf,
+  isChunked,
+  type Request,
+  requestHead,
+  type Response,
+  sendBody,
+  sendHead,
+  sendInterim,
+  sendText,
+  sendTrailers,
+} from './http-messages.ts';
+import { forwardUpgrade } from './http-upgrade.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Outcome, Pool, Target } from './pool.ts';
-import { clientOf, limitConnect, splice } from './port-proxy.ts';
+import { clientOf } from './port-proxy.ts';
 import { hostOf } from './request-host.ts';
-import type { ResponseHead } from './response-parser.ts';
+import type { ResponsePart } from './response-parser.ts';
 
-const HOP_BY_HOP = new Set([
-  'connection',
-  'keep-alive',
-  'proxy-connection',
-  'proxy-authenticate',
-  'proxy-authorization',
-  'te',
-  'upgrade',
-  'expect',
-]);
-/** A client must not choose what the backend takes for its address. Some servers read `_` as `-`. */
-const FORWARDING = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/;
-const FRAMING = new Set(['host', 'content-length', 'transfer-encoding']);
-const TRANSFER_ENCODING = /^transfer-encoding$/;
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
 /** A client that has closed its side may still be reading, as `nc` does, or be gone. */
 const HALF_CLOSED_IDLE_MS = 10_000;
+const IDLE_MS = 95_000;
+/** HTTP/2's default of 64 KiB would limit an upload over Wi-Fi. */
+const WINDOW_BYTES = 512 * 1024;
 
 type Refuse = (status: number, text: string) => void;
 
-export class HttpProxy {
-  readonly #find: (host: string) => Pool | undefined;
-  readonly #server: Server;
-  readonly #reused = new BackendConnections();
-  /** A request that cannot be repeated gets a new connection, which shows that the backend is alive before anything is sent. */
-  readonly #fresh = new Agent({ keepAlive: false });
+export interface Site {
+  readonly pool: Pool;
+  /** Replaces the HTTP port of the backends. */
+  readonly port?: number;
+}
 
-  constructor(find: (host: string) => Pool | undefined) {
-    this.#find = find;
-    const shouldUpgradeCallback = (request: IncomingMessage): boolean =>
-      !hasBody(request) && request.headers.upgrade !== 'h2c';
-    this.#server = createServer({
+export interface Router {
+  find(host: string): Site | undefined;
+  /** Returns true if it has answered the request in place of a backend. */
+  intercept?(host: string, request: Request, response: Response): boolean;
+}
+
+export class HttpProxy {
+  readonly #router: Router;
+  readonly #http1: Server;
+  readonly #http2: Http2Server;
+  readonly #backends = new BackendConnections();
+
+  constructor(router: Router) {
+    this.#router = router;
+    this.#http1 = createServer({
       requestTimeout: 0,
       headersTimeout: 30_000,
-      keepAliveTimeout: 95_000,
+      keepAliveTimeout: IDLE_MS,
       maxHeaderSize: LIMITS.headerBytesMax,
-      shouldUpgradeCallback,
+      shouldUpgradeCallback: mayUpgrade,
     });
-    Object.assign(this.#server, { httpAllowHalfOpen: true });
-    this.#server.on('request', (request, response) => this.#onRequest(request, response));
-    this.#server.on('upgrade', (request, socket, head) => this.#onUpgrade(request, socket as Socket, head));
+    // By default Node drops the fields beyond a count, which may include those that frame the body.
+    Object.assign(this.#http1, { httpAllowHalfOpen: true, maxHeadersCount: 0 });
+    this.#http1.on('upgrade', (request, _socket, head) => this.#onUpgrade(request, head));
+    this.#http2 = createHttp2Server({
+      maxSessionMemory: 64,
+      maxHeaderListPairs: 1_000,
+      maxSendHeaderBlockLength: 2 * LIMITS.headerBytesMax,
+      settings: { maxConcurrentStreams: LIMITS.streamsMax, initialWindowSize: WINDOW_BYTES },
+    }).on('session', (session) => {
+      session.setLocalWindowSize(2 * WINDOW_BYTES);
+      session.setTimeout(IDLE_MS, () => session.close());
+    });
+    const onRequest = (request: Request, response: Response): void => this.#onRequest(request, response);
+    for (const event of ['request', 'checkContinue', 'checkExpectation']) {
+      this.#http1.on(event, onRequest);
+      this.#http2.on(event, onRequest);
+    }
     // Starts the checks of `headersTimeout`. The connections come from other listeners.
-    this.#server.emit('listening');
+    this.#http1.emit('listening');
   }
 
   accept(socket: Socket): void {
     collectBuffersEarly();
+    if ('alpnProtocol' in socket && socket.alpnProtocol === 'h2') {
+      socket.allowHalfOpen = false;
+      this.#http2.emit('connection', socket);
+      return;
+    }
     socket.once('end', () => socket.setTimeout(HALF_CLOSED_IDLE_MS));
-    this.#server.emit('connection', socket);
+    this.#http1.emit('connection', socket);
   }
 
   close(): void {
-    this.#server.closeAllConnections();
-    this.#server.close();
-    this.#reused.close();
-    this.#fresh.destroy();
+    this.#http1.closeAllConnections();
+    this.#http1.close();
+    this.#backends.close();
   }
 
-  #route(request: IncomingMessage, refuse: Refuse, attempt: (pool: Pool, target: Target) => Promise<Outcome>): void {
+  #onRequest(request: Request, response: Response): void {
+    const refuse: Refuse = (status, text) => {
+      if (response.headersSent) response.destroy(new Error(text));
+      else sendText(response, status, text, status === 503 ? ['Retry-After', '5'] : []);
+    };
+    const host = hostOf(request.url ?? '', fieldsOf(request));
+    if (host !== undefined && this.#router.intercept?.(host, request, response) === true) return;
+    this.#route(host, request, refuse, (pool, target) => this.#forward(pool, target, request, response, refuse));
+  }
+
+  #onUpgrade(request: IncomingMessage, unread: Buffer): void {
     const { socket, url = '', rawHeaders } = request;
-    const host = hostOf(url, rawHeaders);
+    const refuse: Refuse = (status, text) => {
+      const line = `HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}`;
+      socket.write(`${headOf(line, ['Content-Type', 'text/plain', 'Connection', 'close'])}${text}\n`);
+      socket.destroySoon();
+    };
+    socket.on('error', () => socket.destroy()).unshift(unread);
+    this.#route(hostOf(url, rawHeaders), request, refuse, (pool, target) =>
+      forwardUpgrade(pool, target, request, refuse),
+    );
+  }
+
+  #route(
+    host: string | undefined,
+    { socket }: Request,
+    refuse: Refuse,
+    attempt: (pool: Pool, target: Target) => Promise<Outcome>,
+  ): void {
     if (host === undefined) return refuse(400, 'the host is ambiguous; send one valid Host field that matches the URL');
-    const pool = this.#find(host);
-    if (pool === undefined) return refuse(404, 'nothing is published under this host name; see `robonet name list`');
+    const site = this.#router.find(host);
+    if (site === undefined) return refuse(404, 'nothing is published under this host name; see `robonet name list`');
+    const { pool, port } = site;
     if (!pool.admits(clientOf(socket))) return refuse(403, 'this name is served only to local networks');
     pool
       .serve(
-        (target) => attempt(pool, target),
+        (target) => attempt(pool, port === undefined ? target : { ...target, http: port }),
         () => socket.destroyed,
       )
       .then(
@@ -94,234 +148,68 @@ export class HttpProxy {
       );
   }
 
-  #onRequest(request: IncomingMessage, response: ServerResponse): void {
-    const refuse: Refuse = (status, text) => {
-      if (response.headersSent) return void response.destroy();
-      request.unpipe().resume();
-      const headers = {
-        'content-type': 'text/plain; charset=utf-8',
-        'x-content-type-options': 'nosniff',
-        ...(status === 503 && { 'retry-after': '5' }),
-      };
-      response.writeHead(status, STATUS_CODES[status], headers).end(`${text}\n`);
-    };
-    if (SAFE_METHODS.has(request.method ?? '') && !hasBody(request))
-      this.#route(request, refuse, (pool, target) => this.#forwardRepeatable(pool, target, request, response, refuse));
-    else this.#route(request, refuse, (pool, target) => this.#forwardOnce(pool, target, request, response, refuse));
-  }
-
-  #forwardRepeatable(
+  #forward(
     pool: Pool,
     { node, host, http = 80 }: Target,
-    request: IncomingMessage,
-    response: ServerResponse,
+    request: Request,
+    response: Response,
     refuse: Refuse,
   ): Promise<Outcome> {
     return new Promise((resolve) => {
-      const { method = '', url = '' } = request;
-      // The server's parser has refused line breaks and other control characters in all of these.
-      const text = headOf(`${method} ${url} HTTP/1.1`, headersFor(request, ['Connection', 'keep-alive']));
-      const exchange = this.#reused.send(host, http, method, text, {
-        onPart: ({ head, body, isLast }) => {
-          if (isLast) release();
-          if (head !== undefined) {
-            resolve(null);
-            if (!relayHead(head, response, refuse, exchange.abort)) return false;
-          }
-          if (isLast) response.end(body);
-          else if (body === undefined) {
-            if (head !== undefined) flushHead(response);
-          } else if (!response.write(body)) {
+      const { method = '', socket } = request;
+      const isRepeatable = SAFE_METHODS.has(method) && !hasBody(request);
+      const connection = ['Connection', isRepeatable ? 'keep-alive' : 'close'];
+      const head = requestHead(request, pool.publication.forwardedFor !== false, connection);
+      // Unlike the response, an unread request also closes if it was pipelined behind another.
+      const client: NodeJS.EventEmitter = isRepeatable && request instanceof IncomingMessage ? request : response;
+      let mayRepeat = true;
+      const receiver: Receiver = {
+        onPart: (part) => {
+          if (part.isLast) release();
+          if (part.head !== undefined) resolve(null);
+          try {
+            if (relay(part, response)) return true;
             response.once('drain', exchange.resume);
-            return false;
+          } catch {
+            resolve(null);
+            refuse(502, 'the replica sent an invalid response');
+            exchange.abort();
           }
-          return true;
+          return false;
         },
         onError: (error, wasIdle) => {
           release();
-          request.off('close', exchange.abort);
-          if (response.headersSent && !response.writableEnded) response.destroy();
-          resolve(request.destroyed ? null : wasIdle ? 'again' : error);
+          client.off('close', exchange.abort);
+          if (socket.destroyed || response.writableEnded) return resolve(null);
+          if (mayRepeat && !response.headersSent) return resolve(wasIdle ? 'again' : error);
+          refuse(502, `the replica failed while it had this request, which was not repeated: ${error.message}`);
+          resolve(null);
         },
-      });
+      };
+      const exchange = isRepeatable
+        ? this.#backends.send(host, http, method, head, receiver)
+        : this.#backends.sendOnce(host, http, method, head, receiver, (backend) => {
+            mayRepeat = false;
+            sendBody(request, backend);
+          });
       const release = pool.track(node, exchange.abort);
-      // Unlike the response, the request also closes if it was pipelined behind another.
-      request.on('close', exchange.abort);
-    });
-  }
-
-  #forwardOnce(
-    pool: Pool,
-    target: Target,
-    request: IncomingMessage,
-    response: ServerResponse,
-    refuse: Refuse,
-  ): Promise<Outcome> {
-    return new Promise((resolve) => {
-      const upstream = open(request, target, this.#fresh, hasBody(request) ? [] : ['Content-Length', '0']);
-      let isSent = false;
-      let isAnswered = false;
-      const abort = (): void => void upstream.destroy(new Error('the connection was lost'));
-      const release = pool.track(target.node, abort);
-      const onClientGone = (): void => (response.writableFinished && request.complete ? undefined : abort());
-      response.once('close', onClientGone);
-      upstream.once('close', release);
-      upstream.once('socket', (socket) =>
-        socket.once('connect', () => {
-          isSent = true;
-          request.pipe(upstream);
-        }),
-      );
-      upstream.on('error', (error) => {
-        // A backend may refuse an upload and close the connection. Its response still counts.
-        if (isAnswered) return void request.unpipe().resume();
-        response.off('close', onClientGone);
-        if (response.destroyed) return resolve(null);
-        if (!isSent) return resolve(error);
-        refuse(502, `the replica failed while it had this request, which was not repeated: ${error.message}`);
-        resolve(null);
-      });
-      upstream.once('response', (answer) => {
-        isAnswered = true;
-        resolve(null);
-        if (!relayHead(answer, response, refuse, abort)) return;
-        if (answer.headers['content-length'] === undefined) flushHead(response);
-        answer.on('error', () => response.destroy()).pipe(response);
-      });
-    });
-  }
-
-  #onUpgrade(request: IncomingMessage, client: Socket, head: Buffer): void {
-    const refuse: Refuse = (status, text) =>
-      void client.end(
-        `HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n${text}\n`,
-        () => client.destroy(),
-      );
-    client.on('error', () => client.destroy());
-    this.#route(request, refuse, (pool, target) => {
-      const upstream = open(request, target, this.#fresh, [
-        'Connection',
-        'Upgrade',
-        'Upgrade',
-        request.headers.upgrade ?? '',
-      ]);
-      const abort = (): void => void upstream.destroy(new Error('the connection was lost'));
-      upstream.once('close', pool.track(target.node, abort)).end();
-      client.once('close', abort);
-      return new Promise((resolve) => {
-        upstream.on('error', resolve);
-        upstream.once('upgrade', (answer, backend, rest) => {
-          client.off('close', abort).write(headOf(statusLine(answer), answer.rawHeaders), 'latin1');
-          client.write(rest);
-          backend.write(head);
-          splice(pool, target.node, client, backend);
-          resolve(null);
-        });
-        upstream.once('response', (answer) => {
-          client.write(
-            headOf(statusLine(answer), [...endToEnd(answer.rawHeaders, TRANSFER_ENCODING), 'Connection', 'close']),
-            'latin1',
-          );
-          answer.on('error', () => client.destroy()).pipe(client.resume());
-          resolve(null);
-        });
-      });
+      client.on('close', exchange.abort);
     });
   }
 }
 
-function hasBody({ headers }: IncomingMessage): boolean {
-  return headers['transfer-encoding'] !== undefined || headers['content-length'] !== undefined;
+/** After an upgrade to h2c, a client could send requests that the proxy does not check. */
+function mayUpgrade(request: IncomingMessage): boolean {
+  const { upgrade = '', 'content-length': length = 0 } = request.headers;
+  return !/\bh2c\b/i.test(upgrade) && !isChunked(request) && Number(length) <= LIMITS.headerBytesMax;
 }
 
-function open(
-  request: IncomingMessage,
-  { host, http: port }: Target,
-  agent: Agent,
-  extra: readonly string[],
-): ClientRequest {
-  const { method, url: path } = request;
-  const upstream = send({
-    host,
-    port,
-    method,
-    path,
-    agent,
-    maxHeaderSize: LIMITS.headerBytesMax,
-    headers: headersFor(request, extra),
-  });
-  return upstream.once('socket', (backend) => limitConnect(backend, LIMITS.connectMs));
-}
-
-function headersFor({ socket, headers, rawHeaders }: IncomingMessage, extra: readonly string[]): string[] {
-  const client = clientOf(socket);
-  const scheme = 'encrypted' in socket ? 'https' : 'http';
-  const kept = endToEnd(rawHeaders, FORWARDING);
-  kept.push(
-    'X-Forwarded-For',
-    client,
-    'X-Real-IP',
-    client,
-    'X-Forwarded-Proto',
-    scheme,
-    'X-Forwarded-Host',
-    headers.host ?? '',
-    ...extra,
-  );
-  return kept;
-}
-
-/** False if the head is invalid. The client then has a 502. */
-function relayHead(
-  { statusCode = 502, statusMessage, rawHeaders }: ResponseHead,
-  response: ServerResponse,
-  refuse: Refuse,
-  abort: () => void,
-): boolean {
-  try {
-    if (statusCode < 200) throw new Error('the client asked for no upgrade');
-    response.writeHead(statusCode, statusMessage, endToEnd(rawHeaders, TRANSFER_ENCODING));
-    return true;
-  } catch {
-    abort();
-    refuse(502, 'the replica sent an invalid response');
-    return false;
-  }
-}
-
-/** `flushHeaders` would encode the head as UTF-8, although each of its characters stands for one byte. */
-function flushHead(response: ServerResponse): void {
-  response.write('', 'latin1');
-}
-
-/**
- * Takes and returns names and values in turn.
- * Content-Length comes last, because `node:http` decodes a Content-Disposition that follows it as UTF-8.
- */
-function endToEnd(headers: readonly string[], dropped: RegExp): string[] {
-  const kept: string[] = [];
-  const length: string[] = [];
-  let named = '';
-  for (let at = 0; at < headers.length; at += 2) {
-    const name = headers[at] ?? '';
-    const value = headers[at + 1] ?? '';
-    const key = name.toLowerCase();
-    if (key === 'connection' && value !== 'keep-alive') named += `,${value}`;
-    if (key === 'content-length') length.push(name, value);
-    else if (!HOP_BY_HOP.has(key) && !dropped.test(key)) kept.push(name, value);
-  }
-  kept.push(...length);
-  if (named === '') return kept;
-  const options = new Set(named.split(',').map((each) => each.trim().toLowerCase()));
-  for (const name of FRAMING) options.delete(name);
-  return kept.filter((_, at) => !options.has(kept[at - (at % 2)]?.toLowerCase() ?? ''));
-}
-
-const statusLine = ({ statusCode, statusMessage = '' }: ResponseHead): string =>
-  `HTTP/1.1 ${String(statusCode)} ${statusMessage}`;
-
-function headOf(firstLine: string, headers: readonly string[]): string {
-  let text = firstLine;
-  for (let at = 0; at < headers.length; at += 2) text += `\r\n${headers[at] ?? ''}: ${headers[at + 1] ?? ''}`;
-  return `${text}\r\n\r\n`;
+/** Returns false if the client must first read what it has been sent. */
+function relay({ interim, head, body, trailers, isLast }: ResponsePart, response: Response): boolean {
+  const output: Writable = response;
+  for (const each of interim) sendInterim(each, response);
+  if (head !== undefined) sendHead(head, response, body === undefined && !isLast);
+  if (trailers !== undefined) sendTrailers(trailers, response);
+  if (isLast) output.end(body);
+  return isLast || body === undefined || output.write(body);
 }

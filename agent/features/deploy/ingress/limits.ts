@@ -1,4 +1,4 @@
-import { SECOND } from '#core/time/time.ts';
+import { DAY, SECOND } from '#core/time/time.ts';
 
 export const INGRESS_LIMITS = {
   /** Published names in a mesh. */
@@ -15,6 +15,12 @@ export const INGRESS_LIMITS = {
   connectionsMax: 1_024,
   /** Of a request or a response. */
   headerBytesMax: 65_536,
+  /** Concurrent requests on one HTTP/2 connection. */
+  streamsMax: 100,
+  /** Nodes that get the DNS token, unless --on names them. */
+  keyNodesMax: 3,
+  /** How long before its expiry the local authority is reported. */
+  authorityWarningMs: 90 * DAY,
   udpFlowsMax: 512,
   udpIdleMs: 30 * SECOND,
   /** How often a proxy checks that it can reach the backends. */

@@ -23,6 +23,8 @@ export class Networks implements Network {
   lans: readonly Lan[] = [];
   /** IPv4 addresses, without loopback and floating ones. */
   addresses: readonly { readonly address: string; readonly isContainer: boolean }[] = [];
+  /** Whether a client is a container of this node, or uses loopback. */
+  isInternal: (client: string) => boolean = () => false;
   readonly #members: Platform['members'];
   readonly #addressesOf: (node: string) => readonly string[];
   #hosts = new Map<string, string>();
@@ -48,6 +50,8 @@ export class Networks implements Network {
         );
         return { device, address, cidr: cidr ?? address, contains: inNetworks([cidr ?? address, ...six]) };
       });
+    const bridges = all.flatMap(({ device, cidr }) => (isContainerInterface(device) ? (cidr ?? []) : []));
+    this.isInternal = inNetworks(['127.0.0.0/8', '::1', ...bridges]);
     // Devices on a LAN with IPv6 use public addresses.
     this.#isNeighbour = inNetworks(all.flatMap(({ cidr }) => (cidr?.endsWith('/64') === true ? [cidr] : [])));
     const hostOf = (node: string, address: string | null): string => {

@@ -30,7 +30,7 @@ async function proxyFor(servers, isLocal) {
     ports.map((http, index) => ({ node: `n${index}`, http, state: 'healthy', detail: '' })),
     isLocal,
   );
-  const proxy = new HttpProxy((host) => (host === 'web.local' ? pool : undefined));
+  const proxy = new HttpProxy({ find: (host) => (host === 'web.local' ? { pool } : undefined) });
   onTestFinished(() => proxy.close());
   const port = await listen(createTcpServer({ allowHalfOpen: true }, (socket) => proxy.accept(socket)));
   const open = (options = {}) =>

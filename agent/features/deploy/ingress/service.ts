@@ -4,14 +4,16 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { STORE_ERRORS, type Write } from '#mesh/store/types.ts';
 import { checkPublication, probeHere } from './conflicts.ts';
-import { Directory, subjectOf } from './directory.ts';
+import { Directory, HTTPS_KEYS, subjectOf } from './directory.ts';
 import { errors } from './errors.ts';
 import { Gateway } from './gateway.ts';
+import { keyKind } from './https-records.ts';
+import { httpsProblems, viewHttps } from './https-views.ts';
 import { Promises } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { certificateSecret } from '#agent/lib/ingress/publication.ts';
+import { certificateSecret, hostsOf } from '#agent/lib/ingress/publication.ts';
 import { listNames, listProblems } from './views.ts';
 
 export async function start(platform: Platform): Promise<Service<'ingress'>> {
@@ -22,8 +24,13 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const promises = new Promises(systemClock.mono());
   const sync = (): void => void health.loop('serving published names').run(() => gateway.sync());
   const subscriptions = [store.onChange('', sync), members.onChange(sync), config.onChange(sync)];
-  platform.loop('loading certificates', { every: 2 * SECOND }, () =>
+  sync();
+  const loading = platform.loop('loading certificates', { every: 2 * SECOND, startNow: true }, () =>
     gateway.certificates.refresh(gateway.served).then(sync),
+  );
+  const wakeOn = [(wake: () => void): (() => void) => store.onChange('', wake)];
+  platform.loop("fetching the mesh's certificates", { every: 5 * SECOND, startNow: true, wakeOn }, () =>
+    gateway.keys.refresh().finally(loading.wake),
   );
   platform.loop('telling the mesh which names this node serves', { every: SECOND }, () =>
     gateway.report().catch(ignoreLostQuorum),
@@ -31,14 +38,27 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   platform.loop('checking that backends can be reached', { every: LIMITS.reachMs }, () =>
     gateway.reachability.check([...gateway.pools.values()]),
   );
-  sync();
 
   return {
     provides: {
       setServices: (publications, occupied) => {
+        const hasNewName = publications.some(({ name }) => !gateway.pools.has(name));
         Object.assign(directory, { services: publications, occupied });
         sync();
+        if (hasNewName) loading.wake();
       },
+      setPage: (page) => {
+        directory.page = page;
+        sync();
+        loading.wake();
+      },
+      linksOf: (publication) => gateway.certificates.linksOf(publication),
+      hosts: () =>
+        directory.publications().flatMap((each) => {
+          const address = gateway.addressOf(each);
+          // A further domain is left out: it could be any host on the internet.
+          return hostsOf({ ...each, domains: [] }).map((host) => ({ host, service: each.service, address }));
+        }),
       check: (wanted) => checkPublication(platform, directory, wanted),
       drain: async (service) => {
         // A proxy that does not answer must not keep the replica from stopping.
@@ -51,6 +71,18 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
     },
     api: {
       'ingress.list': () => listNames(directory, gateway),
+      'ingress.https': () => viewHttps(platform, directory, gateway),
+      'ingress.set-https': async (input) => {
+        const writes = keyKind.options.flatMap((kind): Write<unknown>[] => {
+          const key = HTTPS_KEYS + kind;
+          const value = input[kind];
+          if (value === undefined) return [];
+          return [value === null ? { kind: 'delete', key } : { kind: 'put', key, value }];
+        });
+        if (writes.length === 0) throw new Fault('RN-CLI-001', 'give local or domain');
+        const { request } = await store.requestApproval({ writes }, 'change HTTPS for all names');
+        return { request };
+      },
       'ingress.dependants': (holder) =>
         directory.added.local
           .list('')
@@ -122,9 +154,10 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         return !release && promises.grant(address, from + claim, systemClock.mono());
       },
       'ingress.probe': (input) => probeHere(platform, directory, gateway, input),
+      'ingress.key': ({ kind, fingerprint }, { from }) => gateway.keys.share(kind, fingerprint, from),
       'ingress.authority': ({ name }) => gateway.certificates.authorityOf(name),
     },
-    problems: () => listProblems(platform, directory, gateway),
+    problems: () => [...listProblems(platform, directory, gateway), ...httpsProblems(platform, directory, gateway)],
     stop: () => {
       for (const unsubscribe of subscriptions) unsubscribe();
       return gateway.close();

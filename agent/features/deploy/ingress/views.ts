@@ -4,7 +4,7 @@ import { DAY } from '#core/time/time.ts';
 import type { NameView } from './contract.ts';
 import type { Directory } from './directory.ts';
 import { DNS_PORT, type Gateway } from './gateway.ts';
-import { certificateSecret, chooseNode, hostsOf, linksOf, type Publication } from '#agent/lib/ingress/publication.ts';
+import { certificateSecret, chooseNode, hostsOf, type Publication } from '#agent/lib/ingress/publication.ts';
 
 const EXPIRY_WARNING_MS = 21 * DAY;
 
@@ -15,7 +15,7 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
       name: publication.name,
       service: publication.service,
       hosts: [...hostsOf(publication)],
-      links: linksOf(publication, gateway.certificates.isOn(publication)),
+      links: gateway.certificates.linksOf(publication),
       node: node === undefined ? null : gateway.networks.nameOf(node),
       problems: [
         ...problemsOf(publication, directory, gateway),
@@ -44,7 +44,7 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
       next: 'Free port 53, or turn ingress.dns off.',
     });
   for (const { name } of gateway.served) {
-    const why = Object.entries(directory.own ?? {}).find(([key]) => key === name)?.[1];
+    const why = Object.entries(directory.own?.obstacles ?? {}).find(([key]) => key === name)?.[1];
     const next = 'Remove the cause, or turn the setting ingress.proxy off on that node.';
     if (why !== undefined)
       problems.push({

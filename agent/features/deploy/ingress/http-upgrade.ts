@@ -1,0 +1,77 @@
+/** Forwards a request for another protocol, such as WebSocket, and joins the two connections if the backend agrees. */
+import type { IncomingMessage } from 'node:http';
+import { connect, type Socket } from 'node:net';
+import { endToEnd, headOf, requestHead, statusLine } from './http-messages.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import type { Outcome, Pool, Target } from './pool.ts';
+import { limitConnect, splice } from './port-proxy.ts';
+import { ResponseParser } from './response-parser.ts';
+
+export function forwardUpgrade(
+  pool: Pool,
+  { node, host, http: port = 80 }: Target,
+  request: IncomingMessage,
+  refuse: (status: number, text: string) => void,
+): Promise<Outcome> {
+  const { socket: client, method = '', headers } = request;
+  const bodyBytes = Number(headers['content-length'] ?? 0);
+  const parser = new ResponseParser(LIMITS.headerBytesMax);
+  parser.expect(method);
+  const backend = connect({ host, port });
+  limitConnect(backend, LIMITS.connectMs);
+  const abort = (): void => void backend.destroy(new Error('the connection was lost'));
+  backend.once('close', pool.track(node, abort));
+  client.once('close', abort);
+
+  let mayRepeat = true;
+  let isAnswered = false;
+  backend.once('connect', () => {
+    mayRepeat = method === 'GET' && bodyBytes === 0;
+    const connection = ['Connection', 'Upgrade', 'Upgrade', headers.upgrade ?? ''];
+    backend.write(requestHead(request, pool.publication.forwardedFor !== false, connection), 'latin1');
+    if (bodyBytes > 0) sendBytes(client, backend, bodyBytes);
+  });
+  return new Promise((resolve) => {
+    const onEnd = (): void => onData(null);
+    const onData = (bytes: Buffer | null): void => {
+      const part = parser.read(bytes);
+      if (part instanceof Error) return void backend.destroy(part);
+      const { head, body, isLast } = part;
+      const isUpgraded = head?.statusCode === 101;
+      if (head !== undefined) {
+        isAnswered = true;
+        resolve(null);
+        const fields = isUpgraded ? head.rawHeaders : [...endToEnd(head.rawHeaders), 'Connection', 'close'];
+        client.write(headOf(statusLine(head), fields), 'latin1');
+      }
+      const isFull = body !== undefined && !client.write(body);
+      if (isUpgraded) {
+        client.off('close', abort);
+        splice(pool, node, client, backend.off('data', onData).off('end', onEnd));
+      } else if (isLast) {
+        backend.destroy();
+        client.resume().destroySoon();
+      } else if (isFull) {
+        backend.pause();
+        client.once('drain', () => backend.resume());
+      }
+    };
+    backend.on('data', onData).on('end', onEnd);
+    backend.on('error', (error) => {
+      client.off('close', abort);
+      if (isAnswered) client.destroy();
+      else if (!mayRepeat) refuse(502, `the replica failed while it had this request: ${error.message}`);
+      resolve(mayRepeat ? error : null);
+    });
+  });
+}
+
+/** Sends only the body. A backend that declines the upgrade would read further bytes as an unchecked request. */
+function sendBytes(client: Socket, backend: Socket, count: number): void {
+  const send = (): void => {
+    const body = client.read(count) as Buffer | null;
+    if (body === null) client.once('readable', send);
+    else backend.write(body);
+  };
+  send();
+}

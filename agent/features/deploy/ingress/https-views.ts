@@ -1,0 +1,137 @@
+/** The state of mesh-wide HTTPS, and its problems. */
+import { TRUST_PATH } from '#agent/lib/ingress/https.ts';
+import { HTTPS_PORT } from '#agent/lib/ingress/publication.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { formatRelative } from '#core/terminal/duration.ts';
+import type { Directory } from './directory.ts';
+import type { Gateway } from './gateway.ts';
+import { type HttpsView, type KeyKind, keyKind, orderOf, type RenewalRecord } from './https-records.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import { elapsedShare, OVERDUE_SHARE, URGENT_SHARE } from './renewal-policy.ts';
+
+const RENEW_COMMANDS = { local: 'robonet https local --renew', domain: 'robonet https renew' } as const;
+
+export function viewHttps(platform: Platform, directory: Directory, gateway: Gateway): HttpsView {
+  const { authority, domain } = directory;
+  const { keys, networks } = gateway;
+  const nodesWith = (kind: KeyKind): string[] =>
+    directory.online().flatMap((each) => (each.keys.includes(kind) ? [networks.nameOf(each.node)] : []));
+  const [address] = directory.addressesWith('local');
+  const held = keys.get('domain');
+  const records = currentRecords(directory, gateway);
+  const eligible = platform.members.online().filter(({ access }) => access?.rights.work === true && access.rights.host);
+  const awake = eligible.filter(({ capabilities }) => capabilities?.sleeps !== true);
+  return {
+    local:
+      authority === undefined
+        ? null
+        : {
+            certificate: authority.toString(),
+            fingerprint: authority.fingerprint256,
+            link: address === undefined ? null : `http://${address}${TRUST_PATH}`,
+            nodes: nodesWith('local'),
+          },
+    domain:
+      domain === undefined
+        ? null
+        : {
+            settings: domain.value,
+            isIssued: held?.order === orderOf(domain.value),
+            expiresAt: held?.certificate.validToDate.getTime() ?? null,
+            renewers: keys.renewers().map(({ node }) => networks.nameOf(node)),
+            step:
+              records.length === 0 ? 'waiting for a renewing node' : (records.find(({ step }) => step)?.step ?? null),
+            failure: records.find(({ failure }) => failure)?.failure?.text ?? null,
+            addresses: directory.addressesWith('domain'),
+            recordFailure: records.find(({ recordFailure }) => recordFailure)?.recordFailure ?? null,
+            nodes: nodesWith('domain'),
+          },
+    keyNodes: (awake.length > 0 ? awake : eligible)
+      .sort((a, b) => Number(b.voter) - Number(a.voter))
+      .slice(0, LIMITS.keyNodesMax)
+      .map(({ name }) => name),
+    problems: httpsProblems(platform, directory, gateway).map(({ text }) => text),
+  };
+}
+
+export function httpsProblems({ clock }: Platform, directory: Directory, gateway: Gateway): Problem[] {
+  if (!directory.hasHttps) return [];
+  const { keys } = gateway;
+  const problems = domainProblems(directory, gateway, clock.wall());
+  const missing = [...keys.failures].find(([kind]) => keys.get(kind) === undefined)?.[1];
+  const obstacle = gateway.portObstacle({ port: HTTPS_PORT, protocol: 'tcp' }) ?? missing;
+  if (obstacle !== undefined && directory.own !== undefined)
+    problems.push({
+      code: 'PROXY_LIMITED',
+      severity: 'warning',
+      subject: 'https',
+      text: `it does not serve HTTPS: ${obstacle}`,
+      next: 'Remove the cause, or turn the setting ingress.proxy off on that node.',
+    });
+  for (const kind of keyKind.options.filter((each) => keys.isExposed(each)))
+    problems.push({
+      code: 'CERTIFICATE_EXPOSED',
+      severity: 'warning',
+      scope: 'mesh',
+      subject: kind,
+      text: `a banned node has the key of the ${kind} certificate`,
+      next: `Run \`${RENEW_COMMANDS[kind]}\`.`,
+    });
+  const expiresAt = directory.authority?.validToDate.getTime() ?? Infinity;
+  if (expiresAt - clock.wall() < LIMITS.authorityWarningMs)
+    problems.push({
+      code: 'CERTIFICATE_EXPIRING',
+      severity: 'warning',
+      scope: 'mesh',
+      trustsClock: true,
+      text: `the local certificate ${describeExpiry(expiresAt, clock.wall())}`,
+      next: `Run \`${RENEW_COMMANDS.local}\`, and install the new one on each device.`,
+    });
+  return problems;
+}
+
+function domainProblems(directory: Directory, gateway: Gateway, now: number): Problem[] {
+  if (directory.domain === undefined) return [];
+  const { domain } = directory.domain.value;
+  const certificate = gateway.keys.get('domain')?.certificate;
+  const records = currentRecords(directory, gateway);
+  const failure =
+    gateway.keys.renewers().length === 0
+      ? 'no member can read the DNS token'
+      : records.find((each) => each.failure)?.failure?.text;
+  const share = certificate === undefined ? 0 : elapsedShare(certificate, now);
+  const shared = { severity: 'warning', scope: 'mesh', subject: domain } as const;
+  const problems: Problem[] = [];
+  if (failure !== undefined || share >= OVERDUE_SHARE) {
+    const state = certificate && `${describeExpiry(certificate.validToDate.getTime(), now)} and was not renewed`;
+    const cause = failure ?? records.find(({ step }) => step)?.step ?? 'no renewing node has provided a new one';
+    problems.push({
+      ...shared,
+      code: 'RENEWAL_FAILING',
+      severity: share >= URGENT_SHARE ? 'critical' : 'warning',
+      trustsClock: failure === undefined,
+      text: `the certificate of *.${domain} ${state ?? 'was not issued'}: ${cause}`,
+      next: `It is tried again by itself. For another token or other nodes, repeat \`robonet https domain ${domain}\`.`,
+    });
+  }
+  const recordFailure = records.find((each) => each.recordFailure)?.recordFailure;
+  if (recordFailure !== undefined)
+    problems.push({
+      ...shared,
+      code: 'DOMAIN_RECORD_FAILING',
+      text: `the address record of *.${domain} was not updated: ${recordFailure}`,
+      next: 'Run `robonet https status`, which shows the record that is needed.',
+    });
+  return problems;
+}
+
+const describeExpiry = (at: number, now: number): string =>
+  `${at < now ? 'expired' : 'expires'} ${formatRelative(at, now)}`;
+
+/** Of the online renewing nodes, for the present settings. */
+function currentRecords(directory: Directory, { keys }: Gateway): RenewalRecord[] {
+  return keys
+    .renewers()
+    .flatMap(({ node, record }) => (directory.isOnline(node) ? (record ?? []) : []))
+    .filter(({ revision }) => revision === directory.domain?.revision);
+}

@@ -1,0 +1,43 @@
+/** When the domain's certificate is renewed, and by which node. Pure. */
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import type { RenewalRecord } from './https-records.ts';
+
+/** Shares of a certificate's lifetime. One that was not renewed is reported while more than a third is left. */
+const RENEWAL_SHARE = 0.6;
+export const OVERDUE_SHARE = 0.65;
+export const URGENT_SHARE = 0.9;
+
+interface Validity {
+  readonly validFromDate: Date;
+  readonly validToDate: Date;
+}
+type Failure = NonNullable<RenewalRecord['failure']>;
+
+export const lifetimeOf = ({ validFromDate, validToDate }: Validity): number =>
+  validToDate.getTime() - validFromDate.getTime();
+
+export const elapsedShare = (certificate: Validity, now: number): number =>
+  (now - certificate.validFromDate.getTime()) / lifetimeOf(certificate);
+
+/** `suggestedAt` is from the authority's renewal information, and can only bring the renewal forward. */
+export const isDue = (certificate: Validity, now: number, suggestedAt = Infinity): boolean =>
+  now >= suggestedAt || elapsedShare(certificate, now) >= RENEWAL_SHARE;
+
+/**
+ * `count` is the number of failures on all nodes. Let's Encrypt allows five failed validations an hour. A short-lived
+ * certificate is tried more often, but never before the authority's `retryAfterMs`.
+ */
+export function backoffMs(count: number, lifetimeMs: number, retryAfterMs: number): number {
+  const own = Math.min(2 * MINUTE * 4 ** (count - 1), 6 * HOUR, Math.max(SECOND, lifetimeMs / 50));
+  return Math.max(own, Math.min(retryAfterMs, 7 * DAY));
+}
+
+/** A failure that is dated in the future comes from a wrong clock, and delays nothing. */
+export const isBackingOff = ({ at, retryAt }: Failure, now: number): boolean => now > at - HOUR && now < retryAt;
+
+/** Among the online renewing nodes. They take turns after failures, because the cause may be one node's network. */
+export function chooseRenewer(
+  nodes: readonly { readonly node: string; readonly failure: Failure | undefined }[],
+): string | undefined {
+  return nodes.toSorted((a, b) => (a.failure?.count ?? 0) - (b.failure?.count ?? 0))[0]?.node;
+}
