@@ -95,6 +95,8 @@ declare module '#core/node/command-line/invocation.ts' {
     yes: true;
   }
   interface TextOptions {
+    acmeCa: true;
+    acmeDirectory: true;
     address: true;
     admission: true;
     allow: true;
@@ -105,6 +107,9 @@ declare module '#core/node/command-line/invocation.ts' {
     confirm: true;
     context: true;
     copy: true;
+    dns: true;
+    dnsEndpoint: true;
+    email: true;
     embeddingModel: true;
     expect: true;
     export: true;
@@ -137,9 +142,11 @@ declare module '#core/node/command-line/invocation.ts' {
     place: true;
     priority: true;
     reason: true;
+    record: true;
     redirect: true;
     replacedBy: true;
     replaces: true;
+    resolver: true;
     resume: true;
     role: true;
     runDir: true;

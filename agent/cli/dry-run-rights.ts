@@ -48,7 +48,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'schedule-remove': 'schedule remove',
   'schedule-run': 'schedule run',
   'secrets.revoke': 'secret revoke',
-  'secrets.set': 'name certificate',
+  'secrets.set': 'name certificate, https domain, https local, https renew, https off',
   'sentinel.mode': 'sentinel mode',
   'sentinel.release': 'sentinel release',
   'services.stop': 'service stop, app down',

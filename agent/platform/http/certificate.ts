@@ -11,6 +11,8 @@ import { HTTP_LIMITS } from './limits.ts';
 
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
 const COMMON_NAME = '2.5.4.3';
+const EXTENSION_REQUEST = '1.2.840.113549.1.9.14';
+const TAG = { integer: 0x02, bitString: 0x03, sequence: 0x30, attributes: 0xa0 } as const;
 const AUTHORITY_MS = 3_650 * DAY;
 
 /**
@@ -70,6 +72,45 @@ export function constrainedAuthority(hosts: readonly string[], now = systemClock
 /** `authority` is the certificate and key of `constrainedAuthority`, as one PEM text. */
 export function issueCertificate(authority: string, hosts: readonly string[], now: number): Pair {
   return create(now, HTTP_LIMITS.certificateMs, serverExtensions(hosts), authority);
+}
+
+/** A PKCS #10 request (RFC 2986) for one host, as DER, with its new key. */
+export function certificateRequest(host: string): { readonly request: Buffer; readonly key: string } {
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const names = new x509.SubjectAlternativeName([new x509.GeneralName({ dNSName: host })]);
+  const extensions = AsnConvert.serialize(new x509.Extensions([extension(x509.id_ce_subjectAltName, names, true)]));
+  const attribute = AsnConvert.serialize(new x509.Attribute({ type: EXTENSION_REQUEST, values: [extensions] }));
+  const version = element(TAG.integer, Uint8Array.of(0));
+  const emptySubject = element(TAG.sequence);
+  const info = element(
+    TAG.sequence,
+    version,
+    emptySubject,
+    publicKey.export({ type: 'spki', format: 'der' }),
+    element(TAG.attributes, new Uint8Array(attribute)),
+  );
+  const algorithm = AsnConvert.serialize(new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 }));
+  const signature = element(TAG.bitString, Uint8Array.of(0), sign('sha256', info, privateKey));
+  return {
+    request: element(TAG.sequence, info, new Uint8Array(algorithm), signature),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+  };
+}
+
+/** One DER element of less than 64 KiB. */
+function element(tag: number, ...parts: readonly Uint8Array[]): Buffer {
+  const content = Buffer.concat(parts);
+  const { length } = content;
+  const longForm = length < 256 ? [0x81, length] : [0x82, length >> 8, length & 255];
+  return Buffer.concat([Uint8Array.of(tag, ...(length < 128 ? [length] : longForm)), content]);
+}
+
+/** How an ACME server identifies a certificate (RFC 9773, 4.1). */
+export function renewalIdOf({ raw }: X509Certificate): string {
+  const { extensions, serialNumber } = AsnConvert.parse(raw, x509.Certificate).tbsCertificate;
+  const found = extensions?.find(({ extnID }) => extnID === x509.id_ce_authorityKeyIdentifier);
+  const keyId = found && AsnConvert.parse(found.extnValue, x509.AuthorityKeyIdentifier).keyIdentifier?.buffer;
+  return [keyId ?? new ArrayBuffer(0), serialNumber].map((part) => Buffer.from(part).toString('base64url')).join('.');
 }
 
 function serverExtensions(names: readonly string[]): x509.Extension[] {

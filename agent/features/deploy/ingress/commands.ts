@@ -6,6 +6,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parsePort } from '#core/terminal/address.ts';
 import { allowOption } from '#agent/lib/ingress/publish-options.ts';
+import { httpsVerbs } from './https-commands.ts';
 
 const nameArgument: ArgumentSpec = { form: '<name>', text: 'such as web, for web.local' };
 const unknown = [EXIT.badInput, 'no such name'] as const;
@@ -52,7 +53,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'certificate',
     summary: 'turn on HTTPS for a name, and print the certificate that clients must trust',
     description:
-      'The certificate is valid only for the host names of this name. To use your own, store its chain and key as the secret https-NAME.',
+      'The certificate is valid only for the host names of this name; `robonet https` covers all names at once. To use your own, store its chain and key as the secret https-NAME.',
     arguments: [nameArgument],
     options: [
       { flags: '--renew', text: 'replace it, for example after adding a domain or a node' },
@@ -71,5 +72,11 @@ const verbs: readonly VerbSpec[] = [
 ];
 
 export const commands: readonly CommandGroup[] = [
-  { topic: 'Run work', commands: [{ name: 'name', summary: 'reach services at NAME.local', verbs }] },
+  {
+    topic: 'Run work',
+    commands: [
+      { name: 'name', summary: 'reach services at NAME.local', verbs },
+      { name: 'https', summary: 'turn on HTTPS for all apps', verbs: httpsVerbs },
+    ],
+  },
 ];

@@ -1,7 +1,8 @@
-/** What the name commands print with `--json`. */
+/** What the name and https commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 import { nameView } from './contract.ts';
+import { httpsView, keyKind } from './https-records.ts';
 
 export const documents = {
   'name-list': documentOf('name-list', { names: z.array(nameView) }).describe('`name list`'),
@@ -12,4 +13,14 @@ export const documents = {
   'name-certificate': documentOf('name-certificate', { name: z.string(), certificate: z.string() }).describe(
     '`name certificate`',
   ),
+  'https-status': documentOf('https-status', {
+    ...httpsView.shape,
+    resolution: z.enum(['ok', 'missing', 'blocked', 'elsewhere']).nullable().describe('of *.DOMAIN on this computer'),
+  }).describe('`https status`, `https domain`, `https renew`'),
+  'https-local': documentOf('https-local', {
+    certificate: z.string(),
+    fingerprint: z.string(),
+    link: z.string(),
+  }).describe('`https local`'),
+  'https-off': documentOf('https-off', { kind: keyKind }).describe('`https off`'),
 } as const;

@@ -20,4 +20,12 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
+  'RN-INGRESS-003': {
+    title: 'HTTPS does not work yet',
+    why: 'The certificate authority or the DNS provider refused, port 443 is taken, or the names do not resolve.',
+    effect: 'The settings are stored, and the mesh keeps trying.',
+    next: 'Remove the cause and repeat the command. `robonet https status` shows the state.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
 });

@@ -9,6 +9,7 @@ export const ingress: Feature = {
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  requestText: () => import('./request-text.ts'),
   service: () => import('./service.ts'),
   // The services feature starts it once a service is published.
   background: ({ store, config }, wake) => {

@@ -78,6 +78,12 @@ export class MeshKeys {
     return all.sort((a, b) => b.generation - a.generation)[0];
   }
 
+  /** What any renewing node, also a former one, has written to the address record. */
+  recordedAddresses(): readonly string[] {
+    const keys = this.#platform.store.local.list('nodes/').entries.filter(({ key }) => key.endsWith('/renewal'));
+    return keys.flatMap(({ value }) => renewalRecord.safeParse(value).data?.addresses ?? []);
+  }
+
   /** Records the receiver first, so that its ban can be reported. */
   async share(kind: KeyKind, fingerprint: string, receiver: string): Promise<KeyBundle | null> {
     const held = this.get(kind);
@@ -97,7 +103,8 @@ export class MeshKeys {
       .some(({ key, value }) => value === fingerprint && node.credentials.removal(key.split('/')[3] ?? '') === 'bar');
   }
 
-  async refresh(): Promise<void> {
+  /** Gets the keys that this node lacks, and deletes those that were turned off. */
+  async fetch(): Promise<void> {
     const { authority, domain } = this.#directory;
     if (authority === undefined) this.#drop('local');
     else if (this.get('local') === undefined) await this.#fetch('local', authority.fingerprint256, 0);
@@ -106,7 +113,9 @@ export class MeshKeys {
     if (domain === undefined) this.#drop('domain');
     else if (newest !== undefined && newest.generation > (this.get('domain')?.generation ?? 0))
       await this.#fetch('domain', newest.fingerprint, newest.generation);
+  }
 
+  save(): void {
     for (const [kind, held] of this.#held) {
       if (this.#unsaved.has(kind)) this.#file(kind).writeJson(keyBundle.parse(held));
       this.#unsaved.delete(kind);

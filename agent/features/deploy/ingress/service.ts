@@ -14,6 +14,8 @@ import { httpsProblems, viewHttps } from './https-views.ts';
 import { Promises } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { certificateSecret, hostsOf } from '#agent/lib/ingress/publication.ts';
+import { DNS_SECRET } from '#agent/lib/ingress/https.ts';
+import type { Renewal } from './renewal.ts';
 import { listNames, listProblems } from './views.ts';
 
 export async function start(platform: Platform): Promise<Service<'ingress'>> {
@@ -29,11 +31,19 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
     gateway.certificates.refresh(gateway.served).then(sync),
   );
   const wakeOn = [(wake: () => void): (() => void) => store.onChange('', wake)];
-  platform.loop("fetching the mesh's certificates", { every: 5 * SECOND, startNow: true, wakeOn }, () =>
-    gateway.keys.refresh().finally(loading.wake),
-  );
+  platform.loop("fetching the mesh's certificates", { every: 5 * SECOND, startNow: true, wakeOn }, async () => {
+    await gateway.keys.fetch();
+    loading.wake();
+    gateway.keys.save();
+  });
+  let renewal: Renewal | undefined;
+  platform.loop("renewing the domain's certificate", { every: 2 * SECOND, wakeOn }, async () => {
+    if (!secrets.readers(DNS_SECRET).includes(members.self().aid)) return;
+    renewal ??= new (await import('./renewal.ts')).Renewal(platform, directory, gateway.keys, secrets);
+    await renewal.advance();
+  });
   platform.loop('telling the mesh which names this node serves', { every: SECOND }, () =>
-    gateway.report().catch(ignoreLostQuorum),
+    Promise.all([gateway.report(), renewal?.report()]).catch(ignoreLostQuorum),
   );
   platform.loop('checking that backends can be reached', { every: LIMITS.reachMs }, () =>
     gateway.reachability.check([...gateway.pools.values()]),

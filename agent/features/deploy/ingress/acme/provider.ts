@@ -1,0 +1,19 @@
+/** What the renewal needs from a DNS provider. Names are complete, without a final dot. */
+
+export interface DnsProvider {
+  /** Other TXT values of the name stay, because another client may be using them. */
+  addText(name: string, value: string): Promise<void>;
+  removeText(name: string, value: string): Promise<void>;
+  /** Replaces the name's A and CNAME records. */
+  setAddresses?(name: string, addresses: readonly string[]): Promise<void>;
+}
+
+export interface ProviderOptions {
+  readonly zone: string;
+  readonly token: string;
+  readonly endpoint?: string | undefined;
+  readonly signal: AbortSignal;
+  readonly now: () => number;
+}
+
+export const RECORD_TTL_SECONDS = 60;

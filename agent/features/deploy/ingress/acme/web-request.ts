@@ -1,0 +1,69 @@
+/** One request to an ACME server or a DNS provider. `fetch` cannot be given a certificate authority. */
+import { once } from 'node:events';
+import { type IncomingHttpHeaders, type IncomingMessage, request as plainRequest } from 'node:http';
+import { request as secureRequest } from 'node:https';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
+
+const REQUEST_MS_MAX = 30 * SECOND;
+const RESPONSE_BYTES_MAX = 1024 * 1024;
+
+export interface WebRequest {
+  readonly method?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly json?: unknown;
+  readonly ca?: string | undefined;
+  readonly signal: AbortSignal;
+}
+
+export interface WebResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+  /** Undefined if the body is not JSON. */
+  readonly json: unknown;
+}
+
+/** Its errors name only the host, because a URL may hold a token. */
+export async function webRequest(
+  url: string,
+  { method = 'GET', headers, json, ca, signal }: WebRequest,
+): Promise<WebResponse> {
+  const { host, protocol } = new URL(url);
+  const timeout = AbortSignal.timeout(REQUEST_MS_MAX);
+  try {
+    const request = (protocol === 'https:' ? secureRequest : plainRequest)(url, {
+      method,
+      ca,
+      agent: false,
+      signal: AbortSignal.any([signal, timeout]),
+      headers: {
+        'user-agent': 'roboNet',
+        ...(json !== undefined && { 'content-type': 'application/json' }),
+        ...headers,
+      },
+    });
+    request.end(json === undefined ? undefined : JSON.stringify(json));
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    request.on('error', (error) => response.destroy(error));
+    let text = '';
+    for await (const part of response.setEncoding('utf8')) {
+      text += part as string;
+      if (text.length > RESPONSE_BYTES_MAX) throw new Error('its response is too long');
+    }
+    return { status: response.statusCode ?? 0, headers: response.headers, text, json: parseJson(text) };
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    const hint = ['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED'].includes(code) ? "; check this node's clock" : '';
+    const why = timeout.aborted ? 'it did not answer in time' : messageOf(error) || code;
+    throw new Error(`${host} cannot be reached: ${why}${hint}`, { cause: error });
+  }
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

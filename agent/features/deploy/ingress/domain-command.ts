@@ -1,0 +1,177 @@
+/** `robonet https domain` and `renew`. */
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { domainToASCII } from 'node:url';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { DNS_PROVIDERS, DNS_SECRET } from '#agent/lib/ingress/https.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
+import { readValue } from '#agent/lib/secrets/read-value.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { printable } from '#core/terminal/table.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import { parseAddress } from '#mesh/membership/address-policy.ts';
+import { plainTokenOf, porkbunKeysOf, tsigKeyOf } from './acme/tokens.ts';
+import { errors } from './errors.ts';
+import { awaitView, notServed, resolutionOf } from './https-command.ts';
+import { audienceOf, type DomainSettings, domainSettings } from './https-records.ts';
+
+const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
+const TOKENS = {
+  cloudflare: { check: plainTokenOf, what: 'a Cloudflare API token with Zone Read and DNS Edit' },
+  porkbun: { check: porkbunKeysOf, what: 'both Porkbun API keys, separated by a space' },
+  duckdns: { check: plainTokenOf, what: 'your Duck DNS token' },
+  rfc2136: { check: tsigKeyOf, what: 'the TSIG key as hmac-sha256:KEY_NAME:SECRET' },
+} as const;
+
+const usage = (text: string): Fault => new Fault('RN-CLI-001', printable(text));
+
+export async function setDomain(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { signal } = context;
+  const client = clientFor(invocation);
+  const before = await client.call('ingress.https', {}, { signal });
+  const settings = settingsOf(invocation, before.domain?.settings);
+  const nodes =
+    [invocation.texts('on'), before.domain?.renewers ?? []].find(({ length }) => length > 0) ?? before.keyNodes;
+  const readers = await client.call('secrets.readers', { name: DNS_SECRET, nodes }, { signal });
+  if (invocation.flag('dryRun')) {
+    if (invocation.text('tokenFile') !== undefined) await readToken(invocation, settings, context);
+    const steps = [
+      `store the token for ${readers.map(({ name }) => name).join(', ')}`,
+      `get a certificate for *.${settings.domain} from ${new URL(settings.directory).host}`,
+      `${settings.record === 'manual' ? 'print' : 'set'} its address record`,
+    ];
+    return sayWould(context, steps.join(', then '));
+  }
+  const token = await readToken(invocation, settings, context);
+  const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+    type: 'pkcs8',
+    format: 'pem',
+  });
+  const envelope = seal(DNS_SECRET, JSON.stringify({ audience: audienceOf(settings), token, accountKey }), readers);
+  await approved(
+    client,
+    { ...(await client.call('secrets.set', { name: DNS_SECRET, envelope })), value: null },
+    context,
+  );
+  return apply(client, settings, context);
+}
+
+export async function renew(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const { domain } = await client.call('ingress.https', {}, { signal: context.signal });
+  if (domain === null) throw usage('the mesh has no domain; run `robonet https domain DOMAIN`');
+  if (invocation.flag('dryRun')) return sayWould(context, `get a new certificate for *.${domain.settings.domain}`);
+  return apply(client, { ...domain.settings, reissue: randomBytes(8).toString('hex') }, context);
+}
+
+async function apply(client: AgentClient, settings: DomainSettings, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const failed = (text: string): Fault => new Fault(errors['RN-INGRESS-003'], printable(text));
+  await approved(client, { ...(await client.call('ingress.set-https', { domain: settings })), value: null }, context);
+  const told = new Set<string>();
+  const issued = await awaitView(client, signal, 20 * MINUTE, ({ domain }) => {
+    if (domain === null) return true;
+    const { step, failure, isIssued } = domain;
+    if (step !== null && !told.has(step)) output.note(printable(`*.${settings.domain}: ${step}`));
+    told.add(step ?? '');
+    return failure !== null || (isIssued && step === null);
+  });
+  if (issued.domain?.isIssued !== true || issued.domain.failure !== null)
+    throw failed(issued.domain?.failure ?? 'no certificate was issued in time');
+
+  const served = await awaitView(client, signal, MINUTE, ({ domain }) => domain?.addresses.length !== 0);
+  if (served.domain?.addresses.length === 0) throw notServed(served);
+  output.note('The certificate is in use. Checking the address record.');
+  const isManual = settings.record === 'manual';
+  const view = await awaitView(client, signal, isManual ? 5 * SECOND : 2 * MINUTE, async (each) => {
+    const state = (await resolutionOf(client, each))?.state;
+    return state === 'ok' || state === 'blocked' || each.domain?.recordFailure !== null;
+  });
+  if (view.domain?.recordFailure != null) throw failed(`the address record was not set: ${view.domain.recordFailure}`);
+  const resolution = await resolutionOf(client, view);
+  output.line(...(resolution?.lines ?? []));
+  if (resolution?.state !== 'ok' && !isManual)
+    throw failed(`the certificate is in use, but *.${settings.domain} does not lead to the mesh from this computer`);
+  const links = (await client.call('ingress.list', {}, { signal })).flatMap((each) => each.links);
+  output.document('https-status', { ...view, resolution: resolution?.state ?? null });
+  output.line(
+    `Every app ${resolution?.state === 'ok' ? 'is' : 'will then be'} at https://NAME.${settings.domain}. The certificate renews itself.`,
+    ...links.filter((link) => link.endsWith(`.${settings.domain}`)).map((link) => `  ${link}`),
+  );
+  return undefined;
+}
+
+/** Options that are left out keep their values. Those of the DNS provider do so only for the same domain and provider. */
+function settingsOf(invocation: Invocation, before: DomainSettings | undefined): DomainSettings {
+  const typed = invocation.argument(0) ?? '';
+  const domain = domainToASCII(typed.trim().replace(/^(?:https?:\/\/)?(?:\*\.)?|[./]+$/gi, ''));
+  if (!domainSettings.shape.domain.safeParse(domain).success)
+    throw usage(`'${typed}' is not a domain such as home.example.com; without one, use \`robonet https local\``);
+  const known = before?.domain === domain ? before : undefined;
+  const provider =
+    invocation.text('dns') ?? known?.provider ?? (domain.endsWith('.duckdns.org') ? 'duckdns' : undefined);
+  if (provider === undefined) throw usage(`say who hosts the DNS of ${domain}: --dns ${DNS_PROVIDERS.join('|')}`);
+  const kept = known?.provider === provider ? known : undefined;
+  const directory = invocation.text('acmeDirectory') ?? before?.directory ?? LETS_ENCRYPT;
+  const settings = validate(domainSettings, {
+    domain,
+    provider,
+    endpoint: invocation.text('dnsEndpoint')?.replace(/\/$/, '') ?? kept?.endpoint,
+    resolver: invocation.text('resolver') ?? kept?.resolver,
+    record: invocation.text('record') ?? kept?.record ?? (provider === 'script' ? 'manual' : 'auto'),
+    directory,
+    directoryCa:
+      readCa(invocation.text('acmeCa')) ?? (directory === before?.directory ? before.directoryCa : undefined),
+    email: invocation.text('email') ?? before?.email,
+    reissue: before?.reissue,
+  });
+  checkProvider(settings);
+  return settings;
+}
+
+function checkProvider({ provider, domain, endpoint = '', resolver, record }: DomainSettings): void {
+  if (resolver !== undefined && parseAddress(resolver, 53) === undefined) throw usage('--resolver needs HOST[:PORT]');
+  if (provider === 'rfc2136') {
+    if (parseAddress(endpoint, 53) === undefined) throw usage('name the DNS server with --dns-endpoint HOST[:PORT]');
+  } else if (provider === 'script') {
+    if (!endpoint.startsWith('/')) throw usage("give the script's full path on the nodes with --dns-endpoint");
+    if (record !== 'manual') throw usage('a script sets no address record; leave out --record');
+  } else if (endpoint !== '') {
+    if (!/^https?:$/.test(URL.parse(endpoint)?.protocol ?? ''))
+      throw usage(`--dns-endpoint needs a URL for ${provider}`);
+  } else if (provider === 'duckdns' && !domain.endsWith('.duckdns.org'))
+    throw usage('Duck DNS hosts only NAME.duckdns.org');
+}
+
+function readCa(file: string | undefined): string | undefined {
+  if (file === undefined) return undefined;
+  const read = readTextFile(file, SECRET_BYTES_MAX);
+  if (read.kind === 'problem') throw usage(`${file}: ${read.why}`);
+  return read.text;
+}
+
+async function readToken(
+  invocation: Invocation,
+  { provider }: DomainSettings,
+  { output, signal }: VerbContext,
+): Promise<string> {
+  const file = invocation.text('tokenFile');
+  if (provider === 'script') return file === undefined ? '' : readValue(file, signal);
+  const { check, what } = TOKENS[provider];
+  if (file === undefined && process.stdin.isTTY) output.note(`Enter ${what}.`);
+  const token = await readValue(file, signal).catch((error: unknown) => {
+    if (!(error instanceof Fault) || signal.aborted) throw error;
+    throw new Fault('RN-CLI-001', `no token: ${error.message}`, {
+      next: `Give ${what}, on standard input or with --token-file.`,
+    });
+  });
+  check(token);
+  return token;
+}

@@ -1,0 +1,245 @@
+/** Runs on the nodes that can read the DNS token. One of them renews the certificate and keeps the address record. */
+import { X509Certificate } from 'node:crypto';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { DNS_SECRET } from '#agent/lib/ingress/https.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import { AcmeClient, AcmeError, type Solver } from './acme/client.ts';
+import type { DnsProvider } from './acme/provider.ts';
+import { rfc2136 } from './acme/rfc2136.ts';
+import { script } from './acme/script-provider.ts';
+import { cloudflare, duckdns, porkbun } from './acme/web-providers.ts';
+import { awaitText, findZone, targetsOf, type Zone } from './acme/zone.ts';
+import type { Directory } from './directory.ts';
+import { audienceOf, dnsSecret, type DomainSettings, orderOf, type RenewalRecord } from './https-records.ts';
+import type { MeshKeys } from './mesh-keys.ts';
+import { backoffMs, chooseRenewer, isBackingOff, isDue, lifetimeOf } from './renewal-policy.ts';
+
+const PROVIDERS = { cloudflare, porkbun, duckdns, rfc2136, script } as const;
+/** How often the authority is asked for its time and its renewal information, unless it says otherwise. */
+const CHECK_MS = 6 * HOUR;
+/** The least time between two updates of the address record, and after a failed one. */
+const RECORD_PAUSE_MS = 5 * SECOND;
+const RECORD_RETRY_MS = 2 * MINUTE;
+
+export class Renewal {
+  readonly #platform: Platform;
+  readonly #directory: Directory;
+  readonly #keys: MeshKeys;
+  readonly #secrets: Secrets;
+  #record: RenewalRecord;
+  /** Aborted when the settings change. */
+  #current = new AbortController();
+  /** The authority's time minus the monotonic time. Once it is known, this node's wall clock does not matter. */
+  #clockOffset: number | undefined;
+  /** `nextAt` is monotonic. */
+  #check: { readonly fingerprint: string; nextAt: number; suggestedAt?: number | undefined } | undefined;
+  /** What this node has written since it was chosen. `nextAt` is monotonic. */
+  #written: { readonly addresses?: string; readonly nextAt: number } = { nextAt: 0 };
+
+  constructor(platform: Platform, directory: Directory, keys: MeshKeys, secrets: Secrets) {
+    this.#platform = platform;
+    this.#directory = directory;
+    this.#keys = keys;
+    this.#secrets = secrets;
+    this.#record = { revision: 0, ...keys.renewals.local.get(this.#key)?.value, step: undefined };
+  }
+
+  /** Tells the other nodes. It runs beside `advance`, which needs no quorum and can take minutes. */
+  async report(): Promise<void> {
+    if (this.#directory.domain?.revision !== this.#record.revision) this.#current.abort();
+    const held = this.#keys.get('domain');
+    const issued = held && { fingerprint: held.certificate.fingerprint256, generation: held.generation };
+    const { revision, step, failure, addresses, recordFailure } = this.#record;
+    const record = { revision, step, failure, issued, addresses, recordFailure };
+    if (JSON.stringify(record) !== JSON.stringify(this.#keys.renewals.local.get(this.#key)?.value))
+      await this.#keys.renewals.put(this.#key, JSON.parse(JSON.stringify(record)) as RenewalRecord);
+  }
+
+  async advance(): Promise<void> {
+    const { domain } = this.#directory;
+    if (domain === undefined) return;
+    const { revision, value: settings } = domain;
+    if (revision !== this.#record.revision) {
+      this.#record = { revision, step: 'starting', addresses: this.#record.addresses };
+      this.#current = new AbortController();
+      this.#written = { nextAt: 0 };
+    }
+    const self = this.#platform.members.self().aid;
+    const renewers = this.#keys.renewers().map(({ node, record: stored }) => {
+      const record = node === self ? this.#record : stored;
+      return { node, failure: record?.revision === revision ? record.failure : undefined };
+    });
+    const isChosen = chooseRenewer(renewers.filter(({ node }) => this.#directory.isOnline(node))) === self;
+    const failures = renewers.flatMap(({ failure }) => failure ?? []);
+    try {
+      if (!(await this.#needsCertificate(settings))) this.#record.failure = undefined;
+      else if (isChosen && !failures.some((failure) => isBackingOff(failure, this.#now())))
+        await this.#renew(
+          settings,
+          failures.reduce((sum, { count }) => sum + count, 0),
+        );
+      if (isChosen) await this.#updateRecord(settings);
+      else {
+        this.#written = { nextAt: 0 };
+        this.#record.recordFailure = undefined;
+      }
+    } finally {
+      this.#record.step = undefined;
+    }
+  }
+
+  get #key(): string {
+    return `${this.#platform.members.self().aid}/renewal`;
+  }
+
+  get #signal(): AbortSignal {
+    return AbortSignal.any([this.#platform.signal, this.#current.signal]);
+  }
+
+  #now(): number {
+    const { clock } = this.#platform;
+    return this.#clockOffset === undefined ? clock.wall() : clock.mono() + this.#clockOffset;
+  }
+
+  async #needsCertificate(settings: DomainSettings): Promise<boolean> {
+    // Another node may have renewed it.
+    await this.#keys.fetch();
+    const held = this.#keys.get('domain');
+    if (held?.order !== orderOf(settings)) return true;
+    const suggestedAt = await this.#suggestionFor(held.certificate, settings);
+    // With such a clock the expiry is unknown. The attempt fails as the check did, and reports it.
+    const isClockBehind =
+      this.#clockOffset === undefined && this.#now() < held.certificate.validFromDate.getTime() - DAY;
+    return isClockBehind || isDue(held.certificate, this.#now(), suggestedAt);
+  }
+
+  async #suggestionFor(certificate: X509Certificate, settings: DomainSettings): Promise<number | undefined> {
+    const { clock, log } = this.#platform;
+    if (this.#check?.fingerprint !== certificate.fingerprint256)
+      this.#check = { fingerprint: certificate.fingerprint256, nextAt: 0 };
+    const check = this.#check;
+    if (clock.mono() < check.nextAt) return check.suggestedAt;
+    try {
+      const suggestion = await (await this.#client(settings)).suggestion(certificate);
+      check.suggestedAt = suggestion?.at;
+      check.nextAt = clock.mono() + Math.min(DAY, Math.max(MINUTE, suggestion?.retryAfterMs || CHECK_MS));
+    } catch (error) {
+      log('info', `no renewal information for *.${settings.domain}: ${messageOf(error)}`);
+      check.nextAt = clock.mono() + HOUR;
+    }
+    return check.suggestedAt;
+  }
+
+  async #renew(settings: DomainSettings, failureCount: number): Promise<void> {
+    const host = `*.${settings.domain}`;
+    const held = this.#keys.get('domain');
+    this.#record.step = `asking ${new URL(settings.directory).host} for a certificate`;
+    try {
+      const client = await this.#client(settings);
+      const pem = await client.issue(host, this.#solver(settings), held?.certificate);
+      const certificate = new X509Certificate(pem);
+      // Accepting one of these would order the next at once, without end.
+      if (certificate.checkHost(`any.${settings.domain}`) === undefined || isDue(certificate, this.#now()))
+        throw new Error('the certificate authority sent a certificate for other names, or one that is nearly expired');
+      // The store's revision keeps it growing after the domain was off.
+      const generation =
+        Math.max(held?.generation ?? 0, this.#keys.newestIssued()?.generation ?? 0, this.#record.revision) + 1;
+      this.#keys.set('domain', { pem, order: orderOf(settings), generation });
+      this.#record.failure = undefined;
+      this.#check = { fingerprint: certificate.fingerprint256, nextAt: this.#platform.clock.mono() + HOUR };
+      const text = `got a certificate for ${host}, valid until ${certificate.validToDate.toISOString()}`;
+      this.#platform.node.record({ code: 'CERTIFICATE_RENEWED', severity: 'info', text, data: {} });
+    } catch (error) {
+      if (this.#signal.aborted) return;
+      const at = this.#now();
+      const lifetimeMs = held === undefined ? Infinity : lifetimeOf(held.certificate);
+      const retryAt = at + backoffMs(failureCount + 1, lifetimeMs, error instanceof AcmeError ? error.retryAfterMs : 0);
+      this.#record.failure = {
+        text: this.#describe(error),
+        count: (this.#record.failure?.count ?? 0) + 1,
+        at,
+        retryAt,
+      };
+    }
+  }
+
+  #solver(settings: DomainSettings): Solver {
+    const name = `_acme-challenge.${settings.domain}`;
+    return async (value, validate) => {
+      const { zone, provider } = await this.#dns(settings);
+      await provider.addText(name, value);
+      try {
+        this.#record.step = `waiting for the name servers of ${zone.name}, which can take minutes`;
+        await awaitText(zone, name, value, this.#signal);
+        this.#record.step = 'waiting for the certificate authority';
+        await validate();
+      } finally {
+        await provider
+          .removeText(name, value)
+          .catch((error: unknown) =>
+            this.#platform.log('warning', `the record ${name} was not removed: ${messageOf(error)}`),
+          );
+      }
+    };
+  }
+
+  async #updateRecord(settings: DomainSettings): Promise<void> {
+    const { clock } = this.#platform;
+    const addresses = this.#directory.addressesWith('domain');
+    const isCurrent = addresses.length === 0 || addresses.join() === this.#written.addresses;
+    const isWaiting = clock.mono() < this.#written.nextAt || this.#keys.get('domain') === undefined;
+    if (settings.record === 'manual' || isCurrent || isWaiting) return;
+    this.#record.step = 'updating the address record';
+    try {
+      const { zone, provider } = await this.#dns(settings);
+      const own = new Set([...addresses, ...(this.#record.addresses ?? []), ...this.#keys.recordedAddresses()]);
+      const present = settings.record === 'replace' ? [] : await targetsOf(zone, `robonet-check.${settings.domain}`);
+      const foreign = present.filter((target) => !own.has(target));
+      if (foreign.length > 0)
+        throw new Error(
+          `it leads to ${foreign.join(', ')}, outside the mesh; repeat \`robonet https domain\` with --record replace or --record manual`,
+        );
+      // An update that fails halfway leaves some of both.
+      this.#record.addresses = [...new Set([...present, ...addresses])];
+      await provider.setAddresses?.(`*.${settings.domain}`, addresses);
+      this.#record.recordFailure = undefined;
+      this.#written = { addresses: addresses.join(), nextAt: clock.mono() + RECORD_PAUSE_MS };
+    } catch (error) {
+      this.#record.recordFailure = this.#describe(error);
+      this.#written = { nextAt: clock.mono() + RECORD_RETRY_MS };
+    }
+  }
+
+  async #client(settings: DomainSettings): Promise<AcmeClient> {
+    const { accountKey } = await this.#credentials(settings);
+    const onDate = (time: number): void => {
+      this.#clockOffset = time - this.#platform.clock.mono();
+    };
+    return new AcmeClient({ ...settings, accountKey, signal: this.#signal, onDate });
+  }
+
+  async #dns(settings: DomainSettings): Promise<{ zone: Zone; provider: DnsProvider }> {
+    const { domain, provider, endpoint, resolver } = settings;
+    const { token } = await this.#credentials(settings);
+    const zone = await findZone(domain, resolver, provider === 'rfc2136' ? endpoint : undefined);
+    const options = { zone: zone.name, token, endpoint, signal: this.#platform.signal, now: (): number => this.#now() };
+    return { zone, provider: await PROVIDERS[provider](options, this.#platform) };
+  }
+
+  async #credentials(settings: DomainSettings): Promise<{ token: string; accountKey: string }> {
+    const text = await this.#secrets.read(DNS_SECRET, 'name https', { allowStale: true });
+    const secret = text.startsWith('{"audience"') ? dnsSecret.parse(JSON.parse(text)) : undefined;
+    if (secret?.audience !== audienceOf(settings))
+      throw new Error(`the secret ${DNS_SECRET} was not made for these settings`);
+    for (const part of [secret.token, ...(secret.token.match(/[\w+/-]{20,}/g) ?? [])])
+      if (part !== '') this.#platform.redactor.add(part);
+    return secret;
+  }
+
+  /** Every member can read the result. */
+  #describe(error: unknown): string {
+    return this.#platform.redactor.mask(messageOf(error)).slice(0, 400);
+  }
+}

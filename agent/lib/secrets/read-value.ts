@@ -1,0 +1,51 @@
+/** Reads a secret's value from a file, a pipe or a prompt without echo. */
+import { isUtf8 } from 'node:buffer';
+import { createInterface } from 'node:readline/promises';
+import { Fault } from '#core/errors/fault.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { UNDECODABLE } from '#core/node/text-encoding.ts';
+import { SECRET_BYTES_MAX } from './limits.ts';
+
+/** A single line loses its line ending; several lines are kept as they are. */
+export async function readValue(file: string | undefined, signal: AbortSignal): Promise<string> {
+  const text = file !== undefined ? fromFile(file) : process.stdin.isTTY ? await prompt(signal) : await fromPipe();
+  const value = /^([^\r\n]*)[\r\n]*$/.exec(text)?.[1] ?? text;
+  if (value === '') throw refusal('the value is empty');
+  if (value.includes('\0') || value.includes(UNDECODABLE)) throw refusal('the value is not text');
+  return value;
+}
+
+function fromFile(file: string): string {
+  const read = readTextFile(file, SECRET_BYTES_MAX);
+  if (read.kind === 'problem') throw refusal(`${file}: ${read.why}`);
+  return read.text;
+}
+
+async function fromPipe(): Promise<string> {
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of process.stdin) {
+    bytes = Buffer.concat([bytes, chunk as Buffer]);
+    if (bytes.length > SECRET_BYTES_MAX) throw refusal('the value is too long');
+  }
+  if (!isUtf8(bytes)) throw refusal('the value is not text');
+  return new TextDecoder().decode(bytes);
+}
+
+async function prompt(signal: AbortSignal): Promise<string> {
+  const terminal = createInterface({ input: process.stdin, terminal: true, historySize: 0 });
+  process.stderr.write('Value (not shown): ');
+  try {
+    return await terminal.question('', { signal });
+  } catch (error) {
+    throw new Fault('RN-CLI-003', 'interrupted', { cause: error });
+  } finally {
+    terminal.close();
+    process.stderr.write('\n');
+  }
+}
+
+function refusal(text: string): Fault {
+  return new Fault('RN-CLI-001', text, {
+    next: `Give up to ${SECRET_BYTES_MAX / 1024} KiB of text on standard input or with --file. Encode binary data with base64.`,
+  });
+}
