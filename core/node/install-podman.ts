@@ -1,4 +1,4 @@
-/** How the agent and the provisioner install Podman, and btrfs-progs for the copies of volumes. */
+/** How the agent and the provisioner install Podman, btrfs-progs for volumes, and arping for floating addresses. */
 
 export const PODMAN_PACKAGES = [
   'podman',
@@ -9,6 +9,7 @@ export const PODMAN_PACKAGES = [
   'iptables',
   'nftables',
   'btrfs-progs',
+  'iputils-arping',
 ];
 
 /** A shell script for root. A package list that cannot be refreshed may still do. */

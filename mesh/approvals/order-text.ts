@@ -14,6 +14,7 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, { readonly text: string; readonly 
     ['pools.grant', { text: "grant rights to a pool's workers" }],
     ['workflows.grant', { text: "grant rights to a workflow's steps" }],
     ['apply.provide', { text: 'install packages and write files as root', omitted: ['manifest'] }],
+    ['services.prepare-node', { text: 'give {name} what services need', omitted: ['node'] }],
     ['images.setup', { text: 'install Podman and btrfs-progs' }],
     ['objects.free-unreferenced', { text: 'delete the stored data that no known file uses' }],
     ['drills.inject', { text: 'run the drill {fault}', omitted: ['id', 'observer'] }],

@@ -46,6 +46,8 @@ export async function colonize(
     images,
     escrow,
     podman: invocation.flag('podman'),
+    mayConfigure: async (question) =>
+      invocation.flag('configureHost') || (!dryRun && (await runContext.asker.confirm(question))),
     dryRun,
     upgrader: rollingUpgrader(
       async (question) => invocation.flag('upgrade') || (!dryRun && (await runContext.asker.confirm(question))),
@@ -98,6 +100,7 @@ export async function colonize(
       return outcome;
     });
     outcomes.push(...settled);
+    if (sponsor !== null && !dryRun) await prepareForApps(sponsor, settled, context);
     if (found !== null && sponsor !== null && !dryRun)
       saved = addContext(context.env, { id: sponsor.meshId, name: sponsor.meshName }, await sponsor.members());
   } finally {
@@ -115,6 +118,22 @@ export async function colonize(
     { dryRun, mesh: sponsor === null ? null : { id: sponsor.meshId, name: sponsor.meshName, sponsor: sponsor.where } },
     context,
   );
+}
+
+async function prepareForApps(
+  sponsor: Sponsor,
+  outcomes: readonly HostOutcome[],
+  { output, signal }: VerbContext,
+): Promise<void> {
+  if (sponsor.status.overview?.services === undefined) return;
+  for (const outcome of outcomes) {
+    if (outcome.kind !== 'joined') continue;
+    const shared = await sponsor.prepare(outcome.fingerprint, signal);
+    const name = printable(outcome.name);
+    if (shared === null)
+      output.note(`To let ${name} take over apps, run \`robonet node prepare ${name}\` as an admin.`);
+    else if (shared.length > 0) output.note(printable(`To take over apps, ${name} can now read ${shared.join(', ')}.`));
+  }
 }
 
 /** Take the colonization of hosts back, in parallel as well. */

@@ -16,6 +16,7 @@ declare module '#core/node/command-line/invocation.ts' {
     onlyPc: true;
     pack: true;
     podman: true;
+    configureHost: true;
     quiet: true;
     replace: true;
     scan: true;

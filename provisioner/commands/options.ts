@@ -106,6 +106,10 @@ export const runOptions: readonly OptionSpec[] = [
     text: "leave each host's next key on the host (default: move it here; see `provision escrow list`)",
   },
   {
+    flags: '--configure-host',
+    text: 'without asking, add rules to an active ufw, and with --podman enable the memory controller',
+  },
+  {
     flags: '--podman',
     text: 'also install Podman, so that the hosts can run containers',
     conflicts: ['undo', 'watch'],

@@ -8,7 +8,14 @@ import type { Step } from '#provisioner/plan/step.ts';
 import { leaseIntervalMs, rollbackTimeoutMs } from './limits.ts';
 import type { HostRun } from './run.ts';
 import { escrowNextKey } from './escrow.ts';
-import { installExecutable, installPodman, installService, verifyAgent, writeManifest } from './install.ts';
+import {
+  configureHost,
+  installExecutable,
+  installPodman,
+  installService,
+  verifyAgent,
+  writeManifest,
+} from './install.ts';
 import { confirmMembership, foundMesh, joinMesh, makeInvitation } from './membership.ts';
 import { pushAgent } from './push-agent.ts';
 import { clearLeftovers, closeStaging, openStaging } from './staging.ts';
@@ -40,6 +47,8 @@ function perform(step: Step, run: HostRun): Promise<void> {
   switch (step.kind) {
     case 'clear-leftovers':
       return clearLeftovers(step, run);
+    case 'configure-host':
+      return configureHost(step, run);
     case 'install-podman':
       return installPodman(run);
     case 'open-staging':

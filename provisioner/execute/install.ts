@@ -3,10 +3,11 @@ import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { serviceTimeoutMs, verifyTimeoutMs } from '#provisioner/execute/limits.ts';
-import { mustRun, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
+import { mustRun, stagingOf, warn, type HostRun } from '#provisioner/execute/run.ts';
 import { installScript, manifestScript, serviceScript, verifyScript } from '#provisioner/execute/target-scripts.ts';
 import { executablePath, manifestPath, stateDir } from '#provisioner/target/paths.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
+import { HOST_SETTINGS } from '#provisioner/plan/host-settings.ts';
 
 /** Verifies the upload's checksum before anything is executed. */
 export async function verifyAgent(step: StepOf<'verify-agent'>, run: HostRun): Promise<void> {
@@ -48,4 +49,12 @@ export async function installService(step: StepOf<'install-service'>, run: HostR
 
 export async function installPodman(run: HostRun): Promise<void> {
   await mustRun(run, 'installing Podman', INSTALL_PODMAN, [], { timeoutMs: 30 * MINUTE });
+}
+
+export async function configureHost(step: StepOf<'configure-host'>, run: HostRun): Promise<void> {
+  for (const name of step.settings) {
+    const { script, afterwards } = HOST_SETTINGS[name];
+    await mustRun(run, `configuring ${name}`, script, [], { timeoutMs: 2 * MINUTE });
+    if (afterwards !== undefined) warn(run, afterwards);
+  }
 }

@@ -96,3 +96,9 @@ export function lastWords(result: CommandResult): string {
   const text = (result.stderr.trim() || result.stdout.trim()).split('\n').slice(-3).join(' / ');
   return text === '' ? 'no output' : text.slice(0, 400);
 }
+
+/** Shows the warning now, and keeps it for the recap. */
+export function warn(run: HostRun, text: string): void {
+  run.warnings.push(text);
+  run.report({ kind: 'warning', text });
+}

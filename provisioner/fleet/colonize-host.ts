@@ -6,7 +6,7 @@ import type { EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { execute } from '#provisioner/execute/execute.ts';
 import { collisionPauseMs, collisionPauseMsMax } from '#provisioner/execute/limits.ts';
 import { awaitOthers } from '#provisioner/execute/staging.ts';
-import type { HostRun, Progress } from '#provisioner/execute/run.ts';
+import { type HostRun, type Progress, warn } from '#provisioner/execute/run.ts';
 import type { Facts } from '#provisioner/inspect/facts.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
 import { archOf, judge } from '#provisioner/inspect/judge.ts';
@@ -18,6 +18,7 @@ import type { Session, SshSession } from '#provisioner/ssh/session.ts';
 import type { HostOutcome } from './outcome.ts';
 import type { Replacer } from './replace.ts';
 import { isOutdated, type Upgrader, type UpgradeState } from './upgrade.ts';
+import { HOST_SETTINGS, type HostSettingName, missingSettings } from '#provisioner/plan/host-settings.ts';
 
 /** A host of a run, with the ways to reach it already bound. */
 export interface FleetHost {
@@ -40,6 +41,8 @@ export interface ColonizeOptions {
   readonly escrow: EscrowStore | null;
   /** Install Podman, also on members. */
   readonly podman?: boolean;
+  /** Asks whether a setting of the host may be changed. Default: no. */
+  readonly mayConfigure?: (question: string) => Promise<boolean>;
   /** Without it, members keep their agent. */
   readonly upgrader?: Upgrader;
   /** Without it, a host never takes the name of another member. */
@@ -118,24 +121,24 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
     };
     const replace = async (fingerprint: string | null): Promise<string | undefined> => {
       if (run.sponsor === null) return undefined;
-      const note = (text: string): void => {
-        run.warnings.push(text);
-        run.report({ kind: 'warning', text });
-      };
       return await options.replacer?.replace(run.sponsor, {
         label: host.label,
         hostname: facts.hostname,
         fingerprint,
-        note,
+        note: (text) => warn(run, text),
         signal: options.signal,
       });
     };
+    const settings = await offerSettings(facts, run, options);
     if (verdict.kind === 'member') {
       const replaced =
         options.replacer?.isRequested === true && verdict.fingerprint !== null
           ? await replace(verdict.fingerprint)
           : undefined;
-      const extra = options.podman === true ? ([{ kind: 'install-podman' }] as const) : [];
+      const extra = [
+        ...(options.podman === true ? [{ kind: 'install-podman' } as const] : []),
+        ...(settings.length > 0 ? [{ kind: 'configure-host', settings } as const] : []),
+      ];
       if (extra.length > 0 && options.dryRun) return { ...base(), kind: 'planned', steps: extra, warnings: [] };
       if (extra.length > 0) await execute(extra, run);
       const upgrade =
@@ -161,6 +164,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       image,
       escrow: options.escrow?.folder ?? null,
       podman: options.podman,
+      settings,
       way: options.found === null ? { kind: 'join', meshId: meshId ?? '' } : { kind: 'found', name: options.found },
     });
     if (options.dryRun) {
@@ -199,6 +203,20 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
   } finally {
     if (!keep) await session?.close();
   }
+}
+
+async function offerSettings(
+  facts: Facts,
+  run: HostRun,
+  options: ColonizeOptions,
+): Promise<readonly HostSettingName[]> {
+  const accepted: HostSettingName[] = [];
+  for (const name of missingSettings(facts, options.podman === true)) {
+    const { problem, change } = HOST_SETTINGS[name];
+    if ((await options.mayConfigure?.(`On ${run.label}, ${problem}. Fix: ${change}?`)) === true) accepted.push(name);
+    else warn(run, `${problem}; run again with --configure-host to ${change}`);
+  }
+  return accepted;
 }
 
 async function offerUpgrade(

@@ -31,6 +31,9 @@ export interface Facts {
   readonly missingLibraries: readonly string[];
   readonly missingTools: readonly string[];
   readonly hasZstd?: boolean;
+  readonly isBlockedByUfw?: boolean;
+  /** It is off, and the host boots with a `cmdline.txt`. */
+  readonly canEnableMemoryController?: boolean;
   readonly init: string;
   readonly clockSkewSeconds: number;
   readonly disks: Readonly<Record<'programs' | 'state', { readonly freeKib: number; readonly writable: boolean }>>;
@@ -96,6 +99,8 @@ export function parseFacts(
       missingLibraries: under('library.').flatMap(([name, path]) => (path === '' ? [name] : [])),
       missingTools: ['sha256sum', 'gzip', 'mktemp'].filter((tool) => text(`tool.${tool}`) === null),
       hasZstd: text('tool.zstd') !== null,
+      isBlockedByUfw: text('ufw') !== null,
+      canEnableMemoryController: text('memory.controller') !== null,
       init: text('init') ?? 'unknown',
       clockSkewSeconds: clock - nowSeconds,
       disks: { programs, state },

@@ -44,6 +44,10 @@ for pair in programs:/usr/local/bin state:/var/lib; do
   if [ -w "$at" ]; then say "disk.$name.writable" yes; else say "disk.$name.writable" no; fi
 done
 if [ -d /run/systemd/system ]; then say init systemd; else say init "$(cat /proc/1/comm 2>/dev/null)"; fi
+if grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf && has ufw; then ufw show added 2>/dev/null | grep -q 'podman+.*udp.*roboNet' || say ufw blocks; fi
+if [ -f /boot/firmware/cmdline.txt ] || [ -f /boot/cmdline.txt ]; then
+  [ -d /sys/fs/cgroup/memory ] || grep -qsw memory /sys/fs/cgroup/cgroup.controllers || say memory.controller off
+fi
 say clock "$(date +%s)"
 for t in sha256sum gzip zstd mktemp setsid; do has "$t" && say "tool.$t" yes; done
 ${touchedPaths.map((path) => `[ -e ${path} ] && say "exists.${path}" yes`).join('\n')}

@@ -4,6 +4,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { quoteArgv } from '#provisioner/ssh/quoting.ts';
 import { executablePath, manifestPath, stagingPrefix } from '#provisioner/target/paths.ts';
 import { archiveOf, type Step } from './step.ts';
+import { HOST_SETTINGS } from './host-settings.ts';
 
 /** One line, imperative, with the numbers. */
 export function describeStep(step: Step): string {
@@ -12,6 +13,8 @@ export function describeStep(step: Step): string {
       return `remove what an interrupted run left behind (${step.paths.length} folder${step.paths.length === 1 ? '' : 's'})`;
     case 'install-podman':
       return 'install Podman with apt; --undo leaves it installed';
+    case 'configure-host':
+      return `${step.settings.map((name) => HOST_SETTINGS[name].change).join('; ')}; --undo leaves that`;
     case 'open-staging':
       return `create a private staging folder ${stagingPrefix}…, removed automatically if the connection is lost`;
     case 'push-agent':
@@ -58,6 +61,7 @@ export function describeUndo(step: Step): string | null {
     case 'found-mesh':
       return 'leave the mesh';
     case 'clear-leftovers':
+    case 'configure-host':
     case 'install-podman':
     case 'push-agent':
     case 'verify-agent':
@@ -77,6 +81,8 @@ export function shellLines(step: Step, host: string): readonly string[] {
       return step.paths.map((path) => there('rm', '-rf', path));
     case 'install-podman':
       return [there('apt-get', 'update'), there('apt-get', 'install', '--no-install-recommends', ...PODMAN_PACKAGES)];
+    case 'configure-host':
+      return step.settings.map((name) => `ssh ${host} sudo sh <<'END'\n${HOST_SETTINGS[name].script}\nEND`);
     case 'open-staging':
       return [`staging=$(ssh ${host} sudo mktemp -d ${stagingPrefix}XXXXXXXX)`];
     case 'push-agent':

@@ -7,6 +7,7 @@ import type { Facts } from '#provisioner/inspect/facts.ts';
 import type { Manifest } from '#provisioner/target/manifest.ts';
 import { executablePath, stateDir, touchedPaths } from '#provisioner/target/paths.ts';
 import { contracts, type AgentImage, type Condition, type Step, type StepKind } from './step.ts';
+import type { HostSettingName } from './host-settings.ts';
 
 export interface Goal {
   readonly label: string;
@@ -14,6 +15,7 @@ export interface Goal {
   /** Folder on this machine that keeps the device's next key; null where the device keeps it. */
   readonly escrow: string | null;
   readonly podman?: boolean | undefined;
+  readonly settings?: readonly HostSettingName[];
   /** Become a member by invitation, or found a mesh of this name. */
   readonly way: { readonly kind: 'join'; readonly meshId: string } | { readonly kind: 'found'; readonly name: string };
 }
@@ -32,6 +34,7 @@ export function plan(facts: Facts, goal: Goal): readonly Step[] {
   };
   // First, so that a failure leaves the host as it was.
   if (goal.podman === true) reach('podman', []);
+  if ((goal.settings ?? []).length > 0) reach('configured', []);
   reach('closed', []);
   return ordered.map((kind) => stepOf(kind, facts, goal));
 }
@@ -106,6 +109,8 @@ function stepOf(kind: StepKind, facts: Facts, goal: Goal): Step {
       return { kind, manifest: completed(facts, goal) };
     case 'escrow-next-key':
       return { kind, folder: goal.escrow ?? '' };
+    case 'configure-host':
+      return { kind, settings: goal.settings ?? [] };
     case 'install-podman':
     case 'upgrade-agent':
     case 'install-executable':

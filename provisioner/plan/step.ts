@@ -4,6 +4,7 @@
  */
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
 import type { Manifest } from '#provisioner/target/manifest.ts';
+import type { HostSettingName } from './host-settings.ts';
 
 /** The executable that is to run on the target. */
 export interface AgentImage {
@@ -30,6 +31,7 @@ export function archiveOf({ arch, gzipBytes, zstdBytes }: AgentImage): {
 export type Step =
   | { readonly kind: 'clear-leftovers'; readonly paths: readonly string[] }
   | { readonly kind: 'install-podman' }
+  | { readonly kind: 'configure-host'; readonly settings: readonly HostSettingName[] }
   | { readonly kind: 'open-staging'; readonly createsFolder: boolean }
   | { readonly kind: 'push-agent'; readonly image: AgentImage }
   | { readonly kind: 'verify-agent'; readonly image: AgentImage }
@@ -51,6 +53,7 @@ export type StepOf<Kind extends StepKind> = Extract<Step, { kind: Kind }>;
 export type Condition =
   | 'clean'
   | 'podman'
+  | 'configured'
   | 'staging'
   | 'pushed'
   | 'verified'
@@ -69,6 +72,7 @@ export const contracts: Readonly<
   Record<StepKind, { readonly needs: readonly Condition[]; readonly gives: Condition }>
 > = {
   'clear-leftovers': { needs: [], gives: 'clean' },
+  'configure-host': { needs: [], gives: 'configured' },
   'install-podman': { needs: [], gives: 'podman' },
   'open-staging': { needs: ['clean'], gives: 'staging' },
   'push-agent': { needs: ['staging'], gives: 'pushed' },

@@ -16,6 +16,7 @@ const errorSchema = z.object({
 });
 
 export const statusSchema = z.object({
+  overview: z.object({ services: z.number().optional() }).optional(),
   state: z.string(),
   stateReason: z.string().nullish(),
   self: z.object({ fingerprint: z.string(), name: z.string(), aid: z.string(), address: z.string().nullish() }),

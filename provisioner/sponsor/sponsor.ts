@@ -166,6 +166,15 @@ export class Sponsor {
     return reply.kind === 'refused' ? reply.message : null;
   }
 
+  /** Lets a member read the private values and certificates of the apps that it can run. Returns their names, or null if that failed. */
+  async prepare(fingerprint: string, signal: AbortSignal): Promise<readonly string[] | null> {
+    const prepared = z.object({ secrets: z.array(z.object({ name: z.string() })) });
+    const reply = await this.#ask(['node', 'prepare', fingerprint, '--apps-only', '--yes'], prepared, signal).catch(
+      (error: unknown) => (isFault(error) ? null : Promise.reject(error)),
+    );
+    return reply?.kind === 'reply' ? reply.value.secrets.map(({ name }) => name) : null;
+  }
+
   /** Closes an identity for good, with the approval that `robonet node close` needs. Returns why that was not confirmed, or null. */
   async close(aid: string, successor: string, signal: AbortSignal): Promise<string | null> {
     const reply = await this.#ask(

@@ -4,11 +4,13 @@ import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 
-const sh = async (host, script) =>
-  (await lan.host(host).check(['bash', '-ec', script], { timeoutMs: 180_000 })).trim();
+const sh = async (host, script) => (await lan.host(host).check(['bash', '-ec', script], { timeoutMs: 180_000 })).trim();
 const eventually = (host, script) =>
-  waitFor(script, { withinMs: 120_000, everyMs: 2_000, evidence: lan.evidence }, () => sh(host, script).then(() => true));
-const statusSays = (host, text) => eventually(host, `s=$(robonet status || :); echo "$s" >&2; grep -q '${text}' <<<"$s"`);
+  waitFor(script, { withinMs: 120_000, everyMs: 2_000, evidence: lan.evidence }, () =>
+    sh(host, script).then(() => true),
+  );
+const statusSays = (host, text) =>
+  eventually(host, `s=$(robonet status || :); echo "$s" >&2; grep -q '${text}' <<<"$s"`);
 const runsOn = (host) => eventually(host, 'systemctl is-active robonet-service-db');
 /** The nodes on which the service has started, according to this node's data. */
 const starts = (host) => sh(host, 'cat /run/robonet-volumes/pool/db.*/live-*/data/starts | xargs');
@@ -19,7 +21,10 @@ const lan = useLan(
   () => ['a', 'b'].map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })),
   async () => {
     await found(lan.host('a'));
-    await sh('a', `robonet service run db --volume data -- sh -c 'uname -n >>data/starts; sync data/starts; sleep 9999'`);
+    await sh(
+      'a',
+      `robonet service run db --volume data -- sh -c 'uname -n >>data/starts; sync data/starts; sleep 9999'`,
+    );
     await adopt(lan.host('a'), [lan.host('b')]);
     await sh('a', 'robonet node verify b');
     await waitForMembers(lan.host('a'), ['a', 'b']);
@@ -42,7 +47,10 @@ test('the survivor takes over with one command, and the former holder never star
   await lan.host('b').replug();
   await statusSays('a', 'b reports that its volumes were taken over');
   expect([await starts('a'), await starts('b')]).toEqual(['a', 'a b']);
-  await sh('a', 'robonet voters follow b --confirm "$(robonet voters follow b --dry-run | sed -n "s/^plan \\(.*\\): .*/\\1/p")"');
+  await sh(
+    'a',
+    'robonet voters follow b --confirm "$(robonet voters follow b --dry-run | sed -n "s/^plan \\(.*\\): .*/\\1/p")"',
+  );
   await hasCopy('b');
 }, 600_000);
 

@@ -36,18 +36,30 @@ export function seal(name: string, value: string, readers: readonly Reader[]): E
 }
 
 /** Undefined if the key is not a reader's. Throws if the envelope was altered or belongs to another name. */
-export function unseal(
+export function unseal(name: string, sealed: Envelope, privateKey: KeyObject): string | undefined {
+  const dataKey = dataKeyOf(name, sealed, privateKey);
+  return dataKey && decrypt(dataKey, sealed.ciphertext).toString();
+}
+
+/** The same ciphertext for another reader, under a new ephemeral key. Undefined if `privateKey` is not a reader's. */
+export function rewrap(
   name: string,
-  { ephemeralKey, ciphertext, readers }: Envelope,
+  sealed: Envelope,
   privateKey: KeyObject,
-): string | undefined {
+  { aid, key }: Reader,
+): Envelope | undefined {
+  const dataKey = dataKeyOf(name, sealed, privateKey);
+  if (dataKey === undefined) return undefined;
+  const ephemeral = generateKeyPairSync('x25519').privateKey;
+  const ephemeralKey = publicKeyOf(ephemeral);
+  const wrappedKey = encrypt(wrappingKey(ephemeral, key, ephemeralKey + key, name), dataKey);
+  return { ephemeralKey, ciphertext: sealed.ciphertext, readers: [{ aid, key, wrappedKey }] };
+}
+
+function dataKeyOf(name: string, { ephemeralKey, readers }: Envelope, privateKey: KeyObject): Buffer | undefined {
   const own = publicKeyOf(privateKey);
   const reader = readers.find(({ key }) => key === own);
-  if (reader === undefined) return undefined;
-  return decrypt(
-    decrypt(wrappingKey(privateKey, ephemeralKey, ephemeralKey + own, name), reader.wrappedKey),
-    ciphertext,
-  ).toString();
+  return reader && decrypt(wrappingKey(privateKey, ephemeralKey, ephemeralKey + own, name), reader.wrappedKey);
 }
 
 function wrappingKey(privateKey: KeyObject, otherKey: string, salt: string, name: string): Buffer {

@@ -119,6 +119,8 @@ export const contract = {
 } as const satisfies Contract;
 
 export interface Images {
+  /** Installs Podman and btrfs-progs on this node. Call it only from an approved operation. */
+  setUp(): Promise<string>;
   /** Fetches the image into the mesh if it is not there. With `dryRun`, only asks the registry. */
   pin(image: string, dryRun: boolean): Promise<ImagePin>;
   /** Who gave this digest that name without an admin's key. */

@@ -69,15 +69,9 @@ export function start(platform: Platform): Service<'images'> {
         return removed;
       },
     },
-    operations: {
-      'images.setup': async () => {
-        const wasThere = containerSkills().includes(CONTAINERS_SKILL) && missingSupport() === null;
-        if (!wasThere) await (await platform.workloads.containers()).install();
-        platform.announce({ skills: containerSkills() });
-        return wasThere ? 'Podman was already installed' : 'Podman is installed';
-      },
-    },
+    operations: { 'images.setup': () => setUp(platform) },
     provides: {
+      setUp: () => setUp(platform),
       pin: async (image, dryRun) => {
         if (dryRun) return library.resolve(image, {}, platform.signal);
         const pin = (await Array.fromAsync(library.pull(image, {}, platform.signal))).at(-1)?.pin;
@@ -97,4 +91,11 @@ export function start(platform: Platform): Service<'images'> {
 /** A lost quorum is already in the list of problems. */
 function ignoreLostQuorum(error: unknown): void {
   if (!isFault(error, STORE_ERRORS.unavailable)) throw error;
+}
+
+async function setUp(platform: Platform): Promise<string> {
+  const wasThere = containerSkills().includes(CONTAINERS_SKILL) && missingSupport() === null;
+  if (!wasThere) await (await platform.workloads.containers()).install();
+  platform.announce({ skills: containerSkills() });
+  return wasThere ? 'Podman was already installed' : 'Podman is installed';
 }

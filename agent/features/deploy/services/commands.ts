@@ -1,6 +1,13 @@
 /** The service commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, noSuitableNode, notApproved, parseCount } from '#agent/cli/options.ts';
+import {
+  agentSilent,
+  nodeArgument,
+  operationOptions,
+  noSuitableNode,
+  notApproved,
+  parseCount,
+} from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
 import { publishOptions } from '#agent/lib/ingress/publish-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
@@ -180,5 +187,22 @@ export const commands: readonly CommandGroup[] = [
   {
     topic: 'Run work',
     commands: [{ name: 'service', summary: 'keep a command running, and move it when its node fails', verbs }],
+  },
+  {
+    parent: 'node',
+    commands: [
+      {
+        name: 'prepare',
+        summary: 'give a new node the packages, secrets and certificates that the services need',
+        arguments: [nodeArgument],
+        options: [
+          { flags: '--apps-only', text: "install nothing, and share only apps' private values and certificates" },
+          ...operationOptions,
+        ],
+        examples: [['robonet node prepare attic-pi', 'lists what it lacks, and takes one approval']],
+        exits: [[EXIT.badInput, 'no such node'], agentSilent, notApproved],
+        run: async (invocation, context) => (await import('./prepare-command.ts')).prepareNode(invocation, context),
+      },
+    ],
   },
 ];

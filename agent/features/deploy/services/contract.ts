@@ -138,7 +138,22 @@ const logQuery = {
   lines: z.int().min(1).max(LIMITS.logLinesMax).default(100),
 };
 
+export const nodeNeeds = z.object({
+  node: z.string(),
+  name: z.string(),
+  packages: z.boolean().describe('it lacks Podman or btrfs-progs'),
+  secrets: z.array(z.object({ name: z.string(), from: z.string().nullable().describe('an online reader') })),
+});
+export type NodeNeeds = z.infer<typeof nodeNeeds>;
+
 export const contract = {
+  operations: {
+    'services.prepare-node': {
+      summary: 'Install packages on a node, and let it read secrets.',
+      risk: 'policy',
+      input: nodeNeeds.extend({ secrets: z.array(z.string()) }),
+    },
+  },
   api: {
     'services.apply': {
       summary:
@@ -188,6 +203,13 @@ export const contract = {
       risk: 'read',
       input: named.partial(),
       output: z.array(historyEntry),
+    },
+    'services.node-needs': {
+      summary: 'The packages and secrets that a node lacks to run the existing services.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, appsOnly: z.boolean().default(false) }),
+      output: nodeNeeds,
     },
     'services.dismiss': {
       summary: 'Stop reporting the data that a service left on a node. Deletes nothing.',
@@ -318,6 +340,7 @@ export const contract = {
       'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
+    NODE_UNPREPARED: 'a node lacks the private values or the certificate of an app that it may run',
     OUT_OF_MEMORY: 'the kernel has killed a container or another process for lack of memory',
     SERVICE_FAILING:
       'a replica on this node cannot start, has exited, fails its health check, or fails again and again',

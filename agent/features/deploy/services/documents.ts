@@ -1,7 +1,7 @@
 /** What the service commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { historyEntry, nodeLogLine, serviceView } from './contract.ts';
+import { historyEntry, nodeLogLine, nodeNeeds, serviceView } from './contract.ts';
 
 export const documents = {
   'service-status': documentOf('service-status', serviceView.shape).describe(
@@ -12,6 +12,7 @@ export const documents = {
   'service-dismiss': documentOf('service-dismiss', { name: z.string(), node: z.string(), path: z.string() }).describe(
     '`service dismiss`',
   ),
+  'node-prepared': documentOf('node-prepared', nodeNeeds.shape).describe('`node prepare`'),
   'service-log': documentOf('service-log', nodeLogLine.shape).describe('`service logs`, one for each line'),
   'service-stop': documentOf('service-stop', {
     name: z.string(),

@@ -123,7 +123,9 @@ export class Nodes {
     return eligibility(node, {
       on,
       needs,
-      prohibitions: missing.map((name) => `has no secret ${name}; see \`robonet secret set\``),
+      prohibitions: missing.map(
+        (name) => `has no secret ${name}; see \`robonet secret set\` or \`robonet node prepare ${node.name}\``,
+      ),
     });
   }
 

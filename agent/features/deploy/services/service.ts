@@ -27,6 +27,7 @@ import { listHistory, listServices } from './views.ts';
 import { VolumeLink } from './volume-link.ts';
 import { availabilityOf } from './availability.ts';
 import { MemoryKills } from './memory-kills.ts';
+import { Preparation } from './preparation.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -68,6 +69,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     folders.publish(local.report()).catch(ignoreLostQuorum),
   );
   platform.loop('loading images for failover', { every: LIMITS.preloadMs }, () => preloadImages(parts));
+  const preparation = new Preparation(parts, secrets);
   const kills = new MemoryKills();
   platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () => kills.check());
   void health.loop("resuming this node's services").run(() => local.resume());
@@ -129,6 +131,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.await-stop': async ({ name, nodes: hosts }, { signal }) => ({
         unconfirmed: await registry.awaitStop(name, hosts, signal),
       }),
+      'services.node-needs': ({ node, appsOnly }) => preparation.needsOf(members.find(node), appsOnly),
       'services.dismiss': async ({ name, node, dryRun }) => ({ path: await dismiss(parts, name, node, dryRun) }),
       'services.revert-node': (input, { principal }) => changes.revert(input, principal),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
@@ -161,9 +164,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     drain: async (node) => [...holdingsOn(parts, node, await foldersOn(node)), ...(await handover.holdings(node))],
     problems: () => [
       ...problems.list(local.report()),
+      ...preparation.problems(),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
     ],
     metrics: () => samples(local.report()),
+    operations: { 'services.prepare-node': (input) => preparation.perform(input) },
     availability: () => availabilityOf(parts),
     overview: () => overviewOf(records.all().length),
     stop: async () => {

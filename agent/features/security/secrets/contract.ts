@@ -14,6 +14,7 @@ export const secretView = z.strictObject({
   name: z.string(),
   setAt: z.number().describe('milliseconds since 1970'),
   nodes: z.array(z.string()).describe('the nodes that can read it'),
+  sharedWith: z.array(z.string()).optional().describe('further nodes that can read its present value'),
   dependants: z.array(z.string()).describe('what has read it, and on which node'),
 });
 export type SecretView = z.infer<typeof secretView>;
@@ -82,6 +83,8 @@ export interface Secrets {
   read(name: string, dependant: string, options?: { readonly allowStale?: boolean }): Promise<string>;
   /** Identities of the nodes that can read it; empty if it does not exist. */
   readers(name: string): readonly string[];
+  /** Lets another node read the present value. Call it on a reader, and only from an approved operation. */
+  share(name: string, node: string): Promise<void>;
 }
 
 declare module '#agent/platform/contract/contract.ts' {

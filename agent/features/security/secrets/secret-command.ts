@@ -44,10 +44,10 @@ export async function set(invocation: Invocation, context: VerbContext): Promise
 export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const secrets = await clientFor(invocation).call('secrets.list', {}, { signal });
   output.document('secrets', { secrets });
-  const rows = secrets.map(({ name, setAt, nodes, dependants }) => [
+  const rows = secrets.map(({ name, setAt, nodes, sharedWith = [], dependants }) => [
     name,
     formatRelative(setAt, systemClock.wall()),
-    nodes.join(', '),
+    [...nodes, ...sharedWith].join(', '),
     printable(dependants.join(', ')) || '-',
   ]);
   if (rows.length === 0) output.line('No secrets. Store one with `robonet secret set NAME --on NODE`.');

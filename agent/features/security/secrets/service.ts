@@ -14,16 +14,23 @@ import { errors } from './errors.ts';
 import { publicKeyOf, unseal } from '#agent/lib/secrets/envelope.ts';
 import { Masks } from './masks.ts';
 import { collectReaders } from './readers.ts';
+import { Shares } from './shares.ts';
 
 const usesPrefix = (aid: string, name: string): string => `nodes/${aid}/${name}/`;
 
 export function start(platform: Platform): Service<'secrets'> {
   const { store, members, clock, redactor, log } = platform;
   const secrets = store.at('approved/', envelope.extend({ setAt: z.number() }));
-  const readers = (name: string): readonly string[] =>
+  const shares = new Shares(platform);
+  const approvedReaders = (name: string): readonly string[] =>
     secrets.local.get(name)?.value.readers.map(({ aid }) => aid) ?? [];
+  const sharedWith = (name: string): readonly string[] => {
+    const entry = secrets.local.get(name);
+    return entry === undefined ? [] : shares.nodesOf(name, entry.value);
+  };
+  const readers = (name: string): readonly string[] => [...approvedReaders(name), ...sharedWith(name)];
   const readingMembers = (name: string): ReturnType<typeof members.list> =>
-    members.list().filter(({ aid }) => readers(name).includes(aid));
+    members.list().filter(({ aid }) => approvedReaders(name).includes(aid));
   const dependants = (name: string): readonly string[] =>
     members.list().flatMap((member) => {
       const prefix = usesPrefix(member.aid, name);
@@ -37,8 +44,10 @@ export function start(platform: Platform): Service<'secrets'> {
 
   const masks = new Masks(platform, () => nodeKey(platform.state));
   const masking = platform.health.loop('masking secrets');
-  const mask = (): void => void masking.run(() => masks.update(secrets.local.list('').entries));
-  const unsubscribe = secrets.onChange('', mask);
+  const ownEnvelopes = (): Parameters<Masks['update']>[0] =>
+    secrets.local.list('').entries.map(({ key, value }) => ({ key, value: shares.ownEnvelope(key, value) }));
+  const mask = (): void => void masking.run(() => masks.update(ownEnvelopes()));
+  const unsubscribe = store.onChange('', mask);
   mask();
 
   const read: Secrets['read'] = async (name, dependant, { allowStale = false } = {}) => {
@@ -46,7 +55,9 @@ export function start(platform: Platform): Service<'secrets'> {
     if (entry === undefined)
       throw new Fault(errors['RN-SECRET-001'], `${dependant} needs the secret ${name}, which was revoked or never set`);
     const self = members.self();
-    const value = readers(name).includes(self.aid) ? unseal(name, entry.value, nodeKey(platform.state)) : undefined;
+    const value = readers(name).includes(self.aid)
+      ? unseal(name, shares.ownEnvelope(name, entry.value), nodeKey(platform.state))
+      : undefined;
     if (value === undefined)
       throw new Fault(
         errors['RN-SECRET-002'],
@@ -61,8 +72,13 @@ export function start(platform: Platform): Service<'secrets'> {
     return value;
   };
 
+  const share: Secrets['share'] = async (name, node) => {
+    const entry = await secrets.get(name);
+    if (entry !== undefined) await shares.add(name, entry.value, node, nodeKey(platform.state));
+  };
+
   return {
-    provides: { read, readers },
+    provides: { read, share, readers },
     stop: unsubscribe,
     problems: () =>
       secrets.local.list('').entries.flatMap(({ key }): Problem[] => {
@@ -96,11 +112,14 @@ export function start(platform: Platform): Service<'secrets'> {
           nodes: readingMembers(key)
             .map(({ name }) => name)
             .sort(),
+          ...(sharedWith(key).length > 0 && {
+            sharedWith: sharedWith(key).flatMap((aid) => members.get(aid)?.name ?? []),
+          }),
           dependants: dependants(key),
         })),
       'secrets.readers': async ({ name, nodes: named, all }) => {
         const known = (await secrets.list('')).entries.flatMap(({ value }) => value.readers);
-        const ids = named.length > 0 ? named.map((reference) => members.find(reference).aid) : readers(name);
+        const ids = named.length > 0 ? named.map((reference) => members.find(reference).aid) : approvedReaders(name);
         const nodes = members.list().filter(({ aid }) => all || ids.includes(aid) || members.list().length === 1);
         if (nodes.length === 0)
           throw new Fault('RN-CLI-001', `say which nodes need ${name}`, {

@@ -284,6 +284,20 @@ export const commands: readonly CommandGroup[] = [
         ],
         run: async (invocation, context) => (await import('./drain-command.ts')).drainNode(invocation, context),
       },
+      {
+        name: 'retire',
+        summary: 'drain a node, and remove it from the mesh',
+        description: 'Refused if the node has data that cannot move. If it is interrupted, run it again.',
+        arguments: [nodeArgument],
+        options: [{ flags: '-y, --yes', text: 'do not ask for confirmation' }, dryRunOption],
+        examples: [['robonet node retire attic-pi', 'ends when it is safe to unplug']],
+        exits: [
+          [EXIT.badInput, 'no such node'],
+          [EXIT.unavailable, 'the node is unreachable, or the agent is not running'],
+          refused,
+        ],
+        run: async (invocation, context) => (await import('./drain-command.ts')).retireNode(invocation, context),
+      },
     ],
   },
 ];

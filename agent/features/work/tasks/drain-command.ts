@@ -17,6 +17,9 @@ import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { DrainView } from './contract.ts';
 import { storedWords } from './drain-account.ts';
+import { clientOfOtherMember } from '#agent/cli/other-member.ts';
+import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
+import { confirm } from '#agent/lib/approvals/run-operation.ts';
 
 const POLL_MS = 300;
 /** How long a node may take to start draining. */
@@ -74,6 +77,43 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   output.line(`${name} went offline before it was safe to unplug. Affected:`, ...heldLines(view));
   output.note('Power it on again to resume the drain. Tasks that were running on it have ended.');
   return EXIT.failed;
+}
+
+/** `node retire`: a drain, then the removal from the mesh, unless that would leave data behind. */
+export async function retireNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const client = await clientOfOtherMember(invocation, signal);
+  const node = findNode(await client.call('status', {}, { signal }), invocation.argument(0) ?? '');
+  const name = printable(node.name);
+  if (node.self) throw new Fault('RN-CLI-001', 'a node cannot retire itself', { next: 'Run this on another node.' });
+  checkReachable(node);
+  requireNoData(name, await holdingsOn(client, node, signal));
+  const what = `move the services, data and vote of ${name} to other nodes, and remove it from the mesh for good`;
+  if (invocation.flag('dryRun'))
+    return dryRun(client, { kind: 'act', operation: 'drain', targets: [node.aid] }, context, what);
+  output.note(`About to ${what}.`);
+  if (!invocation.flag('yes')) await confirm(signal);
+  const { stage } = await client.call('drain-view', { node: node.aid }, { signal });
+  if (stage === 'in-service') await begin(client, node, context);
+  if ((await settled(client, node, context)).stage !== 'done')
+    throw new Fault('RN-MESH-023', `${name} went offline before it was drained`, {
+      next: 'Power it on, and run this again.',
+    });
+  requireNoData(name, await holdingsOn(client, node, signal));
+  const dependants = await dependantsOf(client, { node: node.aid }, context);
+  output.document('node', await approved(client, await client.call('forget', { node: node.aid }), context));
+  output.line(`${name} is no longer a member, and is safe to unplug. Its disks were not erased.`);
+  noteDependants(dependants, context);
+  return undefined;
+}
+
+function requireNoData(name: string, holdings: readonly Holding[]): void {
+  const staying = holdings.filter(({ folder }) => folder !== undefined).map(({ text }) => text);
+  if (staying.length === 0) return;
+  throw new Fault('RN-MESH-072', printable(`${name} has data that cannot move: ${staying.join('; ')}`), {
+    effect: 'It is still a member.',
+    next: `Let another node take it with \`robonet node prepare NODE\`, or copy it. \`robonet node forget ${name}\` leaves it behind.`,
+  });
 }
 
 function wouldDo(holdings: readonly Holding[], node: string): readonly string[] {

@@ -19,6 +19,7 @@ import { confinementHere } from '#agent/platform/sandbox/this-machine.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
+import { overlayFindings, wifiFindings } from './system.ts';
 
 const PROBE_MS = 2_500;
 const REACH_MS = 3_000;
@@ -71,7 +72,12 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
   const board =
     inputs.board === undefined
       ? []
-      : [...sensorFindings(inputs.board.facts), ...seedFindings(seedReport(inputs.board.runDirectory))];
+      : [
+          ...sensorFindings(inputs.board.facts),
+          ...overlayFindings(inputs.board.facts),
+          ...(await wifiFindings(inputs.board.facts)),
+          ...seedFindings(seedReport(inputs.board.runDirectory)),
+        ];
   return { findings: [...findings, ...commands, ...board], tookMs: Math.round(systemClock.mono() - began) };
 }
 

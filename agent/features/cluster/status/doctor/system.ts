@@ -1,0 +1,59 @@
+/** Settings of Raspberry Pi OS that make a node unreliable. */
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { outputOf } from '#agent/platform/sandbox/execution.ts';
+import type { Finding } from './report.ts';
+
+/** raspi-config uses the package overlayroot since Bookworm, and its own `boot=overlay` before. A container's overlay is on a disk. */
+export function overlayFindings(facts: FactsRoot): readonly Finding[] {
+  const mounts = (facts.text('/proc/self/mounts') ?? '').split('\n').map((line) => line.split(' '));
+  const mountOf = (path: string): readonly string[] | undefined =>
+    mounts
+      .filter(([, point = '']) => point === '/' || `${path}/`.startsWith(`${point}/`))
+      .sort(([, a = ''], [, b = '']) => a.length - b.length)
+      .at(-1);
+  const [, , type, options = ''] = mountOf('/') ?? [];
+  const [, upper = '/'] = /upperdir=([^,]+)/.exec(options) ?? [];
+  const [, upperPoint = '', upperType] = mountOf(upper) ?? [];
+  const isInMemory = upperType === 'tmpfs' && !/^\/(?:run|tmp)\b/.test(upperPoint);
+  const isRequested = /\b(?:overlayroot=tmpfs|boot=overlay)/.test(facts.text('/proc/cmdline') ?? '');
+  if (type !== 'overlay' || !(isInMemory || isRequested)) return [];
+  const losesState = mountOf(facts.statePath)?.[2] === 'overlay';
+  const lost = losesState ? "this node's state, images and volumes" : 'updates, settings and images';
+  return [
+    {
+      check: 'overlay',
+      subject: '/',
+      level: losesState ? 'critical' : 'warning',
+      text: `the root file system is an overlay in memory, so a reboot forgets every change, including ${lost}`,
+      next: 'Back up the data. Then turn off Overlay File System in `sudo raspi-config`, under Performance Options, and reboot.',
+    },
+  ];
+}
+
+const askIw = async (name: string): Promise<string> =>
+  (await outputOf(['iw', 'dev', name, 'get', 'power_save']).catch(() => ({ stdout: '' }))).stdout;
+
+export async function wifiFindings(facts: FactsRoot, powerSaveOf = askIw): Promise<readonly Finding[]> {
+  const isActiveWifi = (name: string): boolean =>
+    facts.exists(`/sys/class/net/${name}/wireless`) && facts.text(`/sys/class/net/${name}/operstate`) === 'up';
+  const examine = async (subject: string): Promise<Finding> => {
+    const [, state] = /Power save: (on|off)/.exec(await powerSaveOf(subject)) ?? [];
+    const finding = { check: 'wifi', subject };
+    if (state === 'off')
+      return { ...finding, level: 'ok', text: `Wi-Fi power saving is off on ${subject}`, next: null };
+    if (state === undefined)
+      return {
+        ...finding,
+        level: 'notice',
+        text: `Wi-Fi power saving may be on for ${subject}`,
+        next: 'Install the package iw to check it.',
+      };
+    return {
+      ...finding,
+      level: 'warning',
+      text: `Wi-Fi power saving is on for ${subject}, which delays packets, and can hide names and cause failovers`,
+      next: 'Run `sudo nmcli connection modify NAME wifi.powersave 2` with the name from `nmcli connection`, and reconnect.',
+    };
+  };
+  return Promise.all(facts.list('/sys/class/net').filter(isActiveWifi).map(examine));
+}

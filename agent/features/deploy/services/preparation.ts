@@ -1,0 +1,78 @@
+/** What a node lacks to take over the existing services, and the approved operation that supplies it. */
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { certificateSecret } from '#agent/lib/ingress/publication.ts';
+import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import type { Problem } from '#agent/platform/feature.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { NodeNeeds } from './contract.ts';
+import { isSelected } from './nodes.ts';
+import type { Parts } from './parts.ts';
+import { hasVolumes } from './volume-link.ts';
+
+export class Preparation {
+  readonly #parts: Parts;
+  readonly #secrets: Secrets;
+
+  constructor(parts: Parts, secrets: Secrets) {
+    this.#parts = parts;
+    this.#secrets = secrets;
+  }
+
+  /** `appsOnly` leaves out packages, and the secrets whose readers a person has chosen. */
+  needsOf(node: NodeView, appsOnly: boolean): NodeNeeds {
+    const { records, nodes } = this.#parts;
+    const skills = node.capabilities?.skills ?? [];
+    const wanted = new Set<string>();
+    let packages = false;
+    for (const {
+      key: name,
+      value: { spec },
+    } of records.all()) {
+      const lacksPodman = spec.containers !== undefined && !skills.includes(CONTAINERS_SKILL);
+      if (!isSelected(node, spec) || (appsOnly && (lacksPodman || spec.containers === undefined))) continue;
+      packages ||= !appsOnly && (lacksPodman || (hasVolumes(spec) && !skills.includes(REPLICATION_SKILL)));
+      // A rollback needs the values of the earlier version.
+      const versions = [spec, ...Object.values(records.placementOf(name).versions)];
+      for (const secret of versions.flatMap(({ secrets }) => Object.values(secrets)))
+        if (!appsOnly || secret.startsWith(`app.${name}.`)) wanted.add(secret);
+      if (spec.publish !== undefined) wanted.add(certificateSecret(spec.publish.name ?? name));
+    }
+    const secrets = [...wanted].flatMap((name) => {
+      const readers = this.#secrets.readers(name);
+      const from = readers.find((aid) => nodes.isOnline(aid) && nodes.find(aid)?.access?.rights.work !== false) ?? null;
+      return readers.length === 0 || readers.includes(node.aid) ? [] : [{ name, from }];
+    });
+    return { node: node.aid, name: node.name, packages, secrets };
+  }
+
+  /** Runs on the new node, and on a reader of each secret. */
+  async perform(input: {
+    readonly node: string;
+    readonly name: string;
+    readonly packages: boolean;
+    readonly secrets: readonly string[];
+  }): Promise<string> {
+    const { platform } = this.#parts;
+    const self = platform.members.self().aid;
+    // The approver has read the name.
+    if (platform.members.get(input.node)?.name !== input.name)
+      throw new Error(`${input.node} is not the member ${input.name}`);
+    if (input.node === self) return input.packages ? (await platform.use('images')).setUp() : '';
+    const readable = input.secrets.filter((name) => this.#secrets.readers(name).includes(self));
+    for (const name of readable) await this.#secrets.share(name, input.node);
+    return `shared ${readable.join(', ')}`;
+  }
+
+  problems(): readonly Problem[] {
+    const self = this.#parts.platform.members.self();
+    const isMeantToHost =
+      self.access?.admission === 'verified' &&
+      self.capabilities?.sleeps !== true &&
+      this.#parts.platform.settings.tasks;
+    const names = isMeantToHost ? this.needsOf(self, true).secrets.map(({ name }) => name) : [];
+    if (names.length === 0) return [];
+    const text = `it cannot take over every app, because it cannot read ${names.join(', ')}`;
+    return [{ code: 'NODE_UNPREPARED', severity: 'notice', text, next: `robonet node prepare ${self.name}` }];
+  }
+}

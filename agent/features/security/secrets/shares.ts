@@ -1,0 +1,55 @@
+/**
+ * Further readers of a secret's present value. A share wraps the key of the approved ciphertext, so it cannot change the
+ * value. Any trusted member can write one, so shares never choose the readers of the next value.
+ */
+import type { KeyObject } from 'node:crypto';
+import type * as z from 'zod';
+import { rewrap } from '#agent/lib/secrets/envelope.ts';
+import { envelope, type Envelope, key } from '#agent/lib/secrets/schemas.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errors } from './errors.ts';
+import { collectReaders } from './readers.ts';
+
+/** `of` is the ephemeral key of the approved envelope, which is new for each value. */
+const share = envelope.pick({ ephemeralKey: true, readers: true }).extend({ of: key });
+
+export class Shares {
+  readonly #platform: Platform;
+  /** By `NAME/NODE`. */
+  readonly #shares: FeatureStore<z.infer<typeof share>>;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#shares = platform.store.at('trusted/shares/', share);
+  }
+
+  nodesOf(name: string, approved: Envelope): readonly string[] {
+    const { entries } = this.#shares.local.list(`${name}/`);
+    return entries
+      .filter(({ value }) => value.of === approved.ephemeralKey)
+      .map((entry) => entry.key.slice(name.length + 1));
+  }
+
+  /** The approved envelope, unless this node has only a share of it. */
+  ownEnvelope(name: string, approved: Envelope): Envelope {
+    const self = this.#platform.members.self().aid;
+    const own = this.#shares.local.get(`${name}/${self}`)?.value;
+    if (own?.of !== approved.ephemeralKey || approved.readers.some(({ aid }) => aid === self)) return approved;
+    return { ephemeralKey: own.ephemeralKey, readers: own.readers, ciphertext: approved.ciphertext };
+  }
+
+  async add(name: string, approved: Envelope, node: string, privateKey: KeyObject): Promise<void> {
+    const { members } = this.#platform;
+    const [reader] = await collectReaders(this.#platform, { nodes: [members.find(node)], areNamed: true, known: [] });
+    const shared = reader && rewrap(name, this.ownEnvelope(name, approved), privateKey, reader);
+    if (shared === undefined)
+      throw new Fault(errors['RN-SECRET-002'], `${members.self().name} cannot read the secret ${name}`);
+    await this.#shares.put(`${name}/${node}`, {
+      of: approved.ephemeralKey,
+      ephemeralKey: shared.ephemeralKey,
+      readers: shared.readers,
+    });
+  }
+}

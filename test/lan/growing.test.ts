@@ -1,0 +1,111 @@
+import { expect, test } from 'vitest';
+import { CONVERT } from '#agent/features/deploy/volumes/pool-format.ts';
+import { waitFor } from './lab/wait-for.ts';
+import { tinyImage } from './stage/container-image.ts';
+import { useLan } from './stage/lan.ts';
+import { laptopPrograms } from './stage/programs.ts';
+
+const sh = async (script, host = 'laptop', stdin?) =>
+  (await lan.host(host).check(['bash', '-ec', script], { timeoutMs: 300_000, stdin })).trim();
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 180_000, everyMs: 2_000, evidence: lan.evidence }, () =>
+    sh(script, host).then(() => true),
+  );
+const statusSays = (text) => eventually(`s=$(robonet status || :); echo "$s" >&2; grep -q '${text}' <<<"$s"`);
+const provision = (names, options = '') =>
+  sh(
+    `provision ${names.map((name) => `admin@${lan.host(name).address}`).join(' ')} ${options} --accept-new --yes 2>&1`,
+  );
+const starts = () => sh('robonet volume export notes/data - | tar xO ./starts | xargs');
+
+const APP = `services:
+  web:
+    image: localhost/tiny:1
+    restart: always
+    mem_limit: 32m
+    environment: {WORD: "\${WORD}"}
+    command: [sh, -c, 'echo $$WORD >>/data/starts; sleep 9999']
+    volumes: [data:/data]
+volumes: {data: }
+`;
+
+const lan = useLan(
+  () => [
+    { name: 'laptop', ownsKey: true, programs: laptopPrograms() },
+    ...['a', 'b', 'c'].map((name) => ({ name, kind: 'full' })),
+  ],
+  async () => {
+    await provision(['a'], '--found home');
+    await sh('robonet image push -', 'laptop', await tinyImage({ name: 'localhost/tiny:1', text: '' }));
+  },
+);
+
+test('new nodes can take over an app with private values after `provision` alone', async () => {
+  await sh(
+    'mkdir /srv/notes; cd /srv/notes; cat >compose.yaml; echo WORD=hush >.env; robonet app up --yes',
+    'laptop',
+    APP,
+  );
+  await statusSays('notes stops if a fails: no other node is online');
+  expect(await provision(['b', 'c'])).toContain('b can now read app.notes.');
+  await statusSays('notes survives the failure of any one node');
+}, 600_000);
+
+test('an agent that waits 25 s for its disk keeps its lease', async () => {
+  // A write to a frozen file system sleeps as it does on a busy one.
+  await sh(
+    `truncate -s 1G /srv/state.img; mkfs.btrfs -q /srv/state.img; mount -o loop /srv/state.img /mnt; systemctl stop robonet
+    tar c -C /var/lib/robonet --exclude=./features/volumes/data . | tar x -C /mnt; mkdir /mnt/features/volumes/data
+    mount --make-private /mnt; mount --bind /var/lib/robonet/features/volumes/data /mnt/features/volumes/data
+    mount --rbind /mnt /var/lib/robonet; systemctl start robonet`,
+    'a',
+  );
+  await statusSays('notes survives the failure of any one node');
+  const before = await starts();
+  const stall = `sleep 12; fsfreeze -f /mnt; trap 'fsfreeze -u /mnt' EXIT; timeout 5 robonet kv put a 1 >/dev/null 2>&1 &
+    sleep 25; cut -d' ' -f3 /proc/$(systemctl show --value -p MainPID robonet)/stat`;
+  expect(await sh(stall, 'a')).toBe('D');
+  await statusSays('notes survives the failure of any one node');
+  await sh('sleep 12');
+  expect(await starts()).toBe(before);
+  expect(await sh('robonet events --limit 200', 'a')).not.toContain('was killed');
+}, 600_000);
+
+test('`status` names a container that ran out of memory', async () => {
+  await sh('robonet app exec notes web -- busybox dd if=/dev/zero of=/dev/null bs=100M count=1 || :');
+  await statusSays('container web of notes ran out of memory');
+}, 300_000);
+
+test('one command retires the first node', async () => {
+  const before = await starts();
+  expect(await sh('robonet node retire a --yes')).toContain('a is no longer a member');
+  await eventually('robonet app list --check');
+  expect(await starts()).toBe(`${before} hush`);
+}, 600_000);
+
+test('a reinstalled node offers the volumes on its old disk, also from a converted pool, and they get standbys', async () => {
+  const before = await starts();
+  const { holder } = JSON.parse(await sh('robonet volume show notes --json')).volumes[0];
+  const old = '/mnt/robonet/0123456789ab/volumes/data';
+  await sh('robonet app down notes');
+  await sh(
+    `truncate -s 2G /srv/usb.img; mkfs.btrfs -q /srv/usb.img; mount -o loop /srv/usb.img /mnt; mkdir -p ${old}
+    pool=/run/robonet-volumes/pool; fsfreeze -f $pool; cp --sparse=always /var/lib/robonet/features/volumes/data/pool.img /srv; fsfreeze -u $pool
+    btrfstune -f -m /srv/pool.img; mount -o loop /srv/pool.img /media; mv /media/notes.* /media/wiki.0123456789ab; umount /media`,
+    holder,
+  );
+  // This kernel mounts no larger sectors, so the script is told that 4 KiB is too large.
+  await sh(
+    'before=$(stat -c %i /srv/pool.img); sh -euc "$(cat)" sh /srv/pool.img /run/convert/pool; test $(stat -c %i /srv/pool.img) != $before',
+    holder,
+    CONVERT.replace('-gt 4096', '-gt 0'),
+  );
+  await sh(`mv /srv/pool.img ${old}`, holder);
+  await statusSays(`robonet volume recover --on ${holder}`);
+  await expect(sh('robonet volume recover', holder === 'b' ? 'c' : 'b')).rejects.toThrow(
+    /only an admin|has no volumes/,
+  );
+  await sh(`robonet volume recover --on ${holder}`);
+  expect(await sh('robonet volume export wiki/data - | tar xO ./starts | xargs')).toBe(before);
+  await eventually('robonet volume list | grep "wiki/data .* old"');
+}, 600_000);
