@@ -10,6 +10,7 @@ declare module '#core/node/command-line/invocation.ts' {
     allowShrink: true;
     alone: true;
     anomalies: true;
+    appsOnly: true;
     builtIn: true;
     check: true;
     cleanup: true;

@@ -93,6 +93,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   kv: async (options) => (await import('./decisions/run.ts')).runWrites(options),
   decisions: async (options) => (await import('./decisions/run.ts')).runFailover(options),
   'idle-app': async (options) => (await import('./idle-app/run.ts')).run(options),
+  pressure: async (options) => (await import('./pressure/run.ts')).run(options),
   soak: async (options) => (await import('./soak/run.ts')).run(options),
 };
 

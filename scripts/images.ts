@@ -1,6 +1,6 @@
 /**
  * `npm run test:images`: builds both images with the product's own command and starts them in virtual computers on the virtual LAN; the container, too.
- * What takes long is kept: the Debian systems in `~/.cache/robonet/images`, the executables in `dist/`. `--only arm64,bios,uefi,container,debian` takes some.
+ * What takes long is kept: the Debian systems in `~/.cache/robonet/images`, the executables in `dist/`. `--only arm64,bios,uefi,container,debian,apps` takes some.
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -8,10 +8,11 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { CONTAINER_ARCHITECTURES, containerBase } from '#test/images/container-base.ts';
 import { machineTree } from '#test/lan/lab/base-tree.ts';
+import { prepareAppMesh } from '#test/images/app-mesh.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist', 'images');
-const kinds = ['arm64', 'bios', 'uefi', 'container', 'debian'] as const;
+const kinds = ['arm64', 'bios', 'uefi', 'container', 'debian', 'apps'] as const;
 
 async function run(what: string, program: string, words: readonly string[]): Promise<void> {
   const startedAt = performance.now();
@@ -49,13 +50,14 @@ async function main(): Promise<void> {
   const provision = join(root, 'dist', `provision-linux-${process.arch}`);
   const recipes = [
     ...(chosen.includes('arm64') ? ['raspberry-pi'] : []),
-    ...(chosen.some((kind) => kind !== 'container' && kind !== 'debian') ? ['mini-pc'] : []),
+    ...(chosen.some((kind) => ['arm64', 'bios', 'uefi'].includes(kind)) ? ['mini-pc'] : []),
   ];
   for (const recipe of recipes)
     await run(`image ${recipe}`, provision, ['image', recipe, '--no-pack', '--out', output]);
   if (chosen.includes('container'))
     for (const [architecture] of CONTAINER_ARCHITECTURES) await containerBase(architecture);
   if (chosen.includes('debian')) await machineTree();
+  if (chosen.includes('apps')) await prepareAppMesh();
   const lab = [
     join(root, 'scripts/lab-shell.ts'),
     '--',

@@ -7,6 +7,7 @@ declare module '#core/node/command-line/invocation.ts' {
     askPassword: true;
     askSudoPassword: true;
     color: true;
+    configureHost: true;
     dryRun: true;
     escrow: true;
     fixedDisk: true;
@@ -16,7 +17,6 @@ declare module '#core/node/command-line/invocation.ts' {
     onlyPc: true;
     pack: true;
     podman: true;
-    configureHost: true;
     quiet: true;
     replace: true;
     scan: true;

@@ -1,10 +1,11 @@
-/** A stock Debian 13 computer in QEMU, with 512 MB and its own kernel, and so with cgroup v2 and a page cache that a power cut loses. */
+/** A stock Debian 13 computer in QEMU, with its own kernel, and so with cgroup v2 and a page cache that a power cut loses. */
 import { truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { machineTree } from '../lan/lab/base-tree.ts';
 import { runChecked } from '../lan/lab/command.ts';
 import { dropRoot, makeRoot } from '../lan/lab/host/root.ts';
 import { FOR_EMULATION, Machine } from './machine.ts';
+import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 
 export interface DebianMachineOptions {
   readonly name: string;
@@ -13,9 +14,12 @@ export interface DebianMachineOptions {
   readonly bridge: string;
   /** Opens the account `admin`. */
   readonly authorizedKey: string;
+  /** With 1 GB in place of 512 MB, Podman, AppArmor and NetworkManager. */
+  readonly runsApps?: boolean;
+  readonly hasSlowDisk?: boolean;
 }
 
-const DISK_BYTES = 4 * 2 ** 30;
+const DISK_BYTES = 8 * 2 ** 30;
 
 /** Work of a first boot that the tree has already had, a console that nobody uses, and the search for devices, which is most of an emulated boot. */
 const MASKED = [
@@ -49,16 +53,35 @@ ExecStart=sh -ec 'modprobe virtio_net; ip address add 10.77.0.${number}/24 dev e
 WantedBy=multi-user.target
 `;
 
+const connectionProfile = (number: number): string => `[connection]
+id=lan
+type=ethernet
+interface-name=eth0
+[ipv4]
+method=manual
+address1=10.77.0.${number}/24,10.77.0.1
+`;
+
+/** The first call needs the package mirror, so it must come from outside the lab. */
+export const appMachineTree = (): Promise<string> => machineTree([...PODMAN_PACKAGES, 'apparmor', 'network-manager']);
+
 export async function makeDebianMachine(
-  { name, number, bridge, authorizedKey }: DebianMachineOptions,
+  { name, number, bridge, authorizedKey, runsApps = false, hasSlowDisk = false }: DebianMachineOptions,
   folder: string,
 ): Promise<Machine> {
-  const base = await machineTree();
+  const base = await (runsApps ? appMachineTree() : machineTree());
   const directory = join(folder, 'tree');
   const root = await makeRoot({ name, directory, base, authorizedKey, alterations: [] });
-  await writeFile(join(root.merged, 'etc/systemd/system/lan.service'), networkUnit(number));
-  await runChecked(['chroot', root.merged, 'systemctl', 'enable', 'lan.service']);
-  await runChecked(['chroot', root.merged, 'systemctl', 'mask', ...MASKED.map((unit) => `${unit}.service`)]);
+  if (runsApps) {
+    const profile = join(root.merged, 'etc/NetworkManager/system-connections/lan.nmconnection');
+    await writeFile(profile, connectionProfile(number), { mode: 0o600 });
+  } else {
+    await writeFile(join(root.merged, 'etc/systemd/system/lan.service'), networkUnit(number));
+    await runChecked(['chroot', root.merged, 'systemctl', 'enable', 'lan.service']);
+  }
+  // NetworkManager uses only the cards that udev has announced.
+  const masked = MASKED.filter((unit) => !runsApps || unit !== 'systemd-udev-trigger');
+  await runChecked(['chroot', root.merged, 'systemctl', 'mask', ...masked.map((unit) => `${unit}.service`)]);
   const disk = join(folder, 'disk.img');
   await writeFile(disk, '');
   await truncate(disk, DISK_BYTES);
@@ -75,10 +98,11 @@ export async function makeDebianMachine(
       name,
       kind: isArm ? 'arm64' : 'bios',
       disk,
-      cardSize: '4G',
+      cardSize: '8G',
       bridge,
       mac,
-      memoryMebibytes: 512,
+      memoryMebibytes: runsApps ? 1_024 : 512,
+      hasSlowDisk,
       processors: 1,
       linux,
     },

@@ -26,6 +26,8 @@ export interface MachineOptions {
   readonly mac: string;
   /** What the clock says at power-on; boards without a battery are years behind. */
   readonly clock?: string;
+  /** Limits the disk to 10 MB/s and 200 IOPS, as a cheap SD card does. */
+  readonly hasSlowDisk?: boolean;
   /** Default 1,024. */
   readonly memoryMebibytes?: number;
   /** Default 2. One is cheaper to emulate. */
@@ -38,6 +40,12 @@ export interface MachineOptions {
 const UEFI = '/usr/share/OVMF/OVMF_CODE_4M.fd';
 const UEFI_VARIABLES = '/usr/share/OVMF/OVMF_VARS_4M.fd';
 
+/** An emulated PC reads the host's time stamp counter, but measures its rate wrongly on a busy host. BogoMIPS is twice its MHz. */
+function tscArguments(): readonly string[] {
+  const bogoMips = Number(/^bogomips\s*: ([\d.]+)/m.exec(readFileSync('/proc/cpuinfo', 'utf8'))?.[1]);
+  return process.arch === 'x64' && bogoMips > 0 ? [`tsc_early_khz=${String(Math.round(bogoMips * 500))}`] : [];
+}
+
 /** Kernel arguments. */
 export const FOR_EMULATION = [
   // QEMU keeps translated code by its address, and would translate every program anew at each start.
@@ -45,6 +53,7 @@ export const FOR_EMULATION = [
   'mitigations=off cryptomgr.notests init_on_alloc=0 transparent_hugepage=never audit=0',
   // A busy host stalls the machine for longer than the kernel and systemd expect.
   'nowatchdog no_timer_check tsc=reliable systemd.default_timeout_start_sec=900',
+  ...tscArguments(),
 ].join(' ');
 
 /** The same as `norandmaps`, for a machine whose boot loader chooses the kernel arguments. */
@@ -134,6 +143,8 @@ export class Machine {
       ? ['-accel', 'kvm', '-cpu', 'host']
       : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : 'Nehalem'];
     const controller = linux === undefined ? 'virtio-blk-pci,drive=card,bootindex=1' : 'nvme,drive=card,serial=card';
+    const throttling =
+      this.#options.hasSlowDisk === true ? ',throttling.bps-total=10000000,throttling.iops-total=200' : '';
     const words = [
       ...(isArm ? ['-M', 'virt'] : ['-M', 'q35', '-smbios', FIXED_ADDRESSES, '-smbios', PATIENCE]),
       ...speed,
@@ -149,7 +160,12 @@ export class Machine {
         '-no-reboot',
       ],
       ...this.#start,
-      ...['-drive', `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}`, '-device', controller],
+      ...[
+        '-drive',
+        `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}${throttling}`,
+        '-device',
+        controller,
+      ],
       ...[
         '-netdev',
         `tap,id=lan,ifname=${this.#port},script=no,downscript=no`,

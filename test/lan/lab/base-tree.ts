@@ -95,7 +95,7 @@ export function appsTree(extraPackages: readonly string[] = []): Promise<string>
 }
 
 /** The tree of virtual machines, which need a kernel. Like `cloudInitTree`, it must first be built outside the lab. */
-export function machineTree(): Promise<string> {
+export function machineTree(extraPackages: readonly string[] = []): Promise<string> {
   return baseTree(undefined, [
     `linux-image-cloud-${process.arch === 'x64' ? 'amd64' : 'arm64'}`,
     'udev',
@@ -103,6 +103,7 @@ export function machineTree(): Promise<string> {
     'btrfs-progs',
     'sqlite3',
     'busybox',
+    ...extraPackages,
   ]);
 }
 

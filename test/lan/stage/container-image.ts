@@ -22,6 +22,8 @@ export interface TinyImage {
   readonly architecture?: string;
   /** Further programs of this machine. */
   readonly programs?: readonly string[];
+  /** A further file, to make the image large. */
+  readonly padding?: Buffer;
   /** Further fields of its configuration, such as `Volumes` or `Healthcheck`. */
   readonly config?: Readonly<Record<string, unknown>>;
 }
@@ -32,6 +34,7 @@ export async function tinyImage({
   text,
   architecture = process.arch === 'x64' ? 'amd64' : process.arch,
   programs = [],
+  padding,
   config,
 }: TinyImage): Promise<Buffer> {
   const libraries = (await runChecked(['ldd', BUSYBOX, ...programs])).stdout.match(/\/\S+(?= \()/g) ?? [];
@@ -47,6 +50,7 @@ export async function tinyImage({
       [{ name: 'data/seed', uid: 1000, gid: 1000 }, 'from the image\n'],
     ]),
     await tarOf([[{ name: 'www/index.html' }, `${text}\n`]]),
+    ...(padding === undefined ? [] : [await tarOf([[{ name: 'padding' }, padding]])]),
   ];
   const files = layers.map((layer) => `${hash('sha256', layer)}.tar`);
   const configuration = JSON.stringify({

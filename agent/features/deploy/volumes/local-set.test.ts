@@ -7,6 +7,7 @@ vi.mock('#agent/platform/workloads/fence.ts', () => ({
   sinceBoot: () => clock.now,
   Fence: class {
     setDeadline = vi.fn();
+    setPromisers = vi.fn();
   },
 }));
 
@@ -47,4 +48,27 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
   applyAt(25_000, () => set.lease.observe({ value: { ...value, holder: 'b' }, revision: 2 }, clock.now));
   applyAt(60_000);
   expect(record).toHaveBeenCalledOnce();
+});
+
+test("the fence of a superseded holder closes despite its pin, and gets no standby's tokens unless it gets all", () => {
+  const nodes = [{ aid: 'a' }, { aid: 'b', address: '192.0.2.2:7411' }, { aid: 'c', address: '192.0.2.3:7411' }];
+  const platform = {
+    members: { self: () => nodes[0], list: () => nodes },
+    state: { file: () => ({ writeJson: vi.fn() }) },
+    runDirectory: '/run/robonet',
+  };
+  const entry = { value: { holder: 'a', epoch: 1, waitMs: 0, isPinned: true, standbys: ['b', 'c'] }, revision: 1 };
+  const set = new LocalSet({ platform, sets: { local: new Map([['db', entry]]) } }, 'db', '1');
+  set.lease.onWritten(entry, 0);
+  set.applyLease();
+  set.guard.onResponse(entry.value, 'b', true);
+  set.applyLease();
+  expect(set.fence.setDeadline.mock.calls).toEqual([[Infinity], [0]]);
+  set.delegate(
+    new Map([
+      ['b', { port: 7411, seed: 's' }],
+      ['c', undefined],
+    ]),
+  );
+  expect(set.fence.setPromisers).toHaveBeenCalledWith([], 10_000);
 });

@@ -1,0 +1,93 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { canFailOver } from './choices.ts';
+import { demandFor } from './placement.ts';
+import { Recovery } from './recovery.ts';
+import { TakeoverGuard } from './takeover-guard.ts';
+import { takeOverFrom } from './takeover.ts';
+
+const clock = vi.hoisted(() => ({ now: 0 }));
+vi.mock('#agent/platform/workloads/fence.ts', () => ({ sinceBoot: () => clock.now }));
+
+const record = { epoch: 3, holder: 'a', standbys: ['b'], isPinned: true, volumes: { data: 'replicated' } };
+
+test.each([
+  ['two nodes, the holder votes', ['a'], 1, false],
+  ['two nodes, the standby votes', ['b'], 1, false],
+  ['a third node has the only vote', ['c'], 1, true],
+  ['the laptop is awake', ['a', 'b', 'laptop'], 2, true],
+  ['the laptop sleeps', ['a', 'b'], 2, false],
+])('failover: %s', (_, voters, quorum, expected) => {
+  expect(canFailOver(['a', 'b'], voters, quorum)).toBe(expected);
+});
+
+/** Each call of the result boots the holder and only voter `a`, with the same disk. */
+function holderMachine() {
+  let value;
+  const writeJson = (json) => {
+    value = json;
+  };
+  const state = { file: () => ({ isInUse: true, readJson: () => ({ value }), writeJson }) };
+  return ({ isStandbyDown }) => {
+    const runDirectory = mkdtempSync(join(tmpdir(), 'guard-'));
+    onTestFinished(() => rmSync(runDirectory, { recursive: true }));
+    const members = {
+      list: () => [{ aid: 'a', self: true, voter: true }, { aid: 'b' }],
+      hasFailed: () => isStandbyDown,
+      isRefused: () => false,
+    };
+    return new TakeoverGuard({ platform: { state, members, runDirectory } }, '1');
+  };
+}
+
+test.each([
+  [false, ['b']],
+  [true, []],
+])('a holder boots alone only if it has outlived its standby: %s', (isStandbyDown, awaited) => {
+  const boot = holderMachine();
+  const first = boot({ isStandbyDown });
+  first.onResponse(record, 'b', false);
+  first.review(record, true);
+  const second = boot({ isStandbyDown: true });
+  expect(second.awaited(record, true)).toEqual(['b']);
+  clock.now += 60_000;
+  second.review(record, true);
+  expect(second.awaited(record, true)).toEqual(awaited);
+});
+
+test('a holder remembers across a reboot that it was superseded, for that epoch', () => {
+  const boot = holderMachine();
+  boot({ isStandbyDown: false }).onResponse(record, 'b', true);
+  const guard = boot({ isStandbyDown: true });
+  expect([guard.supersededBy(record), guard.supersededBy({ ...record, epoch: 5 })]).toEqual(['b', undefined]);
+});
+
+test.each([
+  [false, 'unreachable', 'not known to be offline'],
+  [true, 'closed', 'still answers'],
+])('no takeover from a machine that may be on: %s, %s', async (hasFailed, port, message) => {
+  const lost = { aid: 'a', name: 'a', address: '192.0.2.1:7411' };
+  const platform = {
+    members: { find: () => lost, list: () => [lost], hasFailed: () => hasFailed },
+    node: { probePort: async () => port },
+  };
+  await expect(takeOverFrom({ platform }, [], { node: 'a' })).rejects.toThrow(message);
+});
+
+test('volumes without a service go only to verified nodes that the service allowed', () => {
+  const nodes = Object.entries({ a: 'verified', c: 'verified', d: 'invited', e: 'verified' }).map(
+    ([aid, admission]) => ({ aid, access: { admission, rights: {} } }),
+  );
+  const parts = { platform: { members: { list: () => nodes, online: () => nodes } } };
+  expect(demandFor(parts, 'db', { ...record, policy: { on: ['a', 'c', 'd'], copies: 3 } }).candidates).toEqual([
+    'a',
+    'c',
+  ]);
+});
+
+test('only an admin may recover the volumes of an earlier installation', async () => {
+  const platform = { state: { file: vi.fn() }, authority: { actsAsAdmin: () => false } };
+  await expect(new Recovery({ platform }).recover(undefined, true, {})).rejects.toThrow('only an admin');
+});
