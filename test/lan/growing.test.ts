@@ -16,7 +16,7 @@ const provision = (names, options = '') =>
   sh(
     `provision ${names.map((name) => `admin@${lan.host(name).address}`).join(' ')} ${options} --accept-new --yes 2>&1`,
   );
-const starts = () => sh('robonet volume export notes/data - | tar xO ./starts | xargs');
+const starts = () => sh('robonet volume export jotter/data - | tar xO ./starts | xargs');
 
 const APP = `services:
   web:
@@ -42,13 +42,13 @@ const lan = useLan(
 
 test('new nodes can take over an app with private values after `provision` alone', async () => {
   await sh(
-    'mkdir /srv/notes; cd /srv/notes; cat >compose.yaml; echo WORD=hush >.env; robonet app up --yes',
+    'mkdir /srv/jotter; cd /srv/jotter; cat >compose.yaml; echo WORD=hush >.env; robonet app up --yes',
     'laptop',
     APP,
   );
-  await statusSays('notes stops if a fails: no other node is online');
-  expect(await provision(['b', 'c'])).toContain('b can now read app.notes.');
-  await statusSays('notes survives the failure of any one node');
+  await statusSays('jotter stops if a fails: no other node is online');
+  expect(await provision(['b', 'c'])).toContain('b can now read app.jotter.');
+  await statusSays('jotter survives the failure of any one node');
 }, 600_000);
 
 test('an agent that waits 25 s for its disk keeps its lease', async () => {
@@ -60,20 +60,20 @@ test('an agent that waits 25 s for its disk keeps its lease', async () => {
     mount --rbind /mnt /var/lib/robonet; systemctl start robonet`,
     'a',
   );
-  await statusSays('notes survives the failure of any one node');
+  await statusSays('jotter survives the failure of any one node');
   const before = await starts();
   const stall = `sleep 12; fsfreeze -f /mnt; trap 'fsfreeze -u /mnt' EXIT; timeout 5 robonet kv put a 1 >/dev/null 2>&1 &
     sleep 25; cut -d' ' -f3 /proc/$(systemctl show --value -p MainPID robonet)/stat`;
   expect(await sh(stall, 'a')).toBe('D');
-  await statusSays('notes survives the failure of any one node');
+  await statusSays('jotter survives the failure of any one node');
   await sh('sleep 12');
   expect(await starts()).toBe(before);
   expect(await sh('robonet events --limit 200', 'a')).not.toContain('was killed');
 }, 600_000);
 
 test('`status` names a container that ran out of memory', async () => {
-  await sh('robonet app exec notes web -- busybox dd if=/dev/zero of=/dev/null bs=100M count=1 || :');
-  await statusSays('container web of notes ran out of memory');
+  await sh('robonet app exec jotter web -- busybox dd if=/dev/zero of=/dev/null bs=100M count=1 || :');
+  await statusSays('container web of jotter ran out of memory');
 }, 300_000);
 
 test('one command retires the first node', async () => {
@@ -85,13 +85,13 @@ test('one command retires the first node', async () => {
 
 test('a reinstalled node offers the volumes on its old disk, also from a converted pool, and they get standbys', async () => {
   const before = await starts();
-  const { holder } = JSON.parse(await sh('robonet volume show notes --json')).volumes[0];
+  const { holder } = JSON.parse(await sh('robonet volume show jotter --json')).volumes[0];
   const old = '/mnt/robonet/0123456789ab/volumes/data';
-  await sh('robonet app down notes');
+  await sh('robonet app down jotter');
   await sh(
     `truncate -s 2G /srv/usb.img; mkfs.btrfs -q /srv/usb.img; mount -o loop /srv/usb.img /mnt; mkdir -p ${old}
     pool=/run/robonet-volumes/pool; fsfreeze -f $pool; cp --sparse=always /var/lib/robonet/features/volumes/data/pool.img /srv; fsfreeze -u $pool
-    btrfstune -f -m /srv/pool.img; mount -o loop /srv/pool.img /media; mv /media/notes.* /media/wiki.0123456789ab; umount /media`,
+    btrfstune -f -m /srv/pool.img; mount -o loop /srv/pool.img /media; mv /media/jotter.* /media/wiki.0123456789ab; umount /media`,
     holder,
   );
   // This kernel mounts no larger sectors, so the script is told that 4 KiB is too large.

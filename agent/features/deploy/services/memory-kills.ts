@@ -7,6 +7,7 @@ import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 
 const REPORTED_MS = DAY;
+const TICK_MS = 10;
 
 interface Kill {
   /** Since boot. */
@@ -40,7 +41,9 @@ export class MemoryKills {
     const count = Number(/^oom_kill (\d+)/m.exec(await readFile('/proc/vmstat', 'latin1'))?.[1] ?? 0);
     if (count === this.#count) return;
     const log = await runAsRoot({ script: 'dmesg 2>/dev/null | grep -F oom-kill: || :', words: [] });
-    for (const kill of parseKills(log)) this.#kills.set(subjectOf(kill), kill);
+    // A node in a container sees its host's log, also from before its own start.
+    const startTicks = Number((await readFile('/proc/1/stat', 'latin1')).split(' ')[21]);
+    for (const kill of parseKills(log)) if (kill.at >= startTicks * TICK_MS) this.#kills.set(subjectOf(kill), kill);
     this.#count = count;
   }
 
