@@ -2,8 +2,10 @@
 import { isFault } from '#core/errors/fault.ts';
 import type { SwarmInput } from '#mesh/node/state/step.ts';
 import { probePort } from '#mesh/transport/probe.ts';
+import { isTlsHello } from '#mesh/transport/tls-psk.ts';
 import type {
   Address,
+  BulkAcceptor,
   Connection,
   ConnectionEvents,
   Dialling,
@@ -23,6 +25,8 @@ import { giveReason, type OfflineReason, type PortAnswer, probeMemberPort, SILEN
 export class ConnectionPool {
   /** Takes over the connections of operators' clients. */
   operators: OperatorGateway | undefined;
+  /** Takes over the bulk connections that members have announced. */
+  bulkAcceptor: () => BulkAcceptor | undefined = () => undefined;
   offlineReason: () => OfflineReason | undefined = () => undefined;
   isOpen: (id: number) => boolean = () => false;
   readonly #transport: Transport;
@@ -41,6 +45,10 @@ export class ConnectionPool {
   /** The port really listened on; 0 before. */
   get port(): number {
     return this.#listeners[0]?.address.port ?? 0;
+  }
+
+  get dialBulk(): Transport['dialBulk'] {
+    return this.#transport.dialBulk;
   }
 
   /** The MAC address of a host on this link, if the kernel knows it. */
@@ -185,6 +193,20 @@ export class ConnectionPool {
     if (isCopied) connection.release?.(bytes);
   }
 
+  /** Until `authenticated` is called, the limits and the deadline for strangers apply to the connection. */
+  #acceptBulk(connection: Connection, chunk: Uint8Array, authenticated: () => void): boolean {
+    const acceptor = isTlsHello(chunk) ? this.bulkAcceptor() : undefined;
+    if (acceptor === undefined || connection.acceptBulk === undefined) return false;
+    connection.acceptBulk(chunk, {
+      keyOf: acceptor.keyOf,
+      opened: (identity, writer) => {
+        authenticated();
+        acceptor.opened(identity, writer);
+      },
+    });
+    return true;
+  }
+
   #attach(id: number, connection: Connection): void {
     let isFirst = !connection.outgoing;
     let operator: ConnectionEvents | undefined;
@@ -195,6 +217,7 @@ export class ConnectionPool {
     if (reason !== undefined) setTimeout(() => isFirst && giveReason(connection, reason), SILENT_CLIENT_MS).unref();
     connection.listen({
       bytes: (chunk) => {
+        if (isFirst && this.#acceptBulk(connection, chunk, release)) return;
         if (isFirst && hasPreface(chunk)) operator = this.operators?.accept(connection, release);
         if (operator !== undefined) operator.bytes(isFirst ? chunk.subarray(PREFACE.length) : chunk);
         else if (this.#connections.get(id) === connection) this.#receive(id, connection, chunk);

@@ -86,9 +86,13 @@ class RunningNode extends MeshCommands implements MeshNode {
     this.streams = new Streams({
       ask: this.ask.bind(this),
       serve: this.serve.bind(this),
+      dialBulk: this.#loop.pool.dialBulk,
+      bulkHostOf: (aid) => this.#loop.swarm?.unlimitedHost(aid) ?? null,
+      listeningPort: () => this.port,
       findMember: (who) => this.#loop.swarm?.findMember(who),
       onMissing: (from, name) => this.monitor?.countInvalid(from, name),
     });
+    this.#loop.pool.bulkAcceptor = () => this.streams.carrier.bulkAcceptor();
     this.topics = new Topics(this.streams, () => this.status());
     this.onEvent(({ code, aid }) => {
       if (code === 'RESUMED' && aid !== null) this.streams.linked(aid);

@@ -85,6 +85,12 @@ export class Swarm {
     return this.#node.peers.get(aid)?.session?.remote.host ?? null;
   }
 
+  /** The same, but null for a member with a rate limit or a restriction. */
+  unlimitedHost(aid: string): string | null {
+    const peer = this.#node.peers.get(aid);
+    return peer?.restriction === null && this.#layers.access.rightsOf(peer).fullSpeed ? this.linkedHost(aid) : null;
+  }
+
   /** Whether the handshake on this connection is complete. */
   isOpen(connection: number): boolean {
     return this.#node.contexts.get(connection)?.session.state === 'open';

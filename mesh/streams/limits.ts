@@ -28,3 +28,19 @@ export const STREAM_LIMITS = {
   /** A stream fails when its peer has been silent this long. */
   silenceMsMax: MINUTE,
 } as const;
+
+export const BULK_LIMITS = {
+  /** A node opens a bulk channel when the link has carried this much of a peer's large segments in this time. */
+  startBytes: 4 * 1024 * 1024,
+  startPeriodMs: 2 * SECOND,
+  /** Smaller segments stay on the link. */
+  blockBytesMin: 16 * 1024,
+  /** Unsent or unclaimed bytes at which a channel is closed; twice what a sender may have in flight. */
+  bufferedBytesMax: 4 * 1024 * 1024,
+  /** How long after its digest a block may arrive; then the link takes over. */
+  blockMsMax: 3 * SECOND,
+  /** An unused channel is closed after this time. */
+  idleMs: 10 * SECOND,
+  /** After a channel has failed or was refused, the link carries the data for this long. */
+  retryMs: MINUTE,
+} as const;

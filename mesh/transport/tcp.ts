@@ -5,8 +5,10 @@ import { freeBuffer } from '#core/node/free-buffer.ts';
 import { connectOutgoing } from '#core/node/outgoing.ts';
 import { returnOnceSent } from '#core/node/send-buffers.ts';
 import { BACKLOG, WRITABLE_BYTES_HIGH, READ_SLICE_MS, RELEASED_BYTES_MIN } from './limits.ts';
+import { acceptBulk, dialBulk } from './tls-psk.ts';
 import type {
   Address,
+  BulkAcceptor,
   CloseReason,
   Connection,
   ConnectionEvents,
@@ -18,7 +20,11 @@ import type {
 
 /** The operating system's TCP; `from` is the address to dial from, the system's choice where absent. */
 export function createTcpTransport({ from }: { readonly from?: string } = {}): Transport {
-  return { listen: listenTcp, dial: (address, events) => dialTcp(address, from, events) };
+  return {
+    listen: listenTcp,
+    dial: (address, events) => dialTcp(address, from, events),
+    dialBulk: (address, credentials, events) => dialBulk(address, from, credentials, events),
+  };
 }
 
 function listenTcp(address: Address, accept: (connection: Connection) => void): Promise<Listener> {
@@ -160,6 +166,11 @@ class TcpConnection implements Connection {
 
   write(bytes: Uint8Array): boolean {
     return this.#socket.writable ? this.#socket.write(bytes, returnOnceSent(bytes)) : true;
+  }
+
+  acceptBulk(hello: Uint8Array, acceptor: BulkAcceptor): void {
+    this.#paused = true;
+    acceptBulk(this.#socket, hello, acceptor);
   }
 
   release(chunk: Uint8Array): void {

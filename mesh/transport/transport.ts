@@ -41,6 +41,8 @@ export interface Connection {
   write(bytes: Uint8Array): boolean;
   /** The listener holds no view of this received chunk any more. */
   release?(chunk: Uint8Array): void;
+  /** Turns an accepted connection, whose first chunk was `hello`, into a bulk connection. No more `bytes` follow. */
+  acceptBulk?(hello: Uint8Array, acceptor: BulkAcceptor): void;
   /** Pauses and resumes `bytes` events, for back-pressure. */
   pause(): void;
   resume(): void;
@@ -73,4 +75,37 @@ export interface Transport {
   /** Listens on a port (0 for any). Throws RN-MESH-003 if that fails. */
   listen(address: Address, accept: (connection: Connection) => void): Promise<Listener>;
   dial(address: Address, events: DialEvents): Dialling;
+  /** Opens an encrypted connection that only receives, and returns the function that closes it. Only TCP has it. */
+  readonly dialBulk?:
+    | ((address: Address, credentials: BulkCredentials, events: BulkReadEvents) => () => void)
+    | undefined;
+}
+
+export interface BulkCredentials {
+  readonly identity: string;
+  readonly key: Uint8Array;
+  /** Otherwise ChaCha20. */
+  readonly aes: boolean;
+}
+
+export interface BulkReadEvents {
+  /** Where the next bytes go; never empty. */
+  readonly space: () => Uint8Array;
+  readonly filled: (count: number) => void;
+  /** Also if the connection could not be made. */
+  readonly closed: () => void;
+}
+
+/** The sending end of a bulk connection. */
+export interface BulkWriter {
+  readonly write: (bytes: Uint8Array) => void;
+  readonly unsentBytes: () => number;
+  readonly isOpen: () => boolean;
+  readonly destroy: () => void;
+}
+
+export interface BulkAcceptor {
+  readonly keyOf: (identity: string) => Uint8Array | undefined;
+  /** The other end has proved that it has the identity's key. */
+  readonly opened: (identity: string, writer: BulkWriter) => void;
 }

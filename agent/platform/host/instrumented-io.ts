@@ -2,7 +2,14 @@
 import fs from 'node:fs';
 import { systemClock } from '../time/clock.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
-import type { Address, Connection, ConnectionEvents, Transport } from '#mesh/transport/transport.ts';
+import type {
+  Address,
+  BulkAcceptor,
+  BulkReadEvents,
+  Connection,
+  ConnectionEvents,
+  Transport,
+} from '#mesh/transport/transport.ts';
 
 export class InstrumentedIo {
   /** Bytes on all mesh connections, without TCP and IP headers. */
@@ -30,7 +37,9 @@ export class InstrumentedIo {
   };
 
   wrap(transport: Transport): Transport {
+    const { dialBulk } = transport;
     return {
+      dialBulk: dialBulk && ((address, credentials, events) => dialBulk(address, credentials, this.#meterBulk(events))),
       listen: (address, accept) => transport.listen(address, (connection) => accept(this.#meter(connection))),
       dial: (address, events) =>
         transport.dial(address, {
@@ -55,6 +64,14 @@ export class InstrumentedIo {
     const connection = new MeteredConnection(inner, this.traffic, this.#connections);
     connection.isCut = this.#isIsolated;
     return connection;
+  }
+
+  #meterBulk(events: BulkReadEvents): BulkReadEvents {
+    const filled = (count: number): void => {
+      this.traffic.received += count;
+      events.filled(count);
+    };
+    return { ...events, filled };
   }
 
   #stall(): void {
@@ -104,6 +121,19 @@ class MeteredConnection implements Connection {
     if (this.isCut) return true;
     this.#traffic.sent += bytes.length;
     return this.#inner.write(bytes);
+  }
+
+  acceptBulk(hello: Uint8Array, { keyOf, opened }: BulkAcceptor): void {
+    this.#inner.acceptBulk?.(hello, {
+      keyOf,
+      opened: (identity, writer) => {
+        const write = (bytes: Uint8Array): void => {
+          this.#traffic.sent += bytes.length;
+          writer.write(bytes);
+        };
+        opened(identity, { ...writer, write });
+      },
+    });
   }
 
   pause(): void {

@@ -7,14 +7,12 @@ import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
 import { Multiplexer, type Outcome, type StreamState, type Transmission } from '#mesh/streams/multiplexer.ts';
-import { type Receipt, RECEIPT_CODEC, type Segment, SEGMENT_CODEC } from '#mesh/streams/segment.ts';
+import type { Receipt, Segment } from '#mesh/streams/segment.ts';
 import type { Access } from '#mesh/trust/rights.ts';
-import { RpcMethod } from '#mesh/wire/rpc-method.ts';
+import { type CarrierPort, SegmentCarrier } from './segment-carrier.ts';
 import { encodeError, refusalFault } from './stream-faults.ts';
 import { checkMessageSize, StreamHandle, type StreamHost } from './stream-handle.ts';
 import type { ClientStream, StreamEnd } from './stream.ts';
-
-type SegmentMethod = RpcMethod<Segment, Receipt>;
 
 /** Both ends must name the same `access`: the right that the client needs at the server. */
 export interface Endpoint {
@@ -30,9 +28,7 @@ interface StreamPeer {
 }
 
 /** What streams need of a node. */
-interface StreamPort {
-  ask(aid: string, verb: SegmentMethod, segment: Segment, timeoutMs: Millis): Promise<Receipt>;
-  serve(verb: SegmentMethod, handler: (segment: Segment, from: string) => Receipt, access: Access): void;
+interface StreamPort extends CarrierPort {
   findMember(aidOrName: string): StreamPeer | undefined;
   /** A peer opened a stream that this node does not offer. */
   onMissing(from: string, name: string): void;
@@ -41,9 +37,6 @@ interface StreamPort {
 /** The stream ends when the handler returns. If it throws, the client gets the error after the messages written so far. */
 type StreamHandler = (request: Uint8Array, stream: StreamEnd<Uint8Array, Uint8Array>) => Promise<void>;
 
-/** Carries a server's segments. Any member may call it, because it only reaches streams that this node opened to that member. */
-const REPLY = new RpcMethod('stream.reply', SEGMENT_CODEC, RECEIPT_CODEC);
-const ACCESS_LEVELS: readonly Access[] = ['member', 'read', 'work', 'site'];
 const NAME_BYTES_MAX = 200;
 /** Call errors after which a stream resumes: timeout, no link, and a new incarnation of this node. */
 const LINK_FAILURES: ReadonlySet<string> = new Set(['RN-MESH-021', 'RN-MESH-023', 'RN-MESH-032']);
@@ -51,12 +44,12 @@ const LINK_FAILURES: ReadonlySet<string> = new Set(['RN-MESH-021', 'RN-MESH-023'
 export class Streams {
   /** Called for a name without a handler, so that one can be loaded and registered on first use. */
   onUnknown: ((name: string) => Promise<void>) | undefined;
+  readonly carrier: SegmentCarrier;
   readonly #port: StreamPort;
   readonly #multiplexer = new Multiplexer(randomInt(2 ** 47));
   readonly #host: StreamHost;
   readonly #handles = new Map<StreamState, StreamHandle>();
   readonly #handlers = new Map<string, { readonly handler: StreamHandler; readonly access: Access }>();
-  readonly #verbs = new Map<string, SegmentMethod>();
   #self: string | undefined;
   #isScheduled = false;
   #timer: NodeJS.Timeout | undefined;
@@ -69,9 +62,7 @@ export class Streams {
       schedule: () => this.#schedule(),
       nameOf: (aid) => port.findMember(aid)?.name ?? aid,
     };
-    port.serve(REPLY, (segment, from) => this.#receive(from, null, segment), 'member');
-    for (const access of ACCESS_LEVELS)
-      port.serve(this.#verb(access), (segment, from) => this.#receive(from, access, segment), access);
+    this.carrier = new SegmentCarrier(port, (from, method, segment) => this.#receive(from, method, segment));
   }
 
   /** Open stream ends on this node. */
@@ -122,12 +113,7 @@ export class Streams {
   close(): void {
     for (const handle of this.#handles.values()) handle.abort(new Fault('RN-MESH-032', 'the node was stopped'));
     this.#poll();
-  }
-
-  #verb(method: string): SegmentMethod {
-    const verb = this.#verbs.get(method) ?? new RpcMethod(`stream.${method}`, SEGMENT_CODEC, RECEIPT_CODEC);
-    this.#verbs.set(method, verb);
-    return verb;
+    this.carrier.close();
   }
 
   #receive(from: string, method: string | null, segment: Segment): Receipt {
@@ -170,8 +156,7 @@ export class Streams {
   };
 
   #send({ stream: { peer, method, isClient }, segment }: Transmission): Promise<Receipt> {
-    if (peer !== this.#self)
-      return this.#port.ask(peer, isClient ? this.#verb(method) : REPLY, segment, LIMITS.silenceMsMax / 2);
+    if (peer !== this.#self) return this.carrier.send(peer, isClient ? method : null, segment);
     // A full turn of the event loop, so that a local stream cannot starve timers and sockets.
     return new Promise(
       (resolve) => void setImmediate(() => resolve(this.#receive(peer, isClient ? method : null, segment))),

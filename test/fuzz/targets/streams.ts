@@ -1,6 +1,7 @@
 /** Target of streams: any sequence of segments from a client. */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
+import { blockHeader, BlockReader, BULK_REQUEST_CODEC, BULK_RESPONSE_CODEC } from '#mesh/streams/bulk.ts';
 import { Multiplexer } from '#mesh/streams/multiplexer.ts';
 import { endOf, SEGMENT, SEGMENT_CODEC } from '#mesh/streams/segment.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
@@ -41,4 +42,35 @@ const segments: FuzzTarget = {
   },
 };
 
-export const streamTargets: readonly FuzzTarget[] = [segments];
+function bulkRequest(): Uint8Array {
+  const writer = new RmpWriter();
+  BULK_REQUEST_CODEC.write(writer, { aes: true, sha256: false, id: new Uint8Array(16), key: new Uint8Array(32) });
+  return writer.copy();
+}
+
+const bulk: FuzzTarget = {
+  name: 'bulk-channel',
+  promise: 'each block is exactly the bytes after its length, however they arrive',
+  bytesMax: 512,
+  seeds: () => [bulkRequest(), Uint8Array.of(0, 0, 0, 2, 7, 8, 0, 0, 0, 1, 9)],
+  run: (input) => {
+    if ([BULK_REQUEST_CODEC, BULK_RESPONSE_CODEC].some((codec) => codec.read(new RmpReader(input)))) return true;
+    const reader = new BlockReader((length) => new Uint8Array(length));
+    const framed: number[] = [];
+    for (let at = 0; at < input.length;) {
+      const piece = input.subarray(at, at + Math.min(reader.space().length, 1 + (input.length % 7)));
+      reader.space().set(piece);
+      at += piece.length;
+      const block = reader.advance(piece.length);
+      if (block === 'invalid') return false;
+      if (block !== undefined) framed.push(...blockHeader(block), ...block);
+    }
+    promise(
+      framed.every((byte, at) => byte === input[at]),
+      'a block differs from the input',
+    );
+    return framed.length > 0;
+  },
+};
+
+export const streamTargets: readonly FuzzTarget[] = [segments, bulk];

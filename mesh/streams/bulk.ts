@@ -1,0 +1,103 @@
+/** Wire format of the bulk channel, which carries the data of large segments beside the link. */
+import type { Shape } from '#core/msgpack/shape.ts';
+import { PAYLOAD_BYTES_MAX_MEMBER } from '#mesh/wire/limits.ts';
+
+export const BULK_ID_BYTES = 16;
+export const BULK_KEY_BYTES = 32;
+const LENGTH_BYTES = 4;
+
+/** Whether these are faster than ChaCha20 and BLAKE2b, as they are with the processor's instructions. */
+export interface Acceleration {
+  readonly aes: boolean;
+  readonly sha256: boolean;
+}
+
+/** From the node that wants to receive. The id and the key are random, and open one connection. */
+export interface BulkRequest extends Acceleration {
+  readonly id: Uint8Array;
+  readonly key: Uint8Array;
+}
+
+/** Has what both ends accelerate. */
+export interface BulkResponse extends Acceleration {
+  readonly port: number;
+}
+
+const ACCELERATION_CODEC: Shape<Acceleration> = {
+  write(writer, { aes, sha256 }) {
+    writer.bool(aes);
+    writer.bool(sha256);
+  },
+  read(reader) {
+    const aes = reader.flag();
+    const sha256 = reader.flag();
+    return aes === undefined || sha256 === undefined ? undefined : { aes, sha256 };
+  },
+};
+
+export const BULK_REQUEST_CODEC: Shape<BulkRequest> = {
+  write(writer, request) {
+    ACCELERATION_CODEC.write(writer, request);
+    writer.bin(request.id);
+    writer.bin(request.key);
+  },
+  read(reader) {
+    const acceleration = ACCELERATION_CODEC.read(reader);
+    const id = reader.bin(BULK_ID_BYTES);
+    const key = reader.bin(BULK_KEY_BYTES);
+    return acceleration && id && key && { ...acceleration, id, key };
+  },
+};
+
+export const BULK_RESPONSE_CODEC: Shape<BulkResponse> = {
+  write(writer, response) {
+    ACCELERATION_CODEC.write(writer, response);
+    writer.int(response.port);
+  },
+  read(reader) {
+    const acceleration = ACCELERATION_CODEC.read(reader);
+    const port = reader.uint(65_535);
+    return acceleration === undefined || port === undefined ? undefined : { ...acceleration, port };
+  },
+};
+
+/** Precedes each block. */
+export function blockHeader({ length }: Uint8Array): Uint8Array {
+  const header = new Uint8Array(LENGTH_BYTES);
+  new DataView(header.buffer).setUint32(0, length);
+  return header;
+}
+
+/** Splits a connection's bytes into blocks. The caller reads straight into `space()`, so nothing is copied. */
+export class BlockReader {
+  readonly #header = new Uint8Array(LENGTH_BYTES);
+  readonly #allocate: (length: number) => Uint8Array;
+  /** The header, or the block that it announced. */
+  #target: Uint8Array = this.#header;
+  /** Always less than the target's length. */
+  #filled = 0;
+
+  constructor(allocate: (length: number) => Uint8Array) {
+    this.#allocate = allocate;
+  }
+
+  space(): Uint8Array {
+    return this.#target.subarray(this.#filled);
+  }
+
+  /** `count` bytes were written to `space()`. Returns the block that they complete, if any. */
+  advance(count: number): Uint8Array | 'invalid' | undefined {
+    this.#filled += count;
+    const target = this.#target;
+    if (this.#filled < target.length) return undefined;
+    this.#filled = 0;
+    if (target !== this.#header) {
+      this.#target = this.#header;
+      return target;
+    }
+    const length = new DataView(this.#header.buffer).getUint32(0);
+    if (length === 0 || length > PAYLOAD_BYTES_MAX_MEMBER) return 'invalid';
+    this.#target = this.#allocate(length);
+    return undefined;
+  }
+}
