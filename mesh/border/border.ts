@@ -22,6 +22,7 @@ import { Authenticator } from './authenticator.ts';
 import { Neighbour } from './neighbour.ts';
 import { MessageTransfer } from './message-transfer.ts';
 import type { Applicant, BorderEffects, BorderInput, Home, SiteReading } from './step.ts';
+import { TaskCalls } from './task-calls.ts';
 import { Announcer } from './announcer.ts';
 
 /** Two connections that open within this time count as a simultaneous dial. */
@@ -34,6 +35,7 @@ export class Border implements ConnectionHandlers {
   readonly #authenticator: Authenticator;
   readonly #transfer: MessageTransfer;
   readonly #announcer: Announcer;
+  readonly #taskCalls: TaskCalls;
   readonly #dials = new Map<number, AidText>();
   #nextDial = -1;
 
@@ -45,6 +47,7 @@ export class Border implements ConnectionHandlers {
       this.#up(line, neighbour),
     );
     this.#transfer = new MessageTransfer(this.#core);
+    this.#taskCalls = new TaskCalls(this.#core);
     this.#announcer = new Announcer(this.#core);
   }
 
@@ -76,6 +79,10 @@ export class Border implements ConnectionHandlers {
         return this.#onHome(input.home);
       case 'stood':
         return this.#authenticator.onStood(input.connection, input.words);
+      case 'call':
+        return this.#taskCalls.send(input.site, input.ticket, input.body);
+      case 'respond':
+        return this.#taskCalls.respond(input.connection, input.id, input.body);
       case 'tick':
         return this.#onTick();
     }
@@ -184,6 +191,7 @@ export class Border implements ConnectionHandlers {
   onEnded({ id, initiator, source }: SessionHandle, { why, code }: Ending): void {
     const line = this.#core.lines.get(id);
     if (line === undefined) return;
+    this.#taskCalls.onEnded(line);
     if (!initiator && line.session.accepted === null) this.#gate.abandoned({ source, machine: source });
     else if (!initiator) this.#gate.closed();
     const neighbour = this.#core.siteOf(line);
@@ -242,6 +250,7 @@ export class Border implements ConnectionHandlers {
         const method = line.answered(message.id);
         if (neighbour === undefined) this.#authenticator.onRefused(line, message.code);
         else if (method === 'site.mail') this.#transfer.onBusy(neighbour);
+        else if (method === 'site.task') this.#taskCalls.onRefused(line, message.id, message.code);
         return;
       }
       case 'ping':
@@ -262,6 +271,7 @@ export class Border implements ConnectionHandlers {
     if (neighbour === undefined) return this.#core.misbehaved(line, `${method} before it has shown who it is`);
     if (method === 'site.mail') return this.#transfer.onMail(line, neighbour, id, body);
     if (method === 'site.news') return this.#announcer.onNews(line, neighbour, id, body);
+    if (method === 'site.task') return this.#taskCalls.onCall(line, neighbour, id, body);
     line.refuse(id, 'not-here');
   }
 
@@ -271,6 +281,7 @@ export class Border implements ConnectionHandlers {
     else if (method === 'site.prove') this.#authenticator.onProof(line, body);
     else if (method === undefined || neighbour === undefined) this.#core.misbehaved(line, 'an answer to nothing');
     else if (method === 'site.mail') this.#transfer.onRead(line, neighbour, body);
+    else if (method === 'site.task') this.#taskCalls.onResult(line, id, new Uint8Array(body));
   }
 
   #onHome(home: Home | null): void {

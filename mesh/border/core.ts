@@ -110,5 +110,5 @@ export class BorderCore {
 }
 
 function nothing(): Writable<BorderEffects> {
-  return { send: [], close: [], dial: [], stands: [], enter: [], events: [] };
+  return { send: [], close: [], dial: [], stands: [], enter: [], events: [], calls: [], results: [] };
 }

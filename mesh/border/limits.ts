@@ -30,6 +30,9 @@ export const BORDER_LIMITS = {
   pingMs: 15 * SECOND,
   /** A site's trust history is saved when its level changes, and at this interval. */
   trustMsMax: 6 * HOUR,
+  /** Unanswered task calls on one connection, in each direction, and the bytes of one. */
+  callsMax: 128,
+  callBytesMax: 60_000,
   /** Payload of one frame. */
   payloadBytesMax: 65_536,
   /** Unknown meshes that asked to federate; the oldest is forgotten. The second value is the shortest interval between events about them. */

@@ -16,7 +16,7 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { newsInput, readNews, type SiteNews } from './news.ts';
 
 /** Names of the calls, in the order in which they occur. */
-export const BORDER_CALLS = ['site.meet', 'site.prove', 'site.mail', 'site.news'] as const;
+export const BORDER_CALLS = ['site.meet', 'site.prove', 'site.mail', 'site.news', 'site.task'] as const;
 
 export type BorderCall = (typeof BORDER_CALLS)[number];
 

@@ -25,6 +25,10 @@ export class SiteConnection {
   pingAt: Millis = 0;
   pingedAt: Millis = 0;
   rttMs: number | null = null;
+  /** The tickets of this side's unanswered task calls, by call id. */
+  readonly tickets = new Map<number, number>();
+  /** Task calls of the other side that await a response. */
+  serving = 0;
   readonly #calls = new Map<number, BorderCall>();
   #next = 1;
 
@@ -61,12 +65,13 @@ export class SiteConnection {
     return 'ping';
   }
 
-  /** Sends a call. */
-  call(method: BorderCall, body: Uint8Array): void {
+  /** Sends a call, and returns its id. */
+  call(method: BorderCall, body: Uint8Array): number {
     const id = this.#next;
     this.#next += 1;
     this.#calls.set(id, method);
     this.session.send({ kind: 'req', id, key: null, method, timeoutMs: 0, body });
+    return id;
   }
 
   /** Completes a call and returns its method. */
@@ -82,7 +87,7 @@ export class SiteConnection {
   }
 
   /** Refuses a call with a fixed code. Free text could reveal the mesh's internals. */
-  refuse(id: number, code: 'unknown-site' | 'not-here' | 'busy'): void {
+  refuse(id: number, code: 'unknown-site' | 'not-here' | 'not-allowed' | 'busy'): void {
     this.session.send({ kind: 'err', id, code, text: '' });
   }
 }

@@ -19,6 +19,10 @@ export interface Home {
   readonly profile: TrustProfile;
 }
 
+/** `unreachable`: the call may or may not have arrived. `unsupported`: the other mesh runs a release without task calls. */
+export const CALL_FAILURES = ['unreachable', 'not-allowed', 'unsupported'] as const;
+export type CallResult = Uint8Array | (typeof CALL_FAILURES)[number];
+
 export type BorderInput =
   | { readonly kind: 'accepted' | 'connected'; readonly connection: number; readonly remote: Address }
   | { readonly kind: 'dial-failed' | 'closed'; readonly connection: number; readonly why: string }
@@ -28,6 +32,10 @@ export type BorderInput =
   | { readonly kind: 'home'; readonly home: Home | null }
   /** The voters' signatures for this end of a connection. */
   | { readonly kind: 'stood'; readonly connection: number; readonly words: readonly SiteSignature[] }
+  /** A task call to a neighbour. Its result has the same ticket. */
+  | { readonly kind: 'call'; readonly site: string; readonly ticket: number; readonly body: Uint8Array }
+  /** The response to one of `calls`; null if its handler failed. */
+  | { readonly kind: 'respond'; readonly connection: number; readonly id: number; readonly body: Uint8Array | null }
   | { readonly kind: 'tick' };
 
 /** An event for the event log. */
@@ -48,6 +56,14 @@ export interface BorderEffects {
   /** Entries to commit. The result shows in the next `home`. */
   readonly enter: readonly SiteChange[];
   readonly events: readonly BorderEvent[];
+  /** Task calls of sites that may run commands here. */
+  readonly calls: readonly {
+    readonly connection: number;
+    readonly id: number;
+    readonly site: string;
+    readonly body: Uint8Array;
+  }[];
+  readonly results: readonly { readonly ticket: number; readonly result: CallResult }[];
 }
 
 /** A mesh that asked to federate and is not known here. */

@@ -7,7 +7,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { createRng } from '#core/random/random.ts';
 import type { Millis } from '#core/time/time.ts';
 import { Border } from '#mesh/border/border.ts';
-import type { BorderInput, Home } from '#mesh/border/step.ts';
+import type { BorderInput, CallResult, Home } from '#mesh/border/step.ts';
 import type { InboundRequest, Sites } from '#mesh/federation/sites.ts';
 import { inboundRequestKey } from '#mesh/federation/sites.ts';
 import { parseAid } from '#mesh/hcth/identity-text.ts';
@@ -18,6 +18,7 @@ import { Alarm } from './alarm.ts';
 import type { BorderPort } from './border-port.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
+import { SiteCalls } from './site-calls.ts';
 import { SiteSigner } from './site-signer.ts';
 import { summaryOf } from './site-summary.ts';
 
@@ -27,6 +28,8 @@ export interface SiteRequest {
   readonly id: Uint8Array;
   /** This or an earlier gateway may have started it, without its result reaching the log. */
   readonly mayHaveBegun: boolean;
+  /** The rights of the neighbour that delivered it. */
+  readonly rights: readonly string[];
 }
 
 /** A job that this mesh runs for another. Returns its result, or why there is none. */
@@ -35,6 +38,7 @@ export type SiteJob = (body: Uint8Array, inbound: SiteRequest) => Promise<Uint8A
 export class BorderKeeper {
   readonly seats: SiteSigner;
   readonly jobs = new Map<string, SiteJob>();
+  readonly calls = new SiteCalls();
   readonly #port: BorderPort;
   readonly #alarm: Alarm;
   #pool: ConnectionPool | null = null;
@@ -74,6 +78,11 @@ export class BorderKeeper {
   /** The border, where this node is the gateway. */
   get border(): Border | null {
     return this.#border;
+  }
+
+  async call(site: string, body: Uint8Array): Promise<CallResult> {
+    if (this.#border === null || !this.#mayAct()) return 'unreachable';
+    return this.calls.send(site, body, (input) => this.#input(input));
   }
 
   /** Reacts to changes of the log or leadership. Called often, and cheap if nothing changed. */
@@ -273,6 +282,9 @@ export class BorderKeeper {
     // If an entry cannot be committed, its sender repeats it.
     for (const change of effects.enter) this.#port.enter(change).catch(() => undefined);
     for (const event of effects.events) this.#port.event(event);
+    this.calls.perform(effects, (response) => {
+      if (this.#border === border) this.#input(response);
+    });
     this.#alarm.set();
   }
 
@@ -304,7 +316,11 @@ export class BorderKeeper {
     const done =
       job === undefined
         ? Promise.reject(new Fault('RN-MESH-082', content.job))
-        : job(content.body, { id: letter.id, mayHaveBegun: this.#begun.has(key) });
+        : job(content.body, {
+            id: letter.id,
+            mayHaveBegun: this.#begun.has(key),
+            rights: this.#port.sites()?.known.get(from)?.exports ?? [],
+          });
     this.#begun.add(key);
     done
       .then(

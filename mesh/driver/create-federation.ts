@@ -28,6 +28,7 @@ export function createFederation(
     'site.stand': seats.onStand,
     'site.card': service.onCard,
     'site.ask': service.onAsk,
+    'site.task': service.onCall,
   };
   for (const [method, handler] of Object.entries(methods)) node.handle(method, handler, 'site');
   node.handle('site.view?', service.onView, 'read');

@@ -1,8 +1,9 @@
 /** The agent's federation interface on any member. It reads the log locally, and asks the gateway for live state. */
 import { hex } from '#core/bytes/bytes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { SiteReading } from '#mesh/border/step.ts';
+import { BORDER_LIMITS } from '#mesh/border/limits.ts';
+import { CALL_FAILURES, type CallResult, type SiteReading } from '#mesh/border/step.ts';
 import { cardText, readCard, type SiteCard } from '#mesh/federation/card.ts';
 import { SITE_MESSAGE_ID_BYTES } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
@@ -16,6 +17,7 @@ import type { Ordered } from '#mesh/node/state/views.ts';
 import type { BorderKeeper, SiteJob } from './border-keeper.ts';
 import type { BorderPort } from './border-port.ts';
 import type { AskedView, Federation, FederationView, SiteLive, SiteView } from './federation.ts';
+import type { SiteCallHandler } from './site-calls.ts';
 
 const ASK_MS = 15 * SECOND;
 const REQUEST_TEXT_MIN = 8;
@@ -75,6 +77,34 @@ export class FederationService implements Federation {
     await this.#port.enter({ kind: 'site-ask', letter: { way, id, content: { kind: 'ask', job, body: args } }, by });
     return id;
   };
+
+  /** `site.task`: a member's task call, passed on to a neighbour. */
+  readonly onCall = async (request: Uint8Array): Promise<Uint8Array> => {
+    const fields = readFields(request);
+    const site = fields.text('t', 64);
+    const body = fields.blob('b', BORDER_LIMITS.callBytesMax);
+    const result = fields.sound ? await this.#keeper.call(site, new Uint8Array(body)) : 'unreachable';
+    return encodeFields(typeof result === 'string' ? { f: result } : { f: 'none', b: result });
+  };
+
+  async call(site: string, body: Uint8Array): Promise<CallResult> {
+    try {
+      const fields = readFields(await this.#atGateway('site.task', encodeFields({ t: site, b: body }), this.onCall));
+      const failure = fields.text('f', 32);
+      return CALL_FAILURES.find((known) => known === failure) ?? fields.blob('b', BORDER_LIMITS.callBytesMax);
+    } catch (error) {
+      if (isFault(error)) return 'unreachable';
+      throw error;
+    }
+  }
+
+  serve(handler: SiteCallHandler): void {
+    this.#keeper.calls.handler = handler;
+  }
+
+  sites(): readonly SiteView[] {
+    return [...this.#sites.known.values()].map((site) => siteView(site, null));
+  }
 
   async #atGateway(
     verb: string,

@@ -1,11 +1,12 @@
 /** The agent's interface to federated meshes, available on any member. */
 import type { Millis } from '#core/time/time.ts';
-import type { Applicant, SiteReading } from '#mesh/border/step.ts';
+import type { Applicant, CallResult, SiteReading } from '#mesh/border/step.ts';
 import type { SiteSummary } from '#mesh/border/news.ts';
 import type { SiteCard } from '#mesh/federation/card.ts';
 import type { SiteOrder } from '#mesh/federation/site-order.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import type { SiteJob } from './border-keeper.ts';
+import type { SiteCallHandler } from './site-calls.ts';
 
 /** A mesh that is reached through another one. */
 export interface BehindView {
@@ -66,6 +67,12 @@ export interface FederationView {
 
 export interface Federation {
   view(): Promise<FederationView>;
+  /** The neighbours in this node's copy of the log, without live state. */
+  sites(): readonly SiteView[];
+  /** A task call to the neighbour with this identity. */
+  call(site: string, body: Uint8Array): Promise<CallResult>;
+  /** Registers the handler of the neighbours' task calls. */
+  serve(handler: SiteCallHandler): void;
   /** The card of this mesh, with these addresses of its border on it. */
   card(doors: readonly string[]): Promise<string>;
   /** Parses a card, or finds the card of an applicant mesh by its fingerprint. */

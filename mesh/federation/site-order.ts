@@ -18,6 +18,9 @@ export interface SiteOrder {
 /** The permission to see this mesh's total capabilities. */
 export const SUMMARY = 'capability';
 
+/** The permission to run commands here, as a job or as a task. */
+export const COMMAND = 'command';
+
 /** Its requests may pass through this mesh to others, and it is told of those that allow the same. */
 export const TRANSIT = 'transit';
 

@@ -19,6 +19,8 @@ import { runRobonet } from './command-line.ts';
 interface Options {
   /** With a token, the others are invited members, not verified ones. */
   readonly join?: 'token';
+  /** A second mesh on the network of this one. */
+  readonly beside?: { readonly network: MemoryNetwork };
   readonly features?: readonly Feature[];
   readonly settings?: (name: string) => Partial<Settings>;
   /** The calls through which the mesh's own files go. */
@@ -81,14 +83,15 @@ function agentIn(
 /** The first agent creates the mesh; the others join it as verified members. `stop` fails if an API method returned what its schema does not describe. */
 export async function startAgents(names: readonly string[], options: Options = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'agents-'));
-  const network = createMemoryNetwork();
+  const network = options.beside?.network ?? createMemoryNetwork();
+  const subnet = options.beside === undefined ? 1 : 2;
   const mismatches = new Set<string>();
   const isChecked = (feature: Feature) => process.env['VITEST'] !== undefined && builtIn.includes(feature);
   const features = (options.features ?? builtIn).map((feature) =>
     isChecked(feature) ? withCheckedOutputs(feature, mismatches) : feature,
   );
   const agents = names.map((name, index) =>
-    agentIn(folder, network, name, `127.0.1.${index + 1}`, { ...options, features }),
+    agentIn(folder, network, name, `127.0.${subnet}.${index + 1}`, { ...options, features }),
   );
   for (const agent of agents) await agent.start();
   const [founder, ...others] = agents;

@@ -1,6 +1,7 @@
 import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import type { RaftView, SandboxView } from './agent-views.ts';
+import type { FederatedMesh } from './federated.ts';
 import type { Verdict } from './verdict.ts';
 
 /** What is true of the agent process itself. */
@@ -23,6 +24,7 @@ export type StatusAnswer = StatusView &
     readonly raft: RaftView | null;
     readonly sandbox: SandboxView;
     readonly agent: AgentView;
+    readonly federated?: readonly FederatedMesh[];
     /** Of members only. */
     readonly pending: readonly PendingBoard[];
   };

@@ -16,8 +16,13 @@ export const TASK_LIMITS = {
   timeoutMsMax: DAY,
   /** A grant for one run expires if the command has not started within this time. */
   runGrantMs: HOUR,
-  /** How long a command of another mesh may run. */
+  /** How long a command of another mesh may run, and how many of its tasks run at once, unless the owner sets limits. */
   siteTimeoutMs: 10 * MINUTE,
+  siteTasksDefault: 2,
+  /** If the mesh that runs a task is unreachable this long, the outcome is unknown. */
+  siteSilentMsMax: HOUR,
+  /** The longest wait for more output in one call to another mesh. */
+  siteWaitMs: 5 * SECOND,
   /** Output of one command that is stored. Further output goes only to an attached client, without limit. */
   outputBytesMax: 8 * 1024 * 1024,
   /** The least that a task can ask to have stored instead. */

@@ -1,6 +1,7 @@
 /** The nodes that a step selects. */
 import type { QueryStep } from '#agent/lib/plans/graph.ts';
 import { selectNodes, selectorOf as selectorOfQuery } from '#agent/lib/plans/select.ts';
+import { siteNamed } from '#agent/lib/tasks/sites.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { type Activity, listOf } from './definition.ts';
@@ -33,4 +34,10 @@ export function selectorOf(
 /** Offline nodes included. Throws if there is none. */
 export function selectedBy(status: Members, activity: Activity): readonly NodeView[] {
   return selectNodes(status, selectionOf(activity));
+}
+
+/** The federated mesh that runs a step's command. A step with secrets or a grant has none. */
+export function siteOf(mesh: Parameters<typeof siteNamed>[0], activity: Activity): string | undefined {
+  const isCommand = activity.run !== undefined && (activity.grant ?? activity.secrets) === undefined;
+  return isCommand ? siteNamed(mesh, listOf(activity.on).join())?.aid : undefined;
 }

@@ -11,8 +11,9 @@ const meshNames = completer(async (client) =>
   (await client.call('federation', {}, COMPLETION)).sites.map(({ name }) => name),
 );
 
-/** What other meshes can be granted: two rights, and the jobs that this release offers. */
-const RIGHTS = ['capability', 'command', 'drill', 'transit'] as const;
+/** What other meshes can be granted: three rights, and the jobs that this release offers. */
+const RIGHTS = ['capability', 'command', 'drill', 'offload', 'transit'] as const;
+const LIMITS = 'the limits tasks=N, minutes=N and megabytes=N';
 const BORDER_PORT_DEFAULT = 7_412;
 
 const unknown = [EXIT.badInput, 'no such mesh'] as const;
@@ -45,7 +46,7 @@ const federationVerb: VerbSpec = {
     ['robonet federation', 'known meshes, their link state and their capacity'],
     ['robonet federation card --door home.example.net', 'give this card to the owner of the other mesh'],
     ['robonet federation add rnsite1-… --allow capability,drill', "add the other mesh's card; do this on both sides"],
-    ['robonet federation run workshop drill', 'run a job on the mesh "workshop"'],
+    ['robonet run --on workshop -- uname -m', 'run a task on the mesh "workshop"'],
   ],
   exits: [agentSilent],
   verbs: [
@@ -70,7 +71,7 @@ const federationVerb: VerbSpec = {
         { flags: '--name <name>', text: 'a local name for it (default: its own name)' },
         {
           flags: '--allow <rights>',
-          text: `its rights in this mesh, comma-separated: ${RIGHTS.join(', ')} (default: nothing)`,
+          text: `its rights in this mesh, comma-separated: ${RIGHTS.join(', ')}, and ${LIMITS} (default: nothing)`,
         },
         dryRunOption,
       ],
@@ -87,9 +88,15 @@ const federationVerb: VerbSpec = {
     {
       name: 'allow',
       summary: 'change the rights of another mesh; needs approval',
-      arguments: [meshArgument, { form: '<rights>', text: `comma-separated: ${RIGHTS.join(', ')}; or "nothing"` }],
+      arguments: [
+        meshArgument,
+        { form: '<rights>', text: `comma-separated: ${RIGHTS.join(', ')}, and ${LIMITS}; or "nothing"` },
+      ],
       options: [dryRunOption],
-      examples: [['robonet federation allow workshop drill,capability', 'these two, and no others']],
+      examples: [
+        ['robonet federation allow workshop drill,capability', 'these two, and no others'],
+        ['robonet federation allow workshop command,tasks=4,minutes=60', 'four tasks at once, for an hour each'],
+      ],
       exits: [agentSilent, notApproved, unknown],
       run: async (invocation, context) =>
         (await import('./federation-command.ts')).allowMesh(invocation, context, RIGHTS),
@@ -105,7 +112,7 @@ const federationVerb: VerbSpec = {
     },
     {
       name: 'run',
-      summary: 'run a job on another mesh',
+      summary: 'queue a small job for another mesh, also while its link is down',
       description:
         'This mesh queues the request until it is delivered, and the other mesh runs it once. Ctrl-C stops waiting but does not cancel it.',
       arguments: [

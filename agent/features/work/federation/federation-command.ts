@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
+import { SITE_LIMIT } from '#agent/lib/tasks/sites.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -52,7 +53,11 @@ export async function showFederation(invocation: Invocation, { output, signal }:
 function siteRow({ name, live, exports, waiting }: Site): readonly string[] {
   const trust = live === null ? '-' : `${live.score.toFixed(2)} (T${String(live.level)})`;
   const capacity = live === null || (!live.up && live.capability === null) ? '-' : capabilityWords(live.capability);
-  return [printable(name), linkWords(live), trust, capacity, exports.join(', ') || 'nothing', String(waiting)];
+  return [printable(name), linkWords(live), trust, capacity, rightsWords(exports) || 'nothing', String(waiting)];
+}
+
+function rightsWords(rights: readonly string[]): string {
+  return rights.map((right) => right.replace(SITE_LIMIT, '$1=$2')).join(', ');
 }
 
 function linkWords(live: Site['live']): string {
@@ -88,8 +93,10 @@ export async function showCard(invocation: Invocation, context: VerbContext): Pr
 
 function rightsOf(typed: string, rights: readonly string[]): readonly string[] {
   const named = typed === 'nothing' || typed === '' ? [] : typed.split(',').map((right) => right.trim());
-  const wrong = named.find((right) => !rights.includes(right));
-  if (wrong === undefined) return [...new Set(named)].toSorted();
+  const wrong = named.find((right) => !rights.includes(right) && !SITE_LIMIT.test(right));
+  // The last value of a limit counts.
+  const stored = new Map(named.map((right) => [right.replace(SITE_LIMIT, '$1'), right.replace('=', '-')]));
+  if (wrong === undefined) return [...stored.values()].toSorted();
   const suggestion = nearest(wrong, rights);
   throw new Fault(
     'RN-CLI-001',
@@ -144,7 +151,7 @@ async function change(
   context: VerbContext,
 ): Promise<undefined> {
   const rights =
-    site.exports.length === 0 ? 'no rights in this mesh' : `these rights in this mesh: ${site.exports.join(', ')}`;
+    site.exports.length === 0 ? 'no rights in this mesh' : `these rights in this mesh: ${rightsWords(site.exports)}`;
   if (invocation.flag('dryRun'))
     return dryRun(
       client,

@@ -6,6 +6,7 @@ import {
   encodeSiteCommand,
   encodeSiteOutcome,
 } from '#agent/lib/tasks/site-codec.ts';
+import { limitsOf } from '#agent/lib/tasks/sites.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
@@ -14,11 +15,10 @@ import { SECOND } from '#core/time/time.ts';
 import type { AskedView, Federation } from '#mesh/driver/federation.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
+import { COMMAND } from '#mesh/federation/site-order.ts';
 import { aidText, fingerprintOf, parseAid } from '#mesh/hcth/identity-text.ts';
 import type { AskedAnswer } from './contract.ts';
 
-/** The job that runs a command as `nobody`, with resource limits (agent/features/work/tasks). */
-const COMMAND = 'command';
 const TASK_DIGITS = 16;
 const DRILL_VERB = 'site.drill';
 const JOB_MS = 5 * SECOND;
@@ -80,10 +80,20 @@ function answerOf({ result, ...asked }: AskedView): AskedAnswer {
 
 /** Offers the jobs that other meshes can be granted. The gateway picks any capable machine without revealing which, and tries the next if one fails. */
 function offerJobs(node: MeshNode, tasks: TasksInterface): void {
-  node.federation.offer(COMMAND, async (body, { id, mayHaveBegun }) => {
+  node.federation.serve(async (aid, body) => {
+    const site = node.federation.sites().find((known) => known.aid === aid);
+    if (site === undefined) throw new Fault('RN-MESH-082', 'the federation has ended');
+    return tasks.answerSite(site, body);
+  });
+  node.federation.offer(COMMAND, async (body, { id, mayHaveBegun, rights }) => {
     const command = decodeSiteCommand(body);
     if (command === undefined) return 'failed';
-    const outcome = await tasks.runForSite({ id: hex(id).slice(0, TASK_DIGITS), command, mayHaveBegun });
+    const outcome = await tasks.runForSite({
+      id: hex(id).slice(0, TASK_DIGITS),
+      command,
+      mayHaveBegun,
+      limits: limitsOf(rights),
+    });
     return typeof outcome === 'string' ? outcome : encodeSiteOutcome(outcome);
   });
   node.federation.offer('drill', async () => {

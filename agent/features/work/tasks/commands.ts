@@ -58,10 +58,15 @@ export const commands: readonly CommandGroup[] = [
               text: 'requirements for the node (repeatable, or comma-separated)',
               repeatable: true,
             },
+            {
+              flags: '--federated',
+              text: 'if no node meets --needs, use a federated mesh that does',
+              conflicts: ['all', 'nodes', 'on'],
+            },
             { flags: '--prefer <list>', text: 'like --needs, but only a preference', repeatable: true },
             {
               flags: '--on <node>',
-              text: 'run on this node (repeatable with --all)',
+              text: 'run on this node (repeatable with --all), or on this federated mesh',
               repeatable: true,
               complete: nodeNames,
             },

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import type { SiteView } from '#mesh/driver/federation.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
 import type { SharedOutput, TaskResult } from './attach.ts';
@@ -51,6 +52,8 @@ export interface TasksInterface {
   provideSkills(provider: SkillProvider): void;
   /** Allows one run that `from` submits. The caller has checked that the voters approved it. */
   grantRun(run: Privileges & { readonly command: string; readonly digest: string }, from: string): Promise<void>;
+  /** Handles a task call of another mesh. */
+  answerSite(site: SiteView, body: Uint8Array): Promise<Uint8Array>;
   /** Runs a command for another mesh to completion. */
   runForSite(request: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'>;
 }
@@ -153,7 +156,11 @@ export const contract = {
       input: z.strictObject({
         ...order,
         prefers,
-        on: nodeReference.nullable().default(null),
+        on: nodeReference.nullable().default(null).describe('a node, or a federated mesh'),
+        federated: z
+          .enum(['offload', 'any'])
+          .optional()
+          .describe('if no node meets `needs`, use a federated mesh: one with the right `offload`, or any'),
         owner: z
           .string()
           .min(1)

@@ -69,6 +69,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     grantOf(invocation) === undefined && invocation.texts('secret').length === 0
       ? undefined
       : await import('./grant-command.ts');
+  if (granting !== undefined && on.length > 0) await refuseOtherMeshes(client, on, signal);
   if (isMany) {
     const wish = { command: order.command, needs: order.needs, prefers, spread };
     const set =
@@ -122,7 +123,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     if (grantToken === null) return EXIT.ok;
     request = { ...request, on: node, grantToken };
   }
-  const answer = await client.call('run', request, { signal, timeoutMs: START_MS_MAX });
+  const answer = await submit(client, request, invocation.flag('federated') ? 'any' : 'offload', signal);
   if (invocation.flag('why')) output.note(...whyLines(answer.placement, output.notePalette.dim));
   const { task } = answer;
   if (task === null)
@@ -141,6 +142,31 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     return EXIT.ok;
   }
   return watched(client, answer, task, context, invocation);
+}
+
+/** Federated meshes are tried only after this one, because an older agent refuses the field. */
+async function submit(
+  client: AgentClient,
+  request: RunRequest,
+  federated: RunRequest['federated'],
+  signal: AbortSignal,
+): Promise<RunAnswer> {
+  const options = { signal, timeoutMs: START_MS_MAX };
+  try {
+    return await client.call('run', request, options);
+  } catch (error) {
+    if (!isFault(error, 'RN-TASK-001') || request.on !== null) throw error;
+    return client.call('run', { ...request, federated }, options).catch((second: unknown) => {
+      throw isFault(second, 'RN-AGENT-008') ? error : second;
+    });
+  }
+}
+
+async function refuseOtherMeshes(client: AgentClient, on: readonly string[], signal: AbortSignal): Promise<void> {
+  const { nodes, federated = [] } = await client.call('status', {}, { signal });
+  const site = federated.find(({ name }) => on.includes(name) && !nodes.some((node) => node.name === name));
+  if (site !== undefined)
+    throw new Fault('RN-TASK-003', `${site.name} is another mesh, and secrets and grants do not leave this one`);
 }
 
 async function imageFields(

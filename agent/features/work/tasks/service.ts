@@ -11,6 +11,7 @@ import { type SkillProvider, usesStore } from './execution.ts';
 import type { Grants } from './grants.ts';
 import type { TaskMethod } from '#agent/lib/tasks/messages.ts';
 import { hasRunningRecords } from './running-files.ts';
+import type { SiteServer } from './site-server.ts';
 import type { LocatedInputs, StoreOrder } from './store-files.ts';
 import type { Tasks } from './tasks.ts';
 
@@ -38,6 +39,7 @@ export function start(platform: Platform): Service<'tasks'> {
     const module = await import('./tasks.ts');
     return new module.Tasks({
       mesh: node,
+      federation: node.federation,
       streams,
       spans: platform.spans,
       folder,
@@ -63,6 +65,7 @@ export function start(platform: Platform): Service<'tasks'> {
   };
   const locateInputs = async (order: StoreOrder): Promise<LocatedInputs> =>
     (await import('./store-files.ts')).locateInputs(platform.api, order);
+  let siteServer: SiteServer | undefined;
   let opened: Tasks | undefined;
   const load = (): Promise<Tasks> => {
     loaded ??= open().then(
@@ -158,6 +161,11 @@ export function start(platform: Platform): Service<'tasks'> {
         providedSkills = provider;
       },
       grantRun: async (run, from) => void (await loadGrants()).grantRun(run, from),
+      answerSite: async (site, body) => {
+        const [module, tasks] = await Promise.all([import('./site-server.ts'), load()]);
+        siteServer ??= new module.SiteServer(tasks, node);
+        return siteServer.answer(site, body);
+      },
       runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request),
     },
     metrics: () => [

@@ -4,6 +4,7 @@
 import { isFault } from '#core/errors/fault.ts';
 import { type SiteOutcome, OUTPUT_BYTES_MAX } from '#agent/lib/tasks/site-codec.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import type { SiteLimits } from '#agent/lib/tasks/sites.ts';
 import { isOver } from '#agent/lib/tasks/task.ts';
 import type { Tasks } from './tasks.ts';
 import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
@@ -15,20 +16,21 @@ export interface SiteRequest {
   readonly command: readonly string[];
   /** Looks for the existing task instead of starting one. */
   readonly mayHaveBegun: boolean;
+  readonly limits: SiteLimits;
 }
 
 /** Places and runs the command, and waits for it. */
 export async function runForSite(
   tasks: Tasks,
-  { id, command, mayHaveBegun }: SiteRequest,
+  { id, command, mayHaveBegun, limits }: SiteRequest,
 ): Promise<SiteOutcome | 'failed' | 'unknown-outcome'> {
   if (!mayHaveBegun)
     await tasks.runFor({
       id,
       command,
       environment: {},
-      timeoutMs: LIMITS.siteTimeoutMs,
-      memoryBytes: null,
+      timeoutMs: limits.timeoutMs,
+      memoryBytes: limits.memoryBytes,
       input: false,
       attempt: 1,
     });

@@ -10,7 +10,9 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
 import { SECOND } from '#core/time/time.ts';
+import type { Federation } from '#mesh/driver/federation.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import type { RunAllRequest, RunAllAnswer } from '#agent/lib/tasks/run-all-request.ts';
@@ -26,10 +28,17 @@ import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
 import { traceTask } from './task-spans.ts';
 import { type RightsWatcher, TaskServer } from './task-server.ts';
 import { isUnanswered, notAnswered, Peers, type TaskMesh } from '#agent/lib/tasks/peers.ts';
-import { type PlacementView, placementView, type SetConstraints, type PlacementConstraints } from './placement.ts';
+import {
+  fitting,
+  type PlacementView,
+  placementView,
+  type SetConstraints,
+  type PlacementConstraints,
+} from './placement.ts';
 import { queuePath, type Submitter } from './queue-file.ts';
 import { Runner } from './runner.ts';
 import { ResultStore } from './result-store.ts';
+import { SiteClient, type SiteOffer } from './site-client.ts';
 import type { Skills } from './skills.ts';
 import type { TaskStorage } from './storage.ts';
 import {
@@ -47,6 +56,7 @@ import type { Launch } from '#agent/platform/workloads/workloads.ts';
 
 export interface TasksOptions {
   readonly mesh: TaskMesh;
+  readonly federation?: Federation;
   readonly streams: StreamClient;
   readonly spans?: Spans;
   readonly folder: string;
@@ -73,7 +83,7 @@ export interface TasksOptions {
 /** The user's request. */
 export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> &
   PlacementConstraints &
-  SchedulingOptions & { readonly dryRun: boolean };
+  SchedulingOptions & { readonly dryRun: boolean; readonly federated?: 'offload' | 'any' | undefined };
 
 /** Where the task went, would go in a dry run, or can go once there is room. */
 export interface RunAnswer {
@@ -96,6 +106,7 @@ export class Tasks {
   readonly #results: ResultStore;
   readonly #launcher: Launcher;
   readonly #dispatcher: Dispatcher;
+  readonly #sites: SiteClient | undefined;
   readonly #log: Log;
   /** `isOpen` and `runningPerOwnerMax` follow the configuration, so they are read on use. */
   readonly #options: TasksOptions;
@@ -106,6 +117,7 @@ export class Tasks {
   constructor(options: TasksOptions) {
     const { accessFor, mesh, streams, spans, folder, launcher, skills, isDraining, log } = options;
     this.#peers = new Peers(mesh, streams);
+    this.#sites = options.federation && new SiteClient(options.federation, this.#peers);
     this.runner = new Runner(launcher, skills, options.providedSkills, options.attachStore);
     this.#results = new ResultStore(
       folder,
@@ -130,7 +142,7 @@ export class Tasks {
       onOrder: options.onOrder,
       watchRights: options.watchRights,
       withdraw: (id, reason) => this.#dispatcher.withdraw(id, reason),
-      recall: (task, reason) => this.#dispatcher.recall(task, reason),
+      recall: (task, reason) => this.#clientOf(task)?.cancel(task, reason) ?? this.#dispatcher.recall(task, reason),
     });
     this.handOver = new HandOver(peers, results);
     this.#launcher = new Launcher({ peers, runner, server: this.server, isDraining, spans });
@@ -157,21 +169,65 @@ export class Tasks {
   }
 
   async run(
-    { needs, prefers, on, holders, dryRun, owner, priority, repeatable, ...order }: RunRequest,
+    { needs, prefers, on, holders, dryRun, owner, priority, repeatable, federated, ...rest }: RunRequest,
     operator?: Submitter,
   ): Promise<RunAnswer> {
     const wish = { needs, prefers, on, ...(holders && { holders }) };
+    const order = { ...rest, id: newId(), attempt: 1 };
+    const mayLeave = federated !== undefined || (on !== null && this.#sites?.named(on) !== undefined);
+    const offer = mayLeave ? await this.#siteOffer(order, wish, federated) : undefined;
+    if (offer !== undefined) return this.#runOnSite(offer, order, needs, dryRun);
     if (dryRun) return { placement: placementView(await this.#launcher.place(wish, order.command)), task: null };
     if (repeatable && order.input)
       throw new Fault(
         'RN-TASK-003',
         'a --repeatable task cannot read standard input, because it could not be replayed',
       );
-    const { choice, task } = await this.#dispatcher.submit(
-      { order: { ...order, id: newId(), attempt: 1 }, wish, operator },
-      { owner, priority, repeatable },
-    );
+    const { choice, task } = await this.#dispatcher.submit({ order, wish, operator }, { owner, priority, repeatable });
     return { placement: placementView(choice), task: task.view };
+  }
+
+  /** Undefined if the task stays in this mesh, whose own nodes come first. */
+  async #siteOffer(
+    order: TaskOrder,
+    wish: PlacementConstraints,
+    federated: RunRequest['federated'],
+  ): Promise<SiteOffer | undefined> {
+    if (wish.on !== null) {
+      const site = this.#sites?.named(wish.on);
+      return site && this.#sites?.offer(site, order, wish.needs);
+    }
+    try {
+      fitting(this.#peers.status(), wish, '');
+      return undefined;
+    } catch (error) {
+      if (!isFault(error, 'RN-TASK-001')) throw error;
+      return federated && this.#sites?.choose(federated, order, wish.needs);
+    }
+  }
+
+  #runOnSite({ epoch, timeoutMs, ...site }: SiteOffer, order: TaskOrder, needs: string, dryRun: boolean): RunAnswer {
+    const placement = {
+      candidates: [{ ...site, score: 0, merits: {}, busyPercent: null }],
+      fitting: 1,
+      deciding: `a federated mesh, which allows ${formatDuration(timeoutMs)}`,
+    };
+    if (dryRun) return { placement, task: null };
+    const task = newTask({ ...order, storedBytesMax: undefined }, this.#peers.self);
+    task.move({ node: site });
+    this.#followOnSite(task, { order, needs, epoch });
+    return { placement, task: task.view };
+  }
+
+  #followOnSite(task: Task, start?: Parameters<SiteClient['run']>[1]): void {
+    this.#results.add(task);
+    void task.over.then(() => this.#results.keep(task));
+    this.#sites?.run(task, start).catch((error: unknown) => giveUp(task, messageOf(error)));
+  }
+
+  /** Defined if the task runs on a federated mesh. */
+  #clientOf({ view }: Task): SiteClient | undefined {
+    return this.#sites?.named(view.node.aid) && this.#sites;
   }
 
   /** Selects the best nodes for a command without running it. */
@@ -181,6 +237,8 @@ export class Tasks {
 
   /** Runs on every node that meets `needs`. Nodes not trusted with work are included only if the request names them or sets a trust term. */
   async runAll({ needs, on, among, ...order }: RunAllRequest): Promise<RunAllAnswer> {
+    const site = on.find((name) => this.#sites?.named(name) !== undefined);
+    if (site !== undefined) throw new Fault('RN-TASK-003', `${site} is another mesh, and --all runs only in this one`);
     const isTrustAsked = on.length > 0 || /(^|[\s,])trust>?=/.test(needs);
     const nodes = select(this.#peers.mesh.status(), { needs, on })
       .filter(({ aid }) => among === null || among.includes(aid))
@@ -203,35 +261,36 @@ export class Tasks {
   }
 
   /** Runs a task for a non-member, only on nodes that are trusted with work and accept remote commands. */
-  async runFor(order: TaskOrder): Promise<void> {
+  async runFor(order: TaskOrder, needs = ''): Promise<Task> {
     const { ranked } = await this.#launcher.place(
-      { needs: '', prefers: '', on: null },
+      { needs, prefers: '', on: null },
       order.command,
       this.#options.isOpen,
     );
-    const refusals: string[] = [];
+    const refusals: Fault[] = [];
     for (const { node } of ranked) {
       try {
-        await this.#startOn(node, order);
-        return;
+        return await this.#startOn(node, order);
       } catch (error) {
         if (!isFault(error)) throw error;
-        refusals.push(error.message);
+        refusals.push(error);
       }
     }
-    throw new Fault('RN-TASK-002', refusals.join('; '));
+    const isFull = refusals.some(({ code }) => code === 'RN-TASK-005');
+    throw new Fault(isFull ? 'RN-TASK-005' : 'RN-TASK-002', refusals.map(({ message }) => message).join('; '));
   }
 
   /** Long-polls for output beyond `offset`. */
   async read(number: string, offset: number, waitMs: number): Promise<TaskReading> {
-    const task = await this.#find(number);
+    const task = await this.find(number);
     await task.beyond(offset, waitMs);
     const output = task.transcript.read(offset, LIMITS.pieceBytesLocal);
     return { task: task.view, output: Buffer.from(output).toString('base64') };
   }
 
   async *output(number: string, isLive: boolean, signal: AbortSignal): AsyncGenerator<TaskOutput> {
-    yield* attachOutput(this.#peers, await this.#find(number), isLive, signal);
+    const task = await this.find(number);
+    yield* attachOutput(this.#peers, task, isLive && this.#clientOf(task) === undefined, signal);
   }
 
   outputs(numbers: readonly string[], signal: AbortSignal): AsyncIterable<SharedOutput> {
@@ -239,16 +298,19 @@ export class Tasks {
   }
 
   async result(number: string, signal: AbortSignal): Promise<TaskResult> {
-    return awaitResult(await this.#find(number), signal);
+    return awaitResult(await this.find(number), signal);
   }
 
   async input(number: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
-    await attachInput(this.#peers, await this.#find(number), chunks, signal);
+    const task = await this.find(number);
+    await (this.#clientOf(task)?.input(task, chunks, signal) ?? attachInput(this.#peers, task, chunks, signal));
   }
 
   /** Writes standard input to a task submitted here. If it returns false, the caller must retry. */
   async write(id: string, offset: number, data: Uint8Array | null): Promise<boolean> {
-    const task = await this.#find(id);
+    const task = await this.find(id);
+    const client = this.#clientOf(task);
+    if (client !== undefined) return client.write(task, offset, data);
     if (task.view.state === 'waiting') await task.beyond(Infinity, SECOND);
     const { node, state } = task.view;
     if (state === 'waiting') return false;
@@ -258,7 +320,7 @@ export class Tasks {
 
   /** Cancels a task anywhere and waits until it has stopped. If its node is unreachable, the submitting node delivers the cancellation later. */
   async cancel(number: string): Promise<Cancelled> {
-    const { id, node, by } = (await this.#find(number)).view;
+    const { id, node, by } = (await this.find(number)).view;
     const { aid, name } = this.#peers.self;
     if (by.aid === aid || node.aid === aid) {
       const { task, unreached } = await this.server.cancel(id, name);
@@ -314,6 +376,10 @@ export class Tasks {
   /** A task that ran here was interrupted. One that ran elsewhere is followed again. */
   #recover(view: TaskView): Task {
     const task = copyOf({ ...view, reason: null }, systemClock.wall());
+    if (this.#clientOf(task) !== undefined) {
+      this.#followOnSite(task);
+      return task;
+    }
     const { aid, name } = view.node;
     const settle = async (lost: string | null): Promise<void> => {
       if (lost !== null) giveUp(task, lost);
@@ -378,7 +444,7 @@ export class Tasks {
   }
 
   /** Finds a task by its ID or by a locally known prefix; otherwise asks every member. */
-  async #find(number: string): Promise<Task> {
+  async find(number: string): Promise<Task> {
     const known = number.length === 16 ? [] : this.#results.list().filter(({ id }) => id.startsWith(number));
     if (known.length > 1)
       throw new Fault('RN-TASK-006', `${String(known.length)} task IDs start with ${number}; give more digits`);

@@ -12,7 +12,7 @@ import { referencesIn, templatesOf } from '#agent/lib/workflows/graph.ts';
 import { renderActivity } from '#agent/lib/workflows/render.ts';
 import { callable, declared, needsAdmin } from './methods.ts';
 import { installedVerbs } from './run-query.ts';
-import { selectedBy } from '#agent/lib/workflows/selection.ts';
+import { selectedBy, siteOf } from '#agent/lib/workflows/selection.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
@@ -38,6 +38,7 @@ export async function checkAgainstMesh(
     const literal = (texts: Activity['on']): string[] => listOf(texts).filter((text) => !hasTemplate(text));
     const selection = { on: hasTemplate(activity.on) ? [] : literal(activity.on), needs: literal(activity.needs) };
     if (
+      siteOf(node, activity) === undefined &&
       (await check('on', () => selectedBy(status, { on: selection.on }))) &&
       (await check('needs', () => selectedBy(status, selection)))
     )

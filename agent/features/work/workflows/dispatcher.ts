@@ -9,7 +9,7 @@ import { type Activity, isGranted, listOf } from '#agent/lib/workflows/definitio
 import type { Result, Work } from '#agent/lib/workflows/executor.ts';
 import { needsAdmin } from './methods.ts';
 import type { RunRecord } from '#agent/lib/workflows/records.ts';
-import { selectorOf } from '#agent/lib/workflows/selection.ts';
+import { selectorOf, siteOf } from '#agent/lib/workflows/selection.ts';
 import { storeText } from './stored-values.ts';
 
 const PAUSE_MS = 400;
@@ -41,11 +41,12 @@ export class Dispatcher {
     const nodeId = work.attempts().at(-1)?.nodeId ?? (await this.#place(run, { ...work, activity }));
     const name =
       this.#platform.members.list().find(({ aid }) => aid === nodeId)?.name ?? work.attempts().at(-1)?.node ?? nodeId;
+    const runsElsewhere = isGranted(activity) || siteOf(this.#platform.node, activity) !== undefined;
     const endSpan = this.#platform.spans.begin(run.id, `step ${key}`, nodeId);
     try {
       await work.update(
         { state: 'running', note: null },
-        { node: (isGranted(activity) ? listOf(activity.on)[0] : undefined) ?? name, nodeId },
+        { node: (runsElsewhere ? listOf(activity.on)[0] : undefined) ?? name, nodeId },
       );
       return await this.#follow(
         { aid: nodeId, name },
@@ -122,7 +123,9 @@ export class Dispatcher {
     if (activity.call !== undefined && (activity.on ?? activity.needs) === undefined) return [members.self().aid];
     const [on = null, ...others] = listOf(activity.on);
     if (others.length > 0) throw new Error('`on` names several nodes; use `for_each` to run a step on each');
-    if (on !== null && !this.#isOnline(members.find(on).aid)) return `${members.find(on).name} is unreachable`;
+    const isFederated = siteOf(node, activity) !== undefined;
+    if (on !== null && !isFederated && !this.#isOnline(members.find(on).aid))
+      return `${members.find(on).name} is unreachable`;
     const task = {
       command: ['true'],
       environment: {},
@@ -141,11 +144,14 @@ export class Dispatcher {
         on,
         dryRun: true,
       });
+      // This node submits the task, and follows it.
+      if (isFederated) return [members.self().aid];
       const usesFiles = (activity.download ?? activity.upload) !== undefined;
       return placement.candidates
         .map(({ aid }) => aid)
         .filter((aid) => !usesFiles || members.find(aid).access?.rights.work === true);
     } catch (error) {
+      if (isFederated && isFault(error, 'RN-MESH-023')) return error.message;
       if (isFault(error, 'RN-TASK-001') || isFault(error, 'RN-TASK-002')) return error.message;
       throw error;
     }

@@ -1,6 +1,7 @@
 /** Runs a `run` or `skill` step as a task on this node, with its stored files. */
 import { randomBytes } from 'node:crypto';
 import { identifyRun } from '#agent/lib/tasks/run-identity.ts';
+import { siteOf } from '#agent/lib/workflows/selection.ts';
 import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
 import { ResultFiles } from '#agent/lib/tasks/result-files.ts';
 import { MASKED } from '#agent/lib/tasks/secret-mask.ts';
@@ -83,6 +84,7 @@ export async function startTask(
   if (isGranted(request.activity) && listOf(on).length !== 1)
     throw new Error('a step with a grant or secrets needs one node in `on`');
   const node = isGranted(request.activity) ? members.find(listOf(on).join()).aid : members.self().aid;
+  const site = siteOf(platform.node, request.activity);
   const { task } = await api.call('run', {
     ...order,
     ...(isGranted(request.activity) && {
@@ -90,9 +92,9 @@ export async function startTask(
         (await claimGrant(node, request, order.files ?? [])) ??
         (await obtainGrant(platform, request, order, node, stop)),
     }),
-    needs: '',
+    needs: site === undefined ? '' : listOf(request.activity.needs).join(),
     prefers: '',
-    on: node,
+    on: site ?? node,
     owner: `workflow ${request.run}`,
     priority: 'normal',
     repeatable: false,
