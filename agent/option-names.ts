@@ -26,6 +26,7 @@ declare module '#core/node/command-line/invocation.ts' {
     escrowed: true;
     everywhere: true;
     explain: true;
+    federated: true;
     finalize: true;
     follow: true;
     force: true;

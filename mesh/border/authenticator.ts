@@ -116,7 +116,7 @@ export class Authenticator {
         'QUORUM_UNREACHABLE',
         `only ${words.length} of this mesh's voters answered; ${seats.threshold} are needed`,
       );
-    if (line.session.initiator) return line.call('site.prove', encodeProof(words));
+    if (line.session.initiator) return void line.call('site.prove', encodeProof(words));
     const neighbour = line.claimed === null ? undefined : this.#core.neighbours.get(aidText(line.claimed.seats.site));
     if (line.proving === null || neighbour === undefined) return line.session.close('SHUTDOWN');
     line.answer(line.proving, encodeProof(words, home?.sites.siteKeyLog));

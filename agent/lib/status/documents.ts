@@ -72,6 +72,25 @@ const unchecked = z.strictObject({
   reason: z.enum(['offline', 'asleep', 'drained', 'older-version', 'silent', 'refused', 'not-asked']),
 });
 
+export const siteCapability = z
+  .strictObject({ cores: count, memoryBytes: count, storageBytes: count, gpus: count, skills: z.array(text) })
+  .nullable()
+  .describe('total capacity of its nodes; null if it does not share this');
+
+const federated = z
+  .array(
+    z.strictObject({
+      aid: text,
+      name: text,
+      fingerprint: text,
+      online: z.boolean().nullable().describe('null: unknown'),
+      rttMs: z.number().nullable(),
+      capability: siteCapability,
+    }),
+  )
+  .optional()
+  .describe('federated meshes, each as one node; absent if there are none');
+
 /** The fields of a status, as the API gives them. */
 const statusFields = {
   state: z.enum(['unjoined', 'joining', 'lobby', 'member', 'contested', 'refused']),
@@ -81,6 +100,7 @@ const statusFields = {
   degraded: z.array(text).describe('the damaged parts of the stored state'),
   mesh: mesh.nullable(),
   nodes: z.array(node).describe('all members, including this node'),
+  federated,
   requests: z.array(request),
   approvals: z.array(command).describe('commands that are awaiting approval or running'),
   closed: z.array(closed).describe('closed identities, newest first'),
@@ -105,6 +125,7 @@ export const documents = {
   nodes: documentOf('nodes', {
     mesh: mesh.nullable(),
     nodes: z.array(node),
+    federated,
     closed: z.array(closed).describe('closed identities, newest first'),
     barred: z.array(barred).describe('banned identities'),
   }).describe('`nodes`'),

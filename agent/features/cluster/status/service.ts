@@ -1,4 +1,5 @@
 /** The status feature inside the running agent. It works while the features that it uses do not. */
+import { federatedField } from '#agent/lib/status/federated.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import type { Provided } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -69,6 +70,7 @@ export function start(platform: Platform): Service<'status'> {
       ...status,
       raft: raftOf(status, { wall: systemClock.wall(), leftMs: node.leaseMs() }),
       sandbox: SANDBOX,
+      ...(await federatedField(node.federation)),
       agent: {
         version: buildIdentity.version,
         build: buildIdentity.build,

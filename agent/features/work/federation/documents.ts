@@ -1,5 +1,6 @@
 /** What the federation commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
+import { siteCapability } from '#agent/lib/status/documents.ts';
 import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
 import {
   aid,
@@ -13,11 +14,6 @@ import {
   text,
   wall,
 } from '#agent/platform/documents/shared.ts';
-
-const siteCapability = z
-  .strictObject({ cores: count, memoryBytes: count, storageBytes: count, gpus: count, skills: z.array(text) })
-  .nullable()
-  .describe('total capacity of its nodes; null if it does not share this');
 
 const askedSite = z.strictObject({
   id: text,
