@@ -12,6 +12,7 @@ import { networkTextTargets } from './targets/network-text.ts';
 import { objectTargets } from './targets/objects.ts';
 import { pastTargets } from './targets/past.ts';
 import { poolTargets } from './targets/pools.ts';
+import { proxyTargets } from './targets/proxy.ts';
 import { repairTargets } from './targets/repair.ts';
 import { sentenceTargets } from './targets/sentences.ts';
 import { storeTargets } from './targets/store.ts';
@@ -41,6 +42,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...objectTargets,
   ...composeTargets,
   ...poolTargets,
+  ...proxyTargets,
   ...audioTargets,
   ...sentenceTargets,
 ];
