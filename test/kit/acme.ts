@@ -12,7 +12,11 @@ interface Options {
 }
 
 /** Writes their files. The caller starts `commands`. */
-export function acmeServers({ address, lifetimeSeconds, ports = { dns: 53, acme: 14_000, management: 15_000 } }: Options) {
+export function acmeServers({
+  address,
+  lifetimeSeconds,
+  ports = { dns: 53, acme: 14_000, management: 15_000 },
+}: Options) {
   const folder = mkdtempSync(join(tmpdir(), 'acme-'));
   const write = (name: string, text: string): string => {
     writeFileSync(join(folder, name), text);
@@ -56,7 +60,16 @@ zone:
     rootUrl: `https://${pebble.managementListenAddress}/roots/0`,
     commands: [
       ['knotd', '-c', write('knot.conf', knot)],
-      ['env', 'PEBBLE_VA_NOSLEEP=1', 'PEBBLE_AUTHZREUSE=0', 'pebble', '-config', write('pebble.json', JSON.stringify({ pebble })), '-dnsserver', dns],
+      [
+        'env',
+        'PEBBLE_VA_NOSLEEP=1',
+        'PEBBLE_AUTHZREUSE=0',
+        'pebble',
+        '-config',
+        write('pebble.json', JSON.stringify({ pebble })),
+        '-dnsserver',
+        dns,
+      ],
     ],
     write,
     remove: () => rmSync(folder, { recursive: true, force: true }),

@@ -13,9 +13,14 @@ export async function listen(server): Promise<number> {
   return server.address().port;
 }
 
-export const published = (name, http, spec = {}) => publicationOf(name, spec, true, [{ node: 'n', state: 'healthy', detail: '', http }]);
+export const published = (name, http, spec = {}) =>
+  publicationOf(name, spec, true, [{ node: 'n', state: 'healthy', detail: '', http }]);
 
-export async function startWebServer(publications, secured, { kind = 'local', isLocal = true, isInternal = false, page = undefined } = {}) {
+export async function startWebServer(
+  publications,
+  secured,
+  { kind = 'local', isLocal = true, isInternal = false, page = undefined } = {},
+) {
   const authority = constrainedAuthority(LOCAL_DOMAINS);
   const pair = issueCertificate(authority.cert + authority.key, secured, Date.now());
   const choice = { kind, isValid: true, context: createSecureContext(pair) };

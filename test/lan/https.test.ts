@@ -19,7 +19,9 @@ const curl = (host, node, options = '') =>
   `curl -fsS -m 20 --cacert /root/roots.pem --resolve ${host}:443:${lan.host(node).address} ${options} https://${host}`;
 const PAGE = '<script>document.write(performance.getEntries().at(0).nextHopProtocol+isSecureContext)</script>';
 const serve = (name, port, options = '') =>
-  sh(`robonet service run ${name} --port ${port} --publish ${options} -- sh -c 'echo "${name}${PAGE}" > index.html; exec busybox httpd -f -p ${port}'`);
+  sh(
+    `robonet service run ${name} --port ${port} --publish ${options} -- sh -c 'echo "${name}${PAGE}" > index.html; exec busybox httpd -f -p ${port}'`,
+  );
 const join = async (node) => {
   await adopt(lan.host('a'), [lan.host(node)]);
   await eventually(`robonet node verify ${node}`, 'a');
@@ -59,7 +61,8 @@ async function browse(host, root) {
 certutil -d sql:$HOME/.pki/nssdb -N --empty-password; certutil -d sql:$HOME/.pki/nssdb -A -t C,, -n root -i ${file}
 exec chromium --headless --no-sandbox --disable-gpu --no-proxy-server --disable-background-networking \
   --host-resolver-rules='MAP ${host} ${lan.host('a').address}, MAP * ~NOTFOUND' --dump-dom http://${host}/`;
-  const { stdout, stderr } = await lan.host('client').startOnNetwork(['sh', '-ec', script], { timeoutMs: 120_000 }).ended;
+  const { stdout, stderr } = await lan.host('client').startOnNetwork(['sh', '-ec', script], { timeoutMs: 120_000 })
+    .ended;
   return stdout.slice(0, 2_000) || stderr;
 }
 
@@ -77,7 +80,10 @@ test('one local certificate covers present and future names, and HTTP redirects 
 
 test('a failing script, a wrong key, a foreign record and a resolver without the answer are explained', async () => {
   for (const node of ['a', 'b'])
-    await sh(`printf '#!/bin/sh\\nread t; echo "$1 $2 with $t" >&2; exit 3' > /usr/local/bin/hook; chmod +x /usr/local/bin/hook`, node);
+    await sh(
+      `printf '#!/bin/sh\\nread t; echo "$1 $2 with $t" >&2; exit 3' > /usr/local/bin/hook; chmod +x /usr/local/bin/hook`,
+      node,
+    );
   const hook = `--dns script --dns-endpoint /usr/local/bin/hook --resolver ${acme.dns} --token-file /root/token`;
   const scripted = await sh(`echo very-secret-token > /root/token; ! ${domainCommand('home.test', hook)}`);
   expect(scripted).toMatch(/present\s+_acme-challenge.home.test.\s+with/);
@@ -93,7 +99,9 @@ test('one command puts every app under the domain', async () => {
     await sh(`rm -f /etc/resolv.conf; echo nameserver ${lan.host('client').address} > /etc/resolv.conf`, host);
   expect(await sh(withKey('home.test'))).toContain('https://web.home.test');
   const root = await sh(`curl -fsS --cacert /root/acme.pem ${acme.rootUrl} | tee -a /root/roots.pem`, 'client');
-  expect(await sh('curl -fsSL --cacert /root/roots.pem -w %{url_effective} http://web.home.test', 'client')).toMatch(/^web.*\nhttps:/);
+  expect(await sh('curl -fsSL --cacert /root/roots.pem -w %{url_effective} http://web.home.test', 'client')).toMatch(
+    /^web.*\nhttps:/,
+  );
   expect(await browse('web.home.test', root)).toContain('h2true');
 });
 
@@ -106,29 +114,49 @@ test('a later node serves both certificates and enters the record, but cannot re
   await expectNobodyQuarantined(lan);
 });
 
-test('no handshake on another node fails while renewing nodes lose power', { timeout: (RENEWALS + 4) * 60_000 }, async () => {
-  for (const node of ['b', 'c']) await eventually(`robonet voters add ${node}`, 'a');
-  // The proxy answers this path itself, so the replica may be on the node that is off.
-  const request = `${curl('web.home.test', 'c', '-v -o /dev/null')}/.well-known/robonet/trust`;
-  await lan.host('client').writeFile('/root/watch', `while sleep 0.5; do ${request} 2>&1 | grep -E 'expire date|^curl:'; done >> /root/seen`);
-  await sh('touch /root/seen; systemd-run sh /root/watch', 'client');
-  const seen = async () => new Set((await lan.host('client').readFile('/root/seen')).split('\n').filter(Boolean));
-  const orders = () => servers[1].stdout().split('Added order').length;
-  await waitFor('a first handshake', { withinMs: 30_000 }, async () => (await seen()).size || undefined);
-  for (let round = 0; round < RENEWALS; round += 1) {
-    const { size } = await seen();
-    const ordered = orders();
-    const victim = round % 5 === 1 ? lan.host(await lastRenewer()) : undefined;
-    if (victim !== undefined) {
-      await waitFor('an order begins', { withinMs: 90_000, everyMs: 20 }, async () => orders() > ordered || undefined);
-      await victim.powerCut();
+test(
+  'no handshake on another node fails while renewing nodes lose power',
+  { timeout: (RENEWALS + 4) * 60_000 },
+  async () => {
+    for (const node of ['b', 'c']) await eventually(`robonet voters add ${node}`, 'a');
+    // The proxy answers this path itself, so the replica may be on the node that is off.
+    const request = `${curl('web.home.test', 'c', '-v -o /dev/null')}/.well-known/robonet/trust`;
+    await lan
+      .host('client')
+      .writeFile(
+        '/root/watch',
+        `while sleep 0.5; do ${request} 2>&1 | grep -E 'expire date|^curl:'; done >> /root/seen`,
+      );
+    await sh('touch /root/seen; systemd-run sh /root/watch', 'client');
+    const seen = async () => new Set((await lan.host('client').readFile('/root/seen')).split('\n').filter(Boolean));
+    const orders = () => servers[1].stdout().split('Added order').length;
+    await waitFor('a first handshake', { withinMs: 30_000 }, async () => (await seen()).size || undefined);
+    for (let round = 0; round < RENEWALS; round += 1) {
+      const { size } = await seen();
+      const ordered = orders();
+      const victim = round % 5 === 1 ? lan.host(await lastRenewer()) : undefined;
+      if (victim !== undefined) {
+        await waitFor(
+          'an order begins',
+          { withinMs: 90_000, everyMs: 20 },
+          async () => orders() > ordered || undefined,
+        );
+        await victim.powerCut();
+      }
+      await waitFor(
+        'a new certificate',
+        { withinMs: 90_000, everyMs: 500 },
+        async () => (await seen()).size > size || undefined,
+      );
+      expect(
+        [...(await seen())].filter((line) => line.startsWith('curl:')),
+        `renewal ${round}`,
+      ).toEqual([]);
+      await victim?.powerOn();
     }
-    await waitFor('a new certificate', { withinMs: 90_000, everyMs: 500 }, async () => (await seen()).size > size || undefined);
-    expect([...(await seen())].filter((line) => line.startsWith('curl:')), `renewal ${round}`).toEqual([]);
-    await victim?.powerOn();
-  }
-  await waitForMembers(lan.host('c'), ['a', 'b', 'c']);
-});
+    await waitForMembers(lan.host('c'), ['a', 'b', 'c']);
+  },
+);
 
 async function lastRenewer() {
   const newest = (node) => sh(`journalctl -u robonet -o cat | grep -o 'valid until .*' | tail -n 1 || true`, node);

@@ -90,12 +90,12 @@ export function linksOf(
   const host = `${name}.local`;
   const others = [host, ...domains].filter((each) => !secured.includes(each));
   const schemes = hasHttp ? ['http', ...(hasOwnCertificate ? ['https'] : [])] : [];
+  const shared = hasHttp ? [] : ports.filter(isWebPort);
   const links = [
     ...secured.map((each) => `https://${each}`),
     ...schemes.flatMap((scheme) => others.map((each) => `${scheme}://${each}`)),
-    ...ports
-      .filter((each) => !hasHttp || !isWebPort(each))
-      .map(({ port, protocol }) => `${protocol}://${host}:${String(port)}`),
+    ...shared.map(({ port }) => `${port === HTTP_PORT ? 'http' : 'https'}://${host}`),
+    ...ports.filter((each) => !isWebPort(each)).map(({ port, protocol }) => `${protocol}://${host}:${String(port)}`),
   ];
   return [...(links.length > 0 ? links : [host]), ...(address === undefined ? [] : [address])];
 }

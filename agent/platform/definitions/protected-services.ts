@@ -16,6 +16,10 @@ export function isProtected({ store }: Pick<Platform, 'store'>, service: string)
   return store.raw.local.get(keyOf(service)) !== undefined;
 }
 
+export function hasProtectedService({ store }: Pick<Platform, 'store'>): boolean {
+  return store.raw.local.list(keyOf(''), { limit: 1 }).entries.length > 0;
+}
+
 export async function protect(platform: Pick<Platform, 'store'>, service: string): Promise<void> {
   if (!isProtected(platform, service)) await platform.store.raw.put(keyOf(service), pack(true));
 }

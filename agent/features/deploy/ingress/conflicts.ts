@@ -46,9 +46,7 @@ export async function checkPublication(
     .find(({ name, liveness }) => name.toLowerCase() === wanted.name && liveness !== 'left');
   if (namesake !== undefined && before?.name !== wanted.name)
     throw refused(`${wanted.name}.local is taken by the node ${namesake.name}; choose another with --name`);
-  const web = wanted.ports.find(
-    (each) => isWebPort(each) && (each.target === each.port || (each.port === HTTP_PORT && !wanted.hasHttp)),
-  );
+  const web = wanted.ports.find((each) => isWebPort(each) && each.target === each.port);
   if (web !== undefined)
     throw refused(`port ${String(web.port)}/tcp is taken by the HTTP proxy; use --publish for a web server`);
 

@@ -72,7 +72,8 @@ const REQUESTS = {
 };
 
 /** Framing, and the fields that either proxy adds to every message. */
-const IGNORED = /^(?:date|connection|keep-alive|transfer-encoding|content-length|via|x-forwarded-\w+|x-real-ip):|^server: Caddy/;
+const IGNORED =
+  /^(?:date|connection|keep-alive|transfer-encoding|content-length|via|x-forwarded-\w+|x-real-ip):|^server: Caddy/;
 const sum = (bytes) => createHash('md5').update(bytes).digest('hex');
 const folder = mkdtempSync(join(tmpdir(), 'corpus-'));
 const children = [];
@@ -81,25 +82,47 @@ let proxy;
 
 function seenIn({ method, url, headers, trailers }, body) {
   const fields = Object.entries({ ...headers, ...trailers }).map(([name, value]) => `${name}: ${value}`);
-  return [`${method} ${url} ${sum(body)}`, ...fields.filter((line) => !IGNORED.test(line))].map((line) => `got ${line}\n`).join('');
+  return [`${method} ${url} ${sum(body)}`, ...fields.filter((line) => !IGNORED.test(line))]
+    .map((line) => `got ${line}\n`)
+    .join('');
 }
 
 beforeAll(async () => {
-  const echo = createServer((got, response) => void buffer(got).then((body) => response.setHeader('Content-Type', 'a/b').end(seenIn(got, body))));
+  const echo = createServer(
+    (got, response) =>
+      void buffer(got).then((body) => response.setHeader('Content-Type', 'a/b').end(seenIn(got, body))),
+  );
   echo.on('upgrade', (got, socket, early) => {
-    const accept = (body) => socket.end(`HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: ${got.headers.upgrade}\r\n\r\n${seenIn(got, body)}`);
+    const accept = (body) =>
+      socket.end(
+        `HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: ${got.headers.upgrade}\r\n\r\n${seenIn(got, body)}`,
+      );
     if (early.length < Number(got.headers['content-length'])) socket.once('data', accept);
     else accept(early);
   });
   const raw = createTcpServer((socket) =>
-    socket.on('error', () => undefined).once('data', (bytes) => socket.end(RESPONSES[decodeURIComponent(String(bytes).split(' ')[1].slice(1))])),
+    socket
+      .on('error', () => undefined)
+      .once('data', (bytes) => socket.end(RESPONSES[decodeURIComponent(String(bytes).split(' ')[1].slice(1))])),
   );
-  Object.assign(ports, { echo: await listen(echo), raw: await listen(raw), nginx: await freePort(), busybox: await freePort() });
+  Object.assign(ports, {
+    echo: await listen(echo),
+    raw: await listen(raw),
+    nginx: await freePort(),
+    busybox: await freePort(),
+  });
   const backends = Object.entries(ports);
-  proxy = await startWebServer(backends.map(([name, port]) => published(name, port, { redirect: false })), backends.map(([name]) => `${name}.local`));
+  proxy = await startWebServer(
+    backends.map(([name, port]) => published(name, port, { redirect: false })),
+    backends.map(([name]) => `${name}.local`),
+  );
   ports.caddy = await freePort();
-  const sites = backends.map(([name, port]) => `http://${name}.local:${ports.caddy} {\nbind 127.0.0.1\nreverse_proxy 127.0.0.1:${port}\n}\n`);
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path tmp;`).join('');
+  const sites = backends.map(
+    ([name, port]) => `http://${name}.local:${ports.caddy} {\nbind 127.0.0.1\nreverse_proxy 127.0.0.1:${port}\n}\n`,
+  );
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+    .map((kind) => `${kind}_temp_path tmp;`)
+    .join('');
   const files = {
     file: '0123456789'.repeat(150_000),
     'ca.pem': proxy.ca,
@@ -107,11 +130,15 @@ beforeAll(async () => {
     'nginx.conf': `daemon off; master_process off; pid pid; events {} http { access_log off; ${temporary} gzip on; gzip_types *; server { listen 127.0.0.1:${ports.nginx}; root .; } }`,
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  const start = (program, ...words) => children.push(spawn(program, words, { cwd: folder, stdio: 'ignore', env: { HOME: folder, PATH: '/usr/sbin:/usr/bin' } }));
+  const start = (program, ...words) =>
+    children.push(
+      spawn(program, words, { cwd: folder, stdio: 'ignore', env: { HOME: folder, PATH: '/usr/sbin:/usr/bin' } }),
+    );
   start('caddy', 'run');
   start('nginx', '-p', folder, '-c', 'nginx.conf', '-e', 'stderr');
   start('busybox', 'httpd', '-f', '-p', `127.0.0.1:${ports.busybox}`);
-  for (const name of ['nginx', 'busybox']) await vi.waitFor(async () => expect(await transfer([name, '/file'], ports.caddy)).toContain('status 200'), 30_000);
+  for (const name of ['nginx', 'busybox'])
+    await vi.waitFor(async () => expect(await transfer([name, '/file'], ports.caddy)).toContain('status 200'), 30_000);
 });
 
 afterAll(() => {
@@ -122,18 +149,40 @@ afterAll(() => {
 
 /** What the client and the backend saw, as lines. */
 function transfer([backend, path, ...options], port, scheme = 'http') {
-  const words = ['-sg', '-m', '20', '--noproxy', '*', '--expect100-timeout', '10', '--cacert', 'ca.pem', '--connect-to', `::127.0.0.1:${port}`];
+  const words = [
+    '-sg',
+    '-m',
+    '20',
+    '--noproxy',
+    '*',
+    '--expect100-timeout',
+    '10',
+    '--cacert',
+    'ca.pem',
+    '--connect-to',
+    `::127.0.0.1:${port}`,
+  ];
   const script = 'curl -D head "$@" && cat head >&2';
   return new Promise((resolve) => {
-    execFile('sh', ['-c', script, 'sh', ...words, ...options, `${scheme}://${backend}.local${path}`], { cwd: folder, maxBuffer: 1e7 }, (error, body, head) => {
-      const withoutBoundary = (text) => text.replaceAll(/0{15}\d{5}/g, '');
-      const fields = withoutBoundary(head)
-        .replaceAll('\r\n ', ' ')
-        .split('\n')
-        .map((line) => line.trim().replace(/^HTTP\S+ (\d+).*/, 'status $1').replace(/^[^:]+/, (name) => name.toLowerCase()));
-      const content = backend === 'echo' ? body.split('\n') : [`body ${sum(withoutBoundary(body))}`];
-      resolve(error ? ['failed'] : [...fields, ...content].filter((line) => line !== '' && !IGNORED.test(line)));
-    });
+    execFile(
+      'sh',
+      ['-c', script, 'sh', ...words, ...options, `${scheme}://${backend}.local${path}`],
+      { cwd: folder, maxBuffer: 1e7 },
+      (error, body, head) => {
+        const withoutBoundary = (text) => text.replaceAll(/0{15}\d{5}/g, '');
+        const fields = withoutBoundary(head)
+          .replaceAll('\r\n ', ' ')
+          .split('\n')
+          .map((line) =>
+            line
+              .trim()
+              .replace(/^HTTP\S+ (\d+).*/, 'status $1')
+              .replace(/^[^:]+/, (name) => name.toLowerCase()),
+          );
+        const content = backend === 'echo' ? body.split('\n') : [`body ${sum(withoutBoundary(body))}`];
+        resolve(error ? ['failed'] : [...fields, ...content].filter((line) => line !== '' && !IGNORED.test(line)));
+      },
+    );
   });
 }
 

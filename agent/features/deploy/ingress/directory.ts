@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
+import { isProtected } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { hasFailedFeature } from '#agent/platform/health/health.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
@@ -126,8 +127,9 @@ export class Directory {
         },
       ];
     });
-    // Two commands at the same moment can take one name. The same one wins on every node.
-    const others = [...this.services, ...added].filter(
+    // Two commands at the same moment can take one name. The same one wins on every node: a protected one first.
+    const rank = ({ service }: Publication): number => Number(service !== null && isProtected(this.#platform, service));
+    const others = [...this.services.toSorted((a, b) => rank(b) - rank(a)), ...added].filter(
       ({ name }, index, all) => name !== this.page?.name && all.findIndex((other) => other.name === name) === index,
     );
     const page = this.page?.handle === undefined ? [] : [pageNamed(this.page.name)];

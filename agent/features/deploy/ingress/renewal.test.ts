@@ -17,9 +17,17 @@ async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience = un
   const state = { now: certificate.validFromDate.getTime() + share * lifetimeOf(certificate), orders: [], certificate };
   const server = createServer(pair, (got, response) => {
     const reply = (status, body) =>
-      response.writeHead(status, { date: new Date(state.now).toUTCString(), 'replay-nonce': 'n', location: base, 'retry-after': '86400' }).end(JSON.stringify(body));
+      response
+        .writeHead(status, {
+          date: new Date(state.now).toUTCString(),
+          'replay-nonce': 'n',
+          location: base,
+          'retry-after': '86400',
+        })
+        .end(JSON.stringify(body));
     const start = state.now + (suggestsNow ? -2 : 900) * DAY;
-    if (got.url.startsWith('/info/')) reply(200, { suggestedWindow: { start: new Date(start), end: new Date(start + DAY) } });
+    if (got.url.startsWith('/info/'))
+      reply(200, { suggestedWindow: { start: new Date(start), end: new Date(start + DAY) } });
     else if (got.url === '/order')
       void json(got).then(({ payload }) => {
         state.orders.push(JSON.parse(Buffer.from(payload, 'base64url')));
@@ -28,7 +36,13 @@ async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience = un
     else reply(200, { newNonce: base, newAccount: base, newOrder: `${base}/order`, renewalInfo: `${base}/info` });
   });
   const base = `https://localhost:${await listen(server)}`;
-  const settings = { domain: 'home.test', provider: 'script', directory: base, directoryCa: root.cert, record: 'manual' };
+  const settings = {
+    domain: 'home.test',
+    provider: 'script',
+    directory: base,
+    directoryCa: root.cert,
+    record: 'manual',
+  };
   const renewal = new Renewal(
     {
       clock: { mono: () => state.now - 1e12, wall: () => state.now + skewMs },
@@ -38,7 +52,12 @@ async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience = un
       log: () => undefined,
     },
     { domain: { revision: 1, value: settings }, isOnline: () => true, addressesWith: () => [] },
-    { renewals: { local: new Map() }, renewers: () => [{ node: 'a' }], fetch: () => undefined, get: () => ({ certificate, order: orderOf(settings) }) },
+    {
+      renewals: { local: new Map() },
+      renewers: () => [{ node: 'a' }],
+      fetch: () => undefined,
+      get: () => ({ certificate, order: orderOf(settings) }),
+    },
     { read: () => JSON.stringify({ audience: audience ?? audienceOf(settings), token: '', accountKey: root.key }) },
   );
   await renewal.advance();
@@ -60,7 +79,10 @@ test('an order names the replaced certificate, and waits out a rate limit', asyn
   const { state, renewal } = await renewalAt(0.7);
   const [keyId, serial] = state.orders[0].replaces.split('.').map((part) => Buffer.from(part, 'base64url'));
   expect([keyId.length, serial.toString('hex').toUpperCase()]).toEqual([20, state.certificate.serialNumber]);
-  for (const [hours, count] of [[23, 1], [2, 2]]) {
+  for (const [hours, count] of [
+    [23, 1],
+    [2, 2],
+  ]) {
     state.now += hours * HOUR;
     await renewal.advance();
     expect(state.orders).toHaveLength(count);

@@ -1,5 +1,7 @@
 /** The ingress feature inside the running agent. */
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import { hasProtectedService, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -48,6 +50,23 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   platform.loop('checking that backends can be reached', { every: LIMITS.reachMs }, () =>
     gateway.reachability.check([...gateway.pools.values()]),
   );
+
+  const requireAdmin = (principal: Principal, reason: string): void => {
+    if (authority.actsAsAdmin(principal)) return;
+    throw new Fault('RN-MESH-131', `${reason}, so this needs an admin; ${describePrincipal(principal)} is none`, {
+      next: USE_ADMIN_KEY,
+    });
+  };
+  const checkOwner = async (name: string, principal: Principal): Promise<void> => {
+    const added = (await directory.added.get(name))?.value;
+    if (added !== undefined) {
+      const { author } = added;
+      const isAdmins = author.key !== undefined && authority.rightsOf(author, subjectOf(name, added)).role === 'admin';
+      const isAnotherVoters = author.node !== principal.node && members.get(author.node)?.voter === true;
+      if (isAdmins || isAnotherVoters) requireAdmin(principal, `${author.name} added ${name}.local`);
+    }
+    if (secrets.readers(certificateSecret(name)).length > 0) requireAdmin(principal, `${name}.local has a certificate`);
+  };
 
   return {
     provides: {
@@ -109,6 +128,9 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
             };
           }),
       'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {
+        await checkOwner(name, principal);
+        // A process or a container on the host's network can listen on ports that its definition does not list.
+        if (hasProtectedService(platform)) requireAdmin(principal, 'a name could open a port of a protected service');
         const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
         const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);
         await checkPublication(platform, directory, {
@@ -139,6 +161,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
             next: `Run \`robonet service update ${service} --unset publish\`.`,
           });
         }
+        await checkOwner(name, principal);
         if (dryRun) return null;
         await directory.added.delete(name);
         authority.record(principal, { code: 'NAME_CHANGED', text: `${name}.local was removed` });

@@ -17,7 +17,8 @@ async function start(...settings) {
   const ask = async (url, { headers, ca = web.ca } = {}) => {
     const { protocol, host, pathname: path } = new URL(url);
     const options = { host: '127.0.0.1', path, agent: false, ca, headers: { host, ...headers } };
-    const request = protocol === 'http:' ? get({ ...options, port: web.http }) : getSecure({ ...options, port: web.https });
+    const request =
+      protocol === 'http:' ? get({ ...options, port: web.http }) : getSecure({ ...options, port: web.https });
     const [response] = await once(request, 'response');
     const body = await text(response);
     return response.headers.location ?? (response.statusCode === 200 ? body : response.statusCode);
@@ -50,7 +51,11 @@ test('clients refuse a public name from the local authority', async () => {
 });
 
 test('an app without X-Forwarded-For does not get that of the client either', async () => {
-  const port = await listen(createServer(({ headers }, response) => response.end(`${headers['x-forwarded-for']} ${headers['x-forwarded-proto']}`)));
+  const port = await listen(
+    createServer(({ headers }, response) =>
+      response.end(`${headers['x-forwarded-for']} ${headers['x-forwarded-proto']}`),
+    ),
+  );
   const { ask } = await start([published('web', port, { forwarded_for: false })], ['web.local']);
   expect(await ask('https://web.local/', { headers: { 'x-forwarded-for': '192.0.2.1' } })).toBe('undefined https');
 });
@@ -59,7 +64,12 @@ test("an app with ports 80 and 443 gets unknown hosts, but no other app's and no
   const own = await start([], ['other.local', 'home.local']);
   const tls = await listen(createSecureServer(own.pair, (_, response) => response.end('own TLS')));
   const plain = await saying('hole');
-  const hole = published('hole', plain, { ports: [{ port: 80, target: plain }, { port: 443, target: tls }] });
+  const hole = published('hole', plain, {
+    ports: [
+      { port: 80, target: plain },
+      { port: 443, target: tls },
+    ],
+  });
   const { ask, stream } = await start([hole, published('web', await saying('web'))], ['web.local']);
   expect(await ask('http://pi.hole/')).toBe('hole');
   expect(await ask('http://web.internal/')).toBe('web');
@@ -73,7 +83,10 @@ test('the web page is served only over HTTPS, and only to local networks', async
   const page = { name: 'home', handle: (_, response) => response.end('page') };
   const settings = [[{ ...published('home'), isPage: true, backends: [] }], ['home.local', 'web.local']];
   const { ask, stream } = await start(...settings, { page });
-  expect([await ask('https://home.local/'), await ask('http://home.internal/')]).toEqual(['page', 'https://home.internal/']);
+  expect([await ask('https://home.local/'), await ask('http://home.internal/')]).toEqual([
+    'page',
+    'https://home.internal/',
+  ]);
   expect((await once(stream({ ':authority': 'home.local' }), 'response'))[0][':status']).toBe(421);
   expect(await (await start(...settings, { page, isLocal: false })).ask('https://home.local/')).toBe(403);
 });
@@ -102,7 +115,9 @@ test('a request behind a declined upgrade reaches no backend', async () => {
   const port = await listen(createServer(({ url }, response) => response.end(String(paths.push(url)))));
   const { http } = await start([published('web', port)], ['other.local']);
   const client = connect(http, '127.0.0.1');
-  client.write('POST /a HTTP/1.1\r\nHost: web.local\r\nConnection: Upgrade\r\nUpgrade: x\r\nContent-Length: 1\r\n\r\n!GET /b HTTP/1.1\r\nHost: b\r\n\r\n');
+  client.write(
+    'POST /a HTTP/1.1\r\nHost: web.local\r\nConnection: Upgrade\r\nUpgrade: x\r\nContent-Length: 1\r\n\r\n!GET /b HTTP/1.1\r\nHost: b\r\n\r\n',
+  );
   expect(await text(client)).toMatch(/^HTTP\/1.1 200/);
   expect(paths).toEqual(['/a']);
 });

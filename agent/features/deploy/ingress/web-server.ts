@@ -35,7 +35,9 @@ export class WebServer {
     this.#proxy = new HttpProxy({
       find: (host) => {
         const site = this.#sites.get(host);
-        return site?.pool.publication.hasHttp === false ? undefined : (site ?? this.#defaultFor(host, HTTP_PORT));
+        return site?.pool.publication.hasHttp === false
+          ? siteOn(site.pool, HTTP_PORT)
+          : (site ?? this.#defaultFor(host, HTTP_PORT));
       },
       intercept: (host, request, response) => this.#intercept(host, request, response),
     });
@@ -54,7 +56,8 @@ export class WebServer {
 
   set(pools: readonly Pool[], self: string): void {
     this.#sites = new Map();
-    for (const pool of pools)
+    // Of two names with one host, the earlier wins.
+    for (const pool of pools.toReversed())
       for (const host of [...hostsOf(pool.publication), pool.publication.address ?? []].flat())
         this.#sites.set(host, { pool });
     const runsHere = ({ publication }: Pool): number => Number(publication.backends.some(({ node }) => node === self));

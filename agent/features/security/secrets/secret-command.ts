@@ -12,7 +12,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import type { SecretView } from './contract.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { errors } from './errors.ts';
-import { readValue } from './read-value.ts';
+import { readValue } from '#agent/lib/secrets/read-value.ts';
 
 export async function set(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;

@@ -1,6 +1,6 @@
 /** A Compose project as a service. Pure, apart from what it reads through `Host`. */
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/lib/services/spec.ts';
-import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
+import { containerName, type Containers } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, textOf, toJson } from '../parser/field.ts';
 import type { Project } from '../parser/project.ts';
 import { type Host, RESOURCES } from '../parser/sources.ts';
@@ -8,6 +8,7 @@ import { containerOf } from './container.ts';
 import { Draft } from './draft.ts';
 import { type LocalPath, Mounts } from './mounts.ts';
 import { checkNetworks } from './network.ts';
+import { publishApp } from './publish.ts';
 import { numberOf, readSettings } from './settings.ts';
 import { reportUnused } from './unsupported.ts';
 
@@ -68,9 +69,10 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
     (volume) => [volume, { copies: settings.volumes.get(volume)?.copies ?? settings.copies }] as const,
   );
   const { on, needs, replicas, startPeriodMs } = settings;
+  const publish = child(settings.field, 'publish');
+  const published = publishApp(name, publish && toJson(publish), containers);
   const given = {
-    containers,
-    publish: publishOf(child(settings.field, 'publish'), containers),
+    ...published,
     on,
     needs,
     replicas,
@@ -85,7 +87,7 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
   return (
     data && {
       name,
-      spec: { ...data, containers },
+      spec: { ...data, containers: published.containers },
       uploads: mounts.uploads,
       seeds: mounts.seeds,
       privateValues: draft.privateValues,
@@ -96,14 +98,6 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
 
 /** A project's name may have underscores, and a host name may not. */
 export const appName = (project: string): string => project.toLowerCase().replaceAll('_', '-');
-
-/** An app with a port that the LAN can reach gets its name, unless `publish` is false. */
-function publishOf(given: Field | undefined, containers: Containers): unknown {
-  if (given !== undefined && given.value !== true) return given.value === false ? undefined : toJson(given);
-  const reachable = reachablePorts(containers);
-  if (reachable.length === 0) return given && { http: false };
-  return reachable.some(({ protocol }) => protocol === 'tcp') ? {} : { http: false };
-}
 
 function runs(draft: Draft, service: Field): boolean {
   const [count] = [draft.take(service, 'scale'), draft.take(service, 'deploy', 'replicas')].filter(

@@ -66,5 +66,7 @@ function withMoved(range: PortRange, port: number, target: number): readonly Por
     { host: target, container: container + offset, count: 1 },
     { host: port + 1, container: container + offset + 1, count: count - offset - 1 },
   ];
-  return parts.flatMap(({ count: size, ...part }) => (size === 0 ? [] : [size === 1 ? part : { ...part, count: size }]));
+  return parts.flatMap(({ count: size, ...part }) =>
+    size === 0 ? [] : [size === 1 ? part : { ...part, count: size }],
+  );
 }

@@ -7,12 +7,20 @@ import { plainTokenOf, tsigKeyOf } from './tokens.ts';
 import { cloudflare, duckdns, porkbun } from './web-providers.ts';
 
 async function optionsFor(token, answer) {
-  const server = createServer((got, response) => void text(got).then((body) => response.end(answer(got, JSON.parse(body || '{}')))));
-  return { token, zone: 'example.test', endpoint: `http://127.0.0.1:${await listen(server)}`, signal: new AbortController().signal };
+  const server = createServer(
+    (got, response) => void text(got).then((body) => response.end(answer(got, JSON.parse(body || '{}')))),
+  );
+  return {
+    token,
+    zone: 'example.test',
+    endpoint: `http://127.0.0.1:${await listen(server)}`,
+    signal: new AbortController().signal,
+  };
 }
 
 function cloudflareMock(zone, { method, url, headers }, body) {
-  if (headers.authorization !== 'Bearer right') return { success: false, errors: [{ code: 9109, message: 'Invalid key' }] };
+  if (headers.authorization !== 'Bearer right')
+    return { success: false, errors: [{ code: 9109, message: 'Invalid key' }] };
   if (url === '/zones?name=example.test') return { success: true, result: [{ id: 'z' }] };
   const [, id, name] = /^\/zones\/z\/dns_records(?:\/(\w+)|\?name=(.+))?$/.exec(url);
   if (method === 'GET') return { success: true, result: zone.records.filter((each) => each.name === name) };
@@ -36,9 +44,14 @@ test.each([
   const zone = {
     records: [],
     add: (record) =>
-      !zone.records.some(({ name, type, content }) => name === record.name && (type === 'CNAME' || content === record.content)) &&
-      zone.records.push({ ...record, id: Buffer.from(record.content).toString('hex') }) > 0,
-    remove: (id) => zone.records.splice(zone.records.findIndex((each) => each.id === id), 1).length === 1,
+      !zone.records.some(
+        ({ name, type, content }) => name === record.name && (type === 'CNAME' || content === record.content),
+      ) && zone.records.push({ ...record, id: Buffer.from(record.content).toString('hex') }) > 0,
+    remove: (id) =>
+      zone.records.splice(
+        zone.records.findIndex((each) => each.id === id),
+        1,
+      ).length === 1,
   };
   zone.add({ name: challenge, type: 'TXT', content: 'theirs' });
   zone.add({ name: 'www.example.test', type: 'A', content: '192.0.2.1' });
@@ -52,7 +65,8 @@ test.each([
   await provider.setAddresses(wildcard, ['10.0.0.1', '10.0.0.2']);
   await provider.setAddresses(wildcard, ['10.0.0.2', '10.0.0.3']);
   expect(zone.records.map(({ content }) => content)).toEqual(['theirs', '192.0.2.1', '10.0.0.2', '10.0.0.3']);
-  const wrong = async () => (await create({ ...options, token: token.replace('right', 'wrong') })).addText(challenge, 'a');
+  const wrong = async () =>
+    (await create({ ...options, token: token.replace('right', 'wrong') })).addText(challenge, 'a');
   await expect(wrong()).rejects.toThrow('refused: Invalid key');
 });
 
@@ -62,14 +76,21 @@ test('Duck DNS gets the name below duckdns.org, and one address', async () => {
   await provider.addText('_acme-challenge.a.me.duckdns.org', 'v');
   await provider.removeText('_acme-challenge.me.duckdns.org', 'v');
   await provider.setAddresses('*.me.duckdns.org', ['10.0.0.1', '10.0.0.2']);
-  expect(urls).toEqual(['txt=v', 'txt=v&clear=true', 'ip=10.0.0.1'].map((rest) => `/update?domains=me&token=t&${rest}`));
+  expect(urls).toEqual(
+    ['txt=v', 'txt=v&clear=true', 'ip=10.0.0.1'].map((rest) => `/update?domains=me&token=t&${rest}`),
+  );
   await expect(provider.addText('me.duckdns.org', 'v')).rejects.toThrow('the token is wrong');
 });
 
 test('tokens are read as other tools write them', () => {
-  for (const token of ['Acme:YWJj ', '# hmac-sha256:acme:YWJj\nkey:\n  - id: acme\n', 'key "acme" {\r\n\talgorithm hmac-sha256;\r\n\tsecret "YWJj";\r\n};'])
+  for (const token of [
+    'Acme:YWJj ',
+    '# hmac-sha256:acme:YWJj\nkey:\n  - id: acme\n',
+    'key "acme" {\r\n\talgorithm hmac-sha256;\r\n\tsecret "YWJj";\r\n};',
+  ])
     expect(tsigKeyOf(token)).toEqual({ name: 'acme', hash: 'sha256', secret: Buffer.from('abc') });
-  for (const token of [' a-b\r\n', 'export CF_Token="a-b"', '# certbot\ndns_cloudflare_api_token = a-b\n']) expect(plainTokenOf(token)).toBe('a-b');
+  for (const token of [' a-b\r\n', 'export CF_Token="a-b"', '# certbot\ndns_cloudflare_api_token = a-b\n'])
+    expect(plainTokenOf(token)).toBe('a-b');
   expect(() => tsigKeyOf('YWJj')).toThrow('form');
   expect(() => plainTokenOf('a\nb')).toThrow('form');
 });
