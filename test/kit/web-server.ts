@@ -19,7 +19,7 @@ export const published = (name, http, spec = {}) =>
 export async function startWebServer(
   publications,
   secured,
-  { kind = 'local', isLocal = true, isInternal = false, page = undefined } = {},
+  { kind = 'local', isLocal = true, isInternal = false, page } = {},
 ) {
   const authority = constrainedAuthority(LOCAL_DOMAINS);
   const pair = issueCertificate(authority.cert + authority.key, secured, Date.now());

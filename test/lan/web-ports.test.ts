@@ -18,12 +18,10 @@ const lan = useLan(
   ],
   async () => {
     await found(lan.host('a'));
-    await lan
-      .host('a')
-      .check(['robonet', 'image', 'push', '-'], {
-        stdin: await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }),
-        timeoutMs: 120_000,
-      });
+    await lan.host('a').check(['robonet', 'image', 'push', '-'], {
+      stdin: await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }),
+      timeoutMs: 120_000,
+    });
   },
 );
 

@@ -10,7 +10,7 @@ import { audienceOf, orderOf } from './https-records.ts';
 import { backoffMs, chooseRenewer, lifetimeOf } from './renewal-policy.ts';
 import { Renewal } from './renewal.ts';
 
-async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience = undefined } = {}) {
+async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience } = {}) {
   const root = constrainedAuthority(['localhost']);
   const pair = issueCertificate(root.cert + root.key, ['localhost'], Date.now());
   const certificate = new X509Certificate(pair.cert);

@@ -3,25 +3,29 @@ import type { Ingress } from '#agent/features/deploy/ingress/contract.ts';
 import {
   type Backend,
   certificateSecret,
+  HTTP_PORT,
+  HTTPS_PORT,
   isSamePort,
+  isWebPort,
   linksOf,
-  type OccupiedPort,
   type Publication,
-  publicationOf,
 } from '#agent/lib/ingress/publication.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import { isProtected, onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeReport, ServiceSpec } from './contract.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { describePort, describeWebPorts, endpointsOf, httpPortOf, occupiedBy, publicationFor } from './endpoints.ts';
 import type { Nodes } from './nodes.ts';
 import type { Records } from './records.ts';
-import { portsOf } from '#agent/lib/services/versions.ts';
+import { isPrivileged, portsOf } from '#agent/lib/services/versions.ts';
 
 const STARTING_POLL_MS = 500;
+const WEB_PORTS = [HTTP_PORT, HTTPS_PORT].map((port) => describePort({ port, protocol: 'tcp' }));
 
 export class Publisher {
   readonly #platform: Platform;
@@ -53,14 +57,17 @@ export class Publisher {
   async check(name: string, spec: ServiceSpec): Promise<void> {
     if (spec.publish === undefined) return;
     const wanted = publicationFor(name, spec);
-    if (!wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
+    const usesHostNetwork = Object.values(spec.containers ?? {}).some(({ network }) => network === 'host');
+    if (!usesHostNetwork && !wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
       throw new Fault(errors['RN-SERVICE-002'], `${name} has no port to publish`, {
         next: 'Add --port with the port that it listens on.',
       });
     for (const other of this.#records.all()) {
       const port = wanted.ports.find(
         (each) =>
-          other.key !== name && occupiedBy(other.key, other.value.spec).some((theirs) => isSamePort(theirs, each)),
+          other.key !== name &&
+          !isWebPort(each) &&
+          occupiedBy(other.key, other.value.spec).some((theirs) => isSamePort(theirs, each)),
       )?.port;
       if (port !== undefined)
         throw new Fault(errors['RN-SERVICE-002'], `port ${String(port)} is taken by service ${other.key}`, {
@@ -68,6 +75,38 @@ export class Publisher {
         });
     }
     await (await this.#load()).check(wanted);
+  }
+
+  /** Only an admin may newly take the proxy's ports, or anything by which a protected service is reached. */
+  checkRights(name: string, spec: ServiceSpec, by: Principal): void {
+    if (this.#platform.authority.actsAsAdmin(by)) return;
+    const before = this.#lastSpecOf(name);
+    const had = before === undefined ? [] : endpointsOf(name, before);
+    const wanted = endpointsOf(name, spec).filter((each) => !had.includes(each));
+    const refusal = (text: string): Fault =>
+      new Fault('RN-MESH-131', `${text}; ${describePrincipal(by)} is none`, { next: USE_ADMIN_KEY });
+    // A change of a protected service waits for approval. Another service on these ports could spread to every node.
+    const occupied = this.#isProtected(name) ? [] : occupiedBy(name, spec).map(describePort);
+    const webPort = [...wanted, ...occupied].find((each) => WEB_PORTS.includes(each));
+    if (webPort !== undefined) throw refusal(`all names share ${webPort}, so only an admin may use it`);
+    const published = publicationFor(name, spec).name;
+    if (wanted.includes(`${published}.local`) && this.#secrets.readers(certificateSecret(published)).length > 0)
+      throw refusal(`${published}.local has a certificate, so only an admin may use that name`);
+    const known = [...this.#records.all(), ...this.#records.histories.local.list('').entries].map(({ key }) => key);
+    for (const other of new Set(known)) {
+      const theirs = other !== name && this.#isProtected(other) ? this.#lastSpecOf(other) : undefined;
+      const taken = theirs && endpointsOf(other, theirs).find((each) => wanted.includes(each));
+      if (taken !== undefined) throw onlyAdmins(other, `use its ${taken}`, by);
+    }
+  }
+
+  /** For the plan. */
+  effectsOf(name: string, spec: ServiceSpec): string[] {
+    return describeWebPorts(
+      name,
+      spec,
+      this.#publications().filter(({ service }) => service !== name),
+    );
   }
 
   async drain(name: string): Promise<void> {
@@ -78,12 +117,27 @@ export class Publisher {
   linksOf(name: string, spec: ServiceSpec): string[] {
     if (spec.publish === undefined) return [];
     const publication = publicationFor(name, spec);
-    return linksOf(publication, this.#secrets.readers(certificateSecret(publication.name)).length > 0);
+    return (
+      this.#ingress?.linksOf(publication) ??
+      linksOf(publication, this.#secrets.readers(certificateSecret(publication.name)).length > 0)
+    );
   }
 
   /** The host names that a container must resolve to its node's proxy. */
   hosts(): readonly string[] {
     return this.#publications().flatMap(({ name }) => [`${name}.local`, `${name}.internal`]);
+  }
+
+  /** Also of a stopped service. */
+  #lastSpecOf(name: string): ServiceSpec | undefined {
+    const current = this.#records.definitions.local.get(name)?.value.spec;
+    return current ?? this.#records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec ?? undefined;
+  }
+
+  /** An older agent marks no service as protected. */
+  #isProtected(name: string): boolean {
+    const spec = this.#lastSpecOf(name);
+    return isProtected(this.#platform, name) || (spec !== undefined && isPrivileged(spec));
   }
 
   async #load(): Promise<Ingress> {
@@ -144,27 +198,4 @@ export class Publisher {
       return [publicationFor(name, spec, backends)];
     });
   }
-}
-
-function occupiedBy(service: string, spec: ServiceSpec): readonly OccupiedPort[] {
-  return portsOf(spec).map((port) => ({
-    service,
-    port: Number.parseInt(port, 10),
-    protocol: port.endsWith('/udp') ? 'udp' : 'tcp',
-  }));
-}
-
-function publicationFor(name: string, spec: ServiceSpec, backends?: readonly Backend[]): Publication {
-  return publicationOf(name, spec.publish ?? {}, httpPortOf(spec) !== undefined, backends);
-}
-
-/** A container's port on a loopback address is meant to stay private. */
-function httpPortOf({ publish, port, containers }: ServiceSpec): number | undefined {
-  if (publish?.http !== undefined) return publish.http === false ? undefined : publish.http;
-  return (
-    port ??
-    publishedPorts(containers).find(
-      ({ protocol, address = '' }) => protocol === 'tcp' && !/^(?:127\.|::1$)/.test(address),
-    )?.port
-  );
 }
