@@ -1,5 +1,6 @@
 /** Identifies and compares service definitions. Pure. */
 import { createHash } from 'node:crypto';
+import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -65,7 +66,7 @@ function privilegesOf({ grant, secrets, containers }: ServiceSpec): readonly str
 /** Scaling and publishing keep the version, and so restart nothing. */
 export function versionOf(spec: ServiceSpec): string {
   return createHash('sha256')
-    .update(canonical({ ...spec, replicas: undefined, publish: undefined }))
+    .update(canonicalJson({ ...spec, replicas: undefined, publish: undefined }))
     .digest('hex')
     .slice(0, 32);
 }
@@ -114,13 +115,5 @@ function containerDiff(before: Fields = {}, after: Fields = {}): string[] {
 }
 
 function show(value: unknown): string {
-  return canonical(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
-}
-
-function canonical(value: unknown): string {
-  return JSON.stringify(value, (_key, part: unknown) =>
-    typeof part === 'object' && part !== null && !Array.isArray(part)
-      ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : part,
-  );
+  return canonicalJson(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
 }

@@ -2,7 +2,8 @@
 import { isIPv6 } from 'node:net';
 import { SECOND } from '#core/time/time.ts';
 import { type HealthCheck, type LoadedImage, localImage } from './containers.ts';
-import type { ContainerSpec, ContainerValue } from './container-spec.ts';
+import type { Resolve } from './container-fingerprint.ts';
+import type { ContainerSpec } from './container-spec.ts';
 
 /** Docker's defaults. */
 const CHECK = { intervalMs: 30 * SECOND, timeoutMs: 30 * SECOND, startPeriodMs: 0, retries: 3 };
@@ -18,13 +19,24 @@ export const RUN_OPTIONS = [
   '--http-proxy=false',
 ];
 
+const DOCKER_SYSCTLS = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': '0 2147483647' };
+const DOCKER_CAPABILITIES =
+  'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID SYS_CHROOT';
+
+/** Docker's defaults that Podman takes only from a file. `--cap-add` would give the capabilities to every user. */
+export const DOCKER_SETTINGS = `[containers]
+default_capabilities = ${JSON.stringify(DOCKER_CAPABILITIES.split(' '))}
+default_sysctls = []
+env = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
+`;
+
+/** Podman would add a variable, and an account for a numeric user. */
+export const DOCKER_OPTIONS = ['--unsetenv=container', '--passwd-entry=\n'];
+
 /** A service's name has no dot. */
 export const podmanName = (service: string, container: string): string => `robonet-${service}.${container}`;
-export const networkName = (service: string): string => `robonet-${service}`;
 export const quoted = (words: readonly string[]): string =>
   words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
-
-type Resolve = (value: ContainerValue) => string;
 
 export function resolverOf(secrets: Readonly<Record<string, string>>): Resolve {
   return (value) => {
@@ -68,14 +80,11 @@ export function healthCheckOf(
 
 interface Placement {
   readonly service: string;
-  readonly name: string;
-  /** Names that lead to the node. */
-  readonly hosts: readonly string[];
   /** Without the controller, the runtime refuses a memory limit. */
   readonly hasMemoryController: boolean;
 }
 
-/** All but the mounts and the environment. The image and the command come last. */
+/** All but the mounts, the environment and its place on the network. The image and the command come last. */
 export function containerArguments(
   spec: ContainerSpec,
   digest: string,
@@ -90,6 +99,7 @@ export function containerArguments(
     record: Readonly<Record<string, Value>> | undefined,
     format: (key: string, value: Value) => string,
   ): string[] => Object.entries(record ?? {}).map(([key, value]) => format(key, value));
+  const hasOwnNetwork = spec.network === undefined || spec.network === 'none';
   const securityOptions = [
     ...(spec.unconfined ?? []).map((kind) => `${kind}=unconfined`),
     ...(spec.noNewPrivileges === true ? ['no-new-privileges'] : []),
@@ -115,7 +125,7 @@ export function containerArguments(
     ...flag('interactive', spec.stdinOpen),
     ...each(
       'sysctl',
-      pairs(spec.sysctls, (key, value) => `${key}=${value}`),
+      pairs({ ...(hasOwnNetwork && DOCKER_SYSCTLS), ...spec.sysctls }, (key, value) => `${key}=${value}`),
     ),
     ...each(
       'ulimit',
@@ -127,7 +137,7 @@ export function containerArguments(
     ...option('shm-size', spec.shmBytes),
     ...option('cpus', spec.cpus),
     ...option('cpu-shares', spec.cpuShares),
-    ...option('pids-limit', spec.processesMax),
+    ...option('pids-limit', spec.processesMax ?? -1),
     ...option('stop-signal', spec.stopSignal),
     ...option(
       'entrypoint',
@@ -139,19 +149,30 @@ export function containerArguments(
   ];
 }
 
-function networkArguments(spec: ContainerSpec, { service, name, hosts }: Placement): readonly string[] {
-  const { network, ports = [], aliases = [], dns = [], dnsSearch = [], extraHosts = {} } = spec;
-  if (typeof network === 'object') return [`--network=container:${podmanName(service, network.container)}`];
+function networkArguments(spec: ContainerSpec, { service }: Placement): readonly string[] {
+  const { network, dns = [], dnsSearch = [], hostname, hostNamespaces = [] } = spec;
+  if (typeof network === 'object') {
+    const owner = `container:${podmanName(service, network.container)}`;
+    const hasOwnName = hostname !== undefined || hostNamespaces.includes('uts');
+    return [`--network=${owner}`, ...(hasOwnName ? [] : [`--uts=${owner}`])];
+  }
   if (network === 'none') return ['--network=none'];
-  const names = [
+  return [
+    ...(network === 'host' ? ['--network=host'] : []),
     ...dns.map((server) => `--dns=${server}`),
     ...dnsSearch.map((domain) => `--dns-search=${domain}`),
-    ...Object.entries({ ...Object.fromEntries(hosts.map((host) => [host, 'host-gateway'])), ...extraHosts }).map(
-      ([host, address]) =>
-        `--add-host=${host}:${address === 'host-gateway' && network === 'host' ? '127.0.0.1' : address}`,
-    ),
   ];
-  if (network === 'host') return ['--network=host', ...names];
+}
+
+/** The names of a container on its network. The second is the one that Compose gives it. */
+export function namesOf(service: string, name: string, { aliases = [] }: ContainerSpec): readonly string[] {
+  return [...new Set([name, `${service}-${name}-1`, ...aliases])];
+}
+
+/** Its names and published ports, which a one-off container does not get. */
+export function endpointArguments(service: string, name: string, spec: ContainerSpec): readonly string[] {
+  const { network, ports = [] } = spec;
+  if (network !== undefined) return [];
   const published = ports.map(({ host, container, count = 1, protocol = 'tcp', address }) => {
     const range = (first: number): string =>
       count === 1 ? String(first) : `${String(first)}-${String(first + count - 1)}`;
@@ -164,10 +185,5 @@ function networkArguments(spec: ContainerSpec, { service, name, hosts }: Placeme
         : `${isIPv6(address) ? `[${address}]` : address}:${outside}:`;
     return `--publish=${prefix}${range(container)}/${protocol}`;
   });
-  return [
-    `--network=${networkName(service)}`,
-    ...[...new Set([name, ...aliases])].map((alias) => `--network-alias=${alias}`),
-    ...published,
-    ...names,
-  ];
+  return [...namesOf(service, name, spec).map((alias) => `--network-alias=${alias}`), ...published];
 }

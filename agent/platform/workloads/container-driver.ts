@@ -1,46 +1,52 @@
 /** Runs each container of a service as a transient unit that is bound to the service's own unit (docs/internals/containers.md). */
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { systemClock } from '../time/clock.ts';
-import { MINUTE, SECOND } from '#core/time/time.ts';
-import type { ContainerEngine, ContainerGroup, ContainerStatus, ExecOptions } from './containers.ts';
+import { hash, randomBytes, randomInt } from 'node:crypto';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { MINUTE } from '#core/time/time.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
 import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
-import type { CommandResult, Driver, ProcessState, ServiceWorkload } from './workloads.ts';
 import { podmanName } from './container-arguments.ts';
+import { removeService, serviceFiles } from './container-files.ts';
+import { ServiceFolder } from './container-folder.ts';
+import { ContainerMonitor } from './container-monitor.ts';
+import { isNetworkDamaged, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
+import { peerFiles } from './container-peers.ts';
+import { hostPortsOf, isKept, keepsVolumes, ONE_OFF_HOSTS, type Plan, planOf, portLabel } from './container-plan.ts';
 import {
   bindTo,
   containerUnit,
   hasEnded,
-  hostPortsOf,
   launchErrorOf,
-  type Plan,
-  portLabel,
-  serviceFiles,
-} from './container-files.ts';
-import { isInTheWay, listenersOf, whyUnreachable } from './listening.ts';
-import { execInContainer, installPodman, loadedImages, loadImage, runAsRoot, unloadImage } from './podman.ts';
+  showUnits,
+  starterUnit,
+  stopUnits,
+} from './container-units.ts';
+import type { ContainerEngine, ContainerGroup, ExecOptions, Peer } from './containers.ts';
+import { isInTheWay, listenersOf } from './listening.ts';
+import {
+  execInContainer,
+  installPodman,
+  loadedImages,
+  loadImage,
+  runAsRoot,
+  temporaryContainer,
+  unloadImage,
+} from './podman.ts';
 import { resultOf } from './probes.ts';
 import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
+import { inTerminal } from './terminal.ts';
+import {
+  type CommandResult,
+  type Driver,
+  PARTLY_STOPPED,
+  type ProcessState,
+  type ServiceWorkload,
+} from './workloads.ts';
 
-/** Time between checks of a container that has not passed one yet. */
-const FIRST_CHECKS_MS = 2 * SECOND;
-/** A container that exits at once never counts as running. */
-const UPTIME_MS_MIN = 2 * SECOND;
-const UNIT_NOT_LOADED = 5;
+const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.stringify(peers));
 
-type Unit = Readonly<Partial<Record<string, string>>>;
-
-/** The checks of one process of a container. */
-interface Checks {
-  readonly pid: string;
-  readonly since: number;
-  dueAt: number;
-  failures: number;
-  state: 'starting' | 'healthy' | 'unhealthy';
-}
-
+/** Every step can be interrupted: while the file `waiting` exists and no starter runs, the next `start` continues. */
 export class ContainerDriver
   implements ContainerEngine, Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'>
 {
@@ -49,119 +55,119 @@ export class ContainerDriver
   readonly load = loadImage;
   readonly unload = unloadImage;
   readonly #root: string;
-  /** By unit. */
-  readonly #checks = new Map<string, Checks>();
-  /** The units that `restart` is replacing. */
-  readonly #restarting = new Set<string>();
+  /** By service. */
+  readonly #monitors = new Map<string, ContainerMonitor>();
+  /** By service, what `removeLeftovers` is doing. A start waits for it. */
+  readonly #removals = new Map<string, Promise<unknown>>();
+  #oneOffs = randomInt(ONE_OFF_HOSTS.count);
 
   /** `root` holds a folder for each service. */
   constructor(root: string) {
     this.#root = root;
   }
 
-  async start(spec: ServiceWorkload): Promise<void> {
-    const folder = join(this.#root, spec.name);
-    const files = serviceFiles(spec, spec.group as ContainerGroup, {
-      folder,
-      hasMemoryController: systemdHasController('memory'),
-    });
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    for (const { path, mode, content } of files) {
-      const target = join(folder, path);
-      mkdirSync(content === null ? target : dirname(target), { recursive: true });
-      if (content !== null) writeFileSync(target, content, 'base64');
-      // The agent's umask hides files from a container's other users.
-      for (let parent = dirname(target); parent.length > folder.length; parent = dirname(parent))
-        chmodSync(parent, 0o755);
-      chmodSync(target, content === null ? mode | 0o700 : mode);
+  /** Starts the containers that do not run with these settings already. */
+  async start(service: ServiceWorkload): Promise<void> {
+    const { name, version, volumes } = service;
+    const group = service.group as ContainerGroup;
+    const folder = this.#folderOf(name);
+    await this.#removals.get(name);
+    if (folder.exists) await (keepsVolumes(folder.readPlan(), volumes) ? this.stopChanged(service) : this.stop(name));
+    const previous = folder.exists ? folder.readPlan() : undefined;
+    const plan = planOf(service, group, previous);
+    const hasMemoryController = systemdHasController('memory');
+    const files = serviceFiles({ service, group, plan, folder: folder.path, hasMemoryController });
+    const finished = previous === undefined ? [] : await this.#takeOver(service, previous);
+    const missing = plan.containers.map((each) => each.name).filter((each) => !finished.includes(each));
+    folder.writeText('waiting', 'its containers are starting');
+    folder.remove(['failure', 'peers.applied', ...missing.flatMap((each) => [`${each}.exit`, `${each}.error`])]);
+    folder.install(files);
+    folder.writePlan(plan);
+    const launch = (
+      unit: string,
+      description: string,
+      command: readonly string[],
+      more: readonly string[],
+    ): Promise<string> => {
+      const properties = ['LogLevelMax=notice', ...bindTo(volumes?.fence), ...more];
+      return run(systemdRun({ name: unit, description, mode: 'supervised', properties, command }));
+    };
+    if (previous === undefined) {
+      folder.writeText('peers.applied', digestOf(service.peers));
+      const down = `ExecStopPost=${folder.script('start', 'down').join(' ')}`;
+      await launch(unitOf(name), DESCRIPTION_PREFIX + version, ['/bin/true'], ['RemainAfterExit=yes', down]);
     }
-    const script = ['/bin/sh', join(folder, 'start')];
-    const properties = [
-      'RemainAfterExit=yes',
-      'LogLevelMax=notice',
-      `ExecStopPost=${script.join(' ')} down`,
-      ...bindTo(spec.volumes?.fence),
-    ];
-    await run(
-      systemdRun({
-        name: unitOf(spec.name),
-        description: DESCRIPTION_PREFIX + spec.version,
-        mode: 'supervised',
-        properties,
-        command: [...script, 'up'],
-      }),
-    );
+    const up = folder.script('start', 'up', ...missing);
+    await launch(starterUnit(name), `roboNet start of service ${name}`, up, bindTo(unitOf(name)));
   }
 
-  /** Also starts the health checks that are due. Stops the service and throws if its containers could not be started. */
+  /** Also starts the health checks that are due. Throws, once, if a container could not be started. */
   async inspect(service: string): Promise<ProcessState | undefined> {
-    const { containers } = this.#planOf(service);
-    const replaced = new Set(this.#restarting);
-    const keys =
-      'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
-    const shown = await run([
-      'systemctl',
-      'show',
-      `--property=${keys}`,
-      unitOf(service),
-      ...containers.map(({ name }) => containerUnit(service, name)),
-    ]);
-    const [parent = {}, ...units] = shown
-      .split('\n\n')
-      .map((block): Unit =>
-        Object.fromEntries([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key = '', value]) => [key, value])),
-      );
-    const failure = this.#read(service, 'failure');
-    if (parent['LoadState'] !== 'loaded' || failure !== undefined) {
-      await this.stop(service);
-      if (failure === undefined) return undefined;
-      throw new Error(failure);
+    const folder = this.#folderOf(service);
+    const state = await this.#monitorOf(service).observe();
+    const failure = folder.read('failure');
+    if (!failure) {
+      if (state === undefined) await this.stop(service);
+      return state;
     }
-    const statuses = containers.map((each, index): ContainerStatus => ({
-      name: each.name,
-      state: [replaced, this.#restarting].some((set) => set.has(containerUnit(service, each.name)))
-        ? 'starting'
-        : this.#stateOf(service, each, units[index] ?? {}),
-    }));
-    // Somebody has stopped its unit, which systemd does not undo.
-    if (
-      statuses.some(
-        ({ state }, index) => containers[index]?.isPermanent === true && (state === 'failed' || state === 'completed'),
-      )
-    )
-      return this.stop(service).then(() => undefined);
-    // An unknown figure is "[not set]" or 2^64 - 1.
-    const sum = (key: string): number =>
-      units.reduce((total, unit) => total + (Number(unit[key]) < 2 ** 63 ? Number(unit[key]) : 0), 0);
-    const down = statuses.find(({ state }) => state === 'restarting' || state === 'failed');
-    const unready = statuses.find(({ state }) => state === 'waiting' || state === 'starting' || state === 'unhealthy');
-    const [how, status = ''] = (this.#read(service, `${down?.name ?? ''}.exit`) ?? '').split(' ');
-    return {
-      version: (parent['Description'] ?? '').slice(DESCRIPTION_PREFIX.length),
-      pid: down === undefined ? Number(parent['ExecMainPID']) + sum('NRestarts') : 0,
-      restarts: sum('NRestarts'),
-      exit: `of container ${down?.name ?? ''} ${how === 'exited' ? 'exited with code' : 'was killed by signal'} ${status}`,
-      usage: { cpuSeconds: sum('CPUUsageNSec') / 1e9, memoryBytes: sum('MemoryCurrent') },
-      containers: statuses,
-      unready:
-        unready === undefined
-          ? this.#unreachable(service, containers, statuses)
-          : (this.#read(service, 'waiting') ?? `container ${unready.name} is ${unready.state}`),
-    };
+    const plan = folder.readPlan();
+    if (plan.version === undefined || isNetworkDamaged(failure)) await this.stop(service);
+    else folder.writePlan({ ...plan, version: PARTLY_STOPPED });
+    folder.remove(['failure']);
+    throw new Error(failure);
   }
 
   async stop(service: string): Promise<void> {
-    const units = this.#planOf(service).containers.map(({ name }) => containerUnit(service, name));
-    await run(['systemctl', 'stop', unitOf(service)], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
-    if (units.length > 0) await run(['systemctl', 'stop', ...units], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
-    for (const unit of units) this.#checks.delete(unit);
-    rmSync(join(this.#root, service), { recursive: true, force: true });
+    const folder = this.#folderOf(service);
+    await stopUnits([unitOf(service)]);
+    await stopUnits(folder.readPlan().containers.map(({ name }) => containerUnit(service, name)));
+    // The unit's own run of the script may have been killed.
+    if (folder.readPlan().version !== undefined && folder.read('removed') === undefined)
+      await runAsRoot('removal of containers', folder.script('start', 'down'));
+    this.#monitors.delete(service);
+    folder.delete();
+  }
+
+  async stopChanged(next: ServiceWorkload): Promise<void> {
+    const { name: service, group } = next;
+    const folder = this.#folderOf(service);
+    if (group === undefined || !(await this.#canStopPartly(service))) return this.stop(service);
+    const changed = folder.readPlan().containers.flatMap((each) => (isKept(each, next) ? [] : each.name));
+    await this.#stopContainers(service, changed);
+    const removed = changed.filter((name) => !Object.hasOwn(group.containers, name));
+    for (const name of removed) await runAsRoot('removal of a container', folder.script(`${name}.sh`, 'remove'));
+    const plan = folder.readPlan();
+    folder.writePlan({ ...plan, containers: plan.containers.filter(({ name }) => !removed.includes(name)) });
+  }
+
+  async stopFailing(service: string): Promise<void> {
+    const { failing } = this.#monitorOf(service);
+    if (failing === undefined || !(await this.#canStopPartly(service))) await this.stop(service);
+    else if (failing.length > 0) await this.#stopContainers(service, failing);
+  }
+
+  async setPeers(service: string, peers: readonly Peer[]): Promise<void> {
+    const folder = this.#folderOf(service);
+    if (folder.read('peers.applied') === digestOf(peers) || folder.readPlan().version === undefined) return;
+    folder.remove(['peers.applied']);
+    folder.write(peerFiles(peers));
+    await runAsRoot('update of names', folder.script('start', 'peers'));
+    if (folder.exists) folder.writeText('peers.applied', digestOf(peers));
+  }
+
+  async removeLeftovers(services: readonly string[]): Promise<void> {
+    const files = existsSync(NETWORKS_FOLDER) ? readdirSync(NETWORKS_FOLDER) : [];
+    for (const service of files.flatMap((name) => serviceOfNetwork(name) ?? [])) {
+      if (services.includes(service) || this.#folderOf(service).exists) continue;
+      const removal = runAsRoot('removal of containers', ['/bin/sh', '-c', removeService(service)]);
+      this.#removals.set(service, removal);
+      await removal.finally(() => this.#removals.delete(service));
+    }
   }
 
   /** In the container that starts last. */
   exec({ name }: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult> {
-    const child = this.attach(name, this.#planOf(name).containers.at(-1)?.name, command);
+    const child = this.attach(name, this.#folderOf(name).readPlan().containers.at(-1)?.name, command);
     child.stdin?.end();
     return resultOf(child, timeoutMs);
   }
@@ -172,9 +178,10 @@ export class ContainerDriver
   }
 
   async takenPorts(service: string, wanted: ContainerGroup): Promise<readonly string[]> {
+    const folder = this.#folderOf(service);
     // The ports of a service that so far ran without containers are not known.
-    if (!existsSync(join(this.#root, service)) && (await listUnits(unitOf(service))).length > 0) return [];
-    const own = this.#planOf(service).ports;
+    if (!folder.exists && (await listUnits(unitOf(service))).length > 0) return [];
+    const own = folder.readPlan().ports;
     const listeners = listenersOf('self');
     const taken = hostPortsOf(wanted).filter((port) => listeners.some((listener) => isInTheWay(listener, port)));
     return taken.map(portLabel).filter((label) => !own.includes(label));
@@ -186,89 +193,100 @@ export class ContainerDriver
     command: readonly string[],
     options: ExecOptions = {},
   ): Spawned {
-    return spawnConfined(execInContainer(podmanName(service, this.#find(service, container)), command, options), true);
+    const name = this.#find(service, container);
+    if (options.oneOff === true) return this.#runOnce(service, name, command, options);
+    if (command.length === 0) throw new Error('give a command');
+    return spawnConfined(execInContainer(podmanName(service, name), command, options), true);
   }
 
   async restart(service: string, container: string | undefined): Promise<void> {
     const name = this.#find(service, container);
     const unit = containerUnit(service, name);
-    this.#restarting.add(unit);
+    const folder = this.#folderOf(service);
+    const { restarting } = this.#monitorOf(service);
+    this.#requireStarted(service, name);
+    restarting.add(name);
     try {
-      await run(['systemctl', 'stop', unit], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
-      // systemd keeps a stopped unit while another is ordered after it, and then refuses to create it again.
-      const isKept = (await run(['systemctl', 'show', '--value', '--property=LoadState', unit])).trim() === 'loaded';
-      if (isKept) await outputOf(['systemctl', 'reset-failed', unit]);
-      for (const stale of ['exit', 'error']) rmSync(join(this.#root, service, `${name}.${stale}`), { force: true });
-      const launch = isKept
-        ? ['systemctl', 'start', unit]
-        : ['/bin/sh', join(this.#root, service, `${name}.sh`), 'launch'];
+      await stopUnits([unit]);
+      // Release 0.2 ordered its units, and systemd keeps a stopped unit while another is ordered after it.
+      const isLoaded = (await showUnits([unit]))[0]?.['LoadState'] === 'loaded';
+      if (isLoaded) await outputOf(['systemctl', 'reset-failed', unit]);
+      folder.remove([`${name}.exit`, `${name}.error`]);
+      const launch = isLoaded ? ['systemctl', 'start', unit] : folder.script(`${name}.sh`, 'launch');
       const { code, stderr } = await outputOf(launch, 10 * MINUTE);
       if (code === 0) return;
       throw new Error(
-        `container ${name} cannot start: ${launchErrorOf(`${stderr}\n${this.#read(service, `${name}.error`) ?? ''}`)}`,
+        `container ${name} cannot start: ${launchErrorOf(`${stderr}\n${folder.read(`${name}.error`) ?? ''}`)}`,
       );
     } finally {
-      this.#restarting.delete(unit);
+      restarting.delete(name);
     }
   }
 
-  #stateOf(service: string, { name, check }: Plan['containers'][number], unit: Unit): ContainerStatus['state'] {
-    if (hasEnded(unit)) {
-      const exit = this.#read(service, `${name}.exit`);
-      return exit === undefined ? 'waiting' : exit === 'exited 0' ? 'completed' : 'failed';
-    }
-    if (unit['SubState']?.startsWith('auto-restart') === true) return 'restarting';
-    const upMs =
-      Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
-    // The unit's main process, conmon, outlives the container while Podman cleans up.
-    const isAlive = existsSync(`/proc/${this.#read(service, `${name}.pid`) || '0'}`);
-    if (unit['SubState'] !== 'running' || !isAlive || upMs < UPTIME_MS_MIN) return 'starting';
-    if (check === undefined) return 'running';
-    const key = containerUnit(service, name);
-    const pid = unit['MainPID'] ?? '';
-    const now = systemClock.mono();
-    const known = this.#checks.get(key);
-    const checks: Checks = known?.pid === pid ? known : { pid, since: now, dueAt: now, failures: 0, state: 'starting' };
-    this.#checks.set(key, checks);
-    if (checks.dueAt > now) return checks.state;
-    checks.dueAt = Infinity;
-    const record = (hasPassed: boolean): void => {
-      const isExcused =
-        checks.state === 'starting' && now - checks.since < check.startPeriodMs + check.retries * check.intervalMs;
-      checks.failures = hasPassed || isExcused ? 0 : checks.failures + 1;
-      if (hasPassed || checks.failures >= check.retries) checks.state = hasPassed ? 'healthy' : 'unhealthy';
-      checks.dueAt =
-        systemClock.mono() +
-        (checks.state === 'healthy' ? check.intervalMs : Math.min(check.intervalMs, FIRST_CHECKS_MS));
+  #runOnce(service: string, name: string, command: readonly string[], { user = '', terminal }: ExecOptions): Spawned {
+    const folder = this.#folderOf(service);
+    const { version, volumes } = folder.readPlan();
+    if (version === undefined)
+      throw new Error(`an earlier release started ${service}; run \`robonet app restart ${service}\` first`);
+    if (folder.read(`${name}.hosts`) === undefined) throw new Error(`container ${name} has not been started yet`);
+    this.#oneOffs = (this.#oneOffs + 1) % ONE_OFF_HOSTS.count;
+    const id = `_run-${randomBytes(4).toString('hex')}`;
+    const container = podmanName(service, id);
+    const hostNumber = String(ONE_OFF_HOSTS.first + this.#oneOffs);
+    const words = folder.script(`${name}.sh`, 'once', container, hostNumber, user, terminal?.term ?? '', ...command);
+    const unit = {
+      name: containerUnit(service, id),
+      description: `roboNet one-off container of service ${service}`,
+      properties: ['TimeoutStopSec=10s', ...bindTo(unitOf(service)), ...bindTo(volumes?.fence)],
+      command: terminal === undefined ? words : inTerminal(words, terminal),
     };
-    runAsRoot(
-      'health check',
-      ['/bin/sh', join(this.#root, service, `${name}.sh`), 'check'],
-      check.timeoutMs + 10 * SECOND,
-    ).then(
-      () => record(true),
-      () => record(false),
-    );
-    return checks.state;
+    return spawnConfined(temporaryContainer(container, unit), true);
   }
 
-  /** Podman accepts a published port whether or not the container uses it. */
-  #unreachable(
-    service: string,
-    containers: Plan['containers'],
-    statuses: readonly ContainerStatus[],
-  ): string | undefined {
-    for (const [index, { name, published = [] }] of containers.entries()) {
-      if (published.length === 0) continue;
-      if (statuses[index]?.state === 'completed') return `container ${name} has exited, so its ports are closed`;
-      const why = whyUnreachable(published, listenersOf(this.#read(service, `${name}.pid`) || '0'));
-      if (why !== undefined) return `container ${name} ${why}`;
-    }
-    return undefined;
+  /** A container that is stopped for an update must not write while its volumes are saved. */
+  #requireStarted(service: string, name: string): void {
+    const { version, containers } = this.#folderOf(service).readPlan();
+    if (version !== undefined && containers.find((each) => each.name === name)?.fingerprint === undefined)
+      throw new Error(`container ${name} is about to start again already`);
+  }
+
+  /** The containers that need no start. As under Compose, a new version runs those again that have exited. */
+  async #takeOver(next: ServiceWorkload, previous: Plan): Promise<readonly string[]> {
+    const folder = this.#folderOf(next.name);
+    const kept = previous.containers.filter((each) => isKept(each, next));
+    if (kept.length === 0) return [];
+    const units = await showUnits(kept.map(({ name }) => containerUnit(next.name, name)));
+    return kept.flatMap(({ name, isPermanent }, index) => {
+      const unit = units[index] ?? {};
+      folder.writeText(`${name}.restarts`, unit['NRestarts'] ?? '0');
+      const hasCompleted =
+        !isPermanent && previous.version === next.version && folder.read(`${name}.exit`) === 'exited 0';
+      return hasCompleted || !hasEnded(unit) ? name : [];
+    });
+  }
+
+  async #canStopPartly(service: string): Promise<boolean> {
+    const [{ SubState, Job = '' } = {}] = await showUnits([unitOf(service)]);
+    return SubState === 'exited' && Job === '' && this.#folderOf(service).readPlan().version !== undefined;
+  }
+
+  async #stopContainers(service: string, names: readonly string[]): Promise<void> {
+    const folder = this.#folderOf(service);
+    await stopUnits([starterUnit(service)]);
+    folder.writeText('waiting', 'its containers are restarting');
+    const plan = folder.readPlan();
+    const containers = plan.containers.map((each) =>
+      names.includes(each.name) ? { ...each, fingerprint: undefined } : each,
+    );
+    folder.writePlan({ ...plan, containers });
+    await stopUnits(names.toReversed().map((name) => containerUnit(service, name)));
+    folder.remove(names.map((name) => `${name}.exit`));
   }
 
   #find(service: string, container: string | undefined): string {
-    const names = this.#planOf(service).containers.map(({ name }) => name);
+    const names = this.#folderOf(service)
+      .readPlan()
+      .containers.map(({ name }) => name);
     const found = container === undefined && names.length === 1 ? names[0] : names.find((name) => name === container);
     if (found !== undefined) return found;
     throw new Error(
@@ -278,16 +296,13 @@ export class ContainerDriver
     );
   }
 
-  #planOf(service: string): Plan {
-    return JSON.parse(this.#read(service, 'plan.json') || '{"containers":[],"ports":[]}') as Plan;
+  #folderOf(service: string): ServiceFolder {
+    return new ServiceFolder(join(this.#root, service));
   }
 
-  #read(service: string, name: string): string | undefined {
-    try {
-      return readFileSync(join(this.#root, service, name), 'utf8').trim();
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
-    }
+  #monitorOf(service: string): ContainerMonitor {
+    const monitor = this.#monitors.get(service) ?? new ContainerMonitor(service, this.#folderOf(service));
+    this.#monitors.set(service, monitor);
+    return monitor;
   }
 }

@@ -1,5 +1,4 @@
 /** The shell commands that create and remove a service's network. They run in the service's folder, and may call `fail`. Pure. */
-import { networkName } from './container-arguments.ts';
 
 /**
  * Podman's DNS server takes port 53 on each bridge, so that Pi-hole or dnsmasq could not run on the node. With this setting, the firewall redirects
@@ -13,29 +12,76 @@ fi`;
 /** Docker and ufw set the policy of the FORWARD chain to DROP, under which a published port answers only on the node itself. */
 const FORWARDING = ['-i $bridge -j ACCEPT', '-o $bridge -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT'];
 
-export function networkScript(service: string): { readonly up: string; readonly down: string } {
-  const network = networkName(service);
+/** Where Podman keeps each network, as NAME.json. */
+export const NETWORKS_FOLDER = '/etc/containers/networks';
+const DNS_FOLDER = '/run/containers/networks/aardvark-dns';
+
+const tableOf = (service: string): string => `inet robonet_${service.replaceAll('-', '_')}`;
+
+/** The service that a file in `NETWORKS_FOLDER` belongs to. */
+export const serviceOfNetwork = (file: string): string | undefined =>
+  /^robonet-([a-z\d-]+)\.[\da-f]{8}\.json$/.exec(file)?.[1];
+
+/** Whether a container failed to start because an interrupted start or stop left its address or interface behind. */
+export const isNetworkDamaged = (failure: string): boolean => /IPAM error|netavark|network not found/i.test(failure);
+
+/**
+ * Writes the files `network`, `bridge` and, last, `gateway`. A network from before a reboot is used again. A new one
+ * gets a new name, because Podman keeps the addresses of killed containers reserved under the old name.
+ */
+export function createNetwork(service: string): string {
+  const table = tableOf(service);
   // Podman's own isolation also blocks the published ports of the node's other services, so it is only the fallback.
-  const table = `inet ${network.replaceAll('-', '_')}`;
-  const isolation = `table ${table}; delete table ${table}; table ${table} { chain forward { type filter hook forward priority -1; oifname $bridge iifname != $bridge ct state new ct status & dnat == 0 drop; }; }`;
-  const allow = FORWARDING.map((rule) => `{ iptables -w -C FORWARD ${rule} || iptables -w -A FORWARD ${rule}; }`).join(
-    ' && ',
-  );
-  return {
-    up: `${MOVE_DNS_PORT}
+  const isolation =
+    'chain forward { type filter hook forward priority -1; ' +
+    'oifname $bridge iifname != $bridge ct state new ct status & dnat == 0 drop; }';
+  // Podman lets the bridge route loopback addresses, and a container can send raw packets.
+  const loopback =
+    'chain loopback { type filter hook prerouting priority -300; ' +
+    'iifname $bridge ip daddr 127.0.0.0/8 drop; iifname $bridge ip saddr 127.0.0.0/8 drop; }';
+  const allow = FORWARDING.map((rule) => `{ iptables -w -C FORWARD ${rule} || iptables -w -A FORWARD ${rule}; }`);
+  return `${MOVE_DNS_PORT}
 isolate=true; if command -v nft; then isolate=false; fi
-error=$({ podman network exists ${network} || podman network create --opt=isolate=$isolate ${network}; } 2>&1) || fail "its network cannot be created: $error"
-set -- $(podman network inspect --format='{{(index .Subnets 0).Gateway}} {{.NetworkInterface}}' ${network})
-bridge=$2; echo "$1" >gateway; echo "$bridge" >bridge
+network=$(podman network ls --quiet | grep -m 1 '^robonet-${service}\\.')
+if [ -z "$network" ]; then
+  network=robonet-${service}.$(cut -c 1-8 /proc/sys/kernel/random/uuid)
+  error=$(podman network create --opt=isolate=$isolate "$network" 2>&1) || fail "its network cannot be created: $error"
+fi
+set -- $(podman network inspect --format='{{(index .Subnets 0).Gateway}} {{.NetworkInterface}}' "$network")
+[ $# = 2 ] || fail 'network not found'
+bridge=$2
 if [ $isolate = false ]; then
-  error=$(nft "${isolation}" 2>&1) || fail "its network cannot be isolated: $error"
-  error=$({ ${allow}; } 2>&1) || ! iptables -w -S FORWARD | grep -e '-P FORWARD DROP' || fail "the firewall blocks its network: $error"
-fi`,
-    down: [
-      'bridge=$(cat bridge)',
-      ...FORWARDING.map((rule) => `iptables -w -D FORWARD ${rule}`),
-      `podman network rm -f ${network}`,
-      `nft delete table ${table}`,
-    ].join('; '),
-  };
+  error=$(nft "table ${table}; delete table ${table}; table ${table} { ${isolation}; ${loopback}; }" 2>&1) ||
+    fail "its network cannot be isolated: $error"
+  error=$({ ${allow.join(' && ')}; } 2>&1) || ! iptables -w -S FORWARD | grep -e '-P FORWARD DROP' ||
+    fail "the firewall blocks its network: $error"
+fi
+echo "$network" >network; echo "$bridge" >bridge; echo "$1" >gateway`;
+}
+
+/**
+ * Removes the service's containers and networks, and what a killed Podman leaves behind: namespaces, the bridge, DNS
+ * records and the rules of published ports. The network goes last, so that an interrupted run can be repeated.
+ */
+export function removeNetwork(service: string): string {
+  return `podman ps --all --format='{{.Names}}' | grep '^robonet-${service}\\.' |
+  xargs -r -n 1 podman rm --force --ignore --depend --time=0
+for network in $(podman network ls --quiet | grep -x 'robonet-${service}\\(\\..*\\)\\?'); do
+  set -- $(podman network inspect --format='{{.NetworkInterface}} {{.ID}}' "$network")
+  [ $# = 2 ] || continue
+  bridge=$1
+  ip -oneline link show master "$bridge" | grep -o 'netns-[0-9a-f-]*$' | xargs -r -n 1 ip netns delete
+  if rm "${DNS_FOLDER}/$network"; then
+    server=$(cat ${DNS_FOLDER}/aardvark.pid)
+    if grep -qs aardvark "/proc/$server/comm"; then kill -HUP "$server"; fi
+  fi
+  ip link delete "$bridge"
+  iptables -w -t nat -S NETAVARK-HOSTPORT-DNAT | grep -F "name: $network id:" | sed 's/^-A/-D/' |
+    xargs -r -L 1 iptables -w -t nat
+  nft list table inet netavark | grep -o "nv_$(printf %.8s "$2")_[0-9a-z_]*_dnat" | sort -u |
+    xargs -r -n 1 nft flush chain inet netavark
+  ${FORWARDING.map((rule) => `iptables -w -D FORWARD ${rule}`).join('\n  ')}
+  podman network rm --force "$network"
+done
+nft delete table ${tableOf(service)}`;
 }

@@ -10,7 +10,7 @@ const list = <Item extends z.ZodType>(item: Item): z.ZodOptional<z.ZodReadonly<z
 const milliseconds = z.int().min(0);
 const port = z.int().min(1).max(65_535);
 const address = z.string().refine((value) => isIP(value) !== 0, { error: 'expected an IP address' });
-const hostName = z.string().regex(/^\w[\w.-]{0,252}$/, { error: 'expected a host name' });
+export const hostName = z.string().regex(/^\w[\w.-]{0,252}$/, { error: 'expected a host name' });
 const account = z.string().regex(/^\w[\w.-]{0,63}$/, { error: 'expected a name or a number' });
 const capability = z.string().regex(/^[A-Za-z_]{1,40}$/, { error: 'expected a capability such as NET_ADMIN' });
 const path = z
@@ -112,6 +112,7 @@ export const containerSpec = z.strictObject({
   ),
   mounts: list(mount),
   dependsOn: z.record(containerName, z.enum(['started', 'healthy', 'completed'])).optional(),
+  restartWith: list(containerName).describe('those of `dependsOn` whose replacement also restarts it'),
   healthCheck: healthCheck.optional(),
   restart: z.enum(['always', 'on-failure', 'no']).optional().describe('default: always'),
   restartsMax: z.int().min(1).optional(),
@@ -119,6 +120,7 @@ export const containerSpec = z.strictObject({
     .union([z.enum(['host', 'none']), z.strictObject({ container: containerName })])
     .optional()
     .describe("default: the service's private network"),
+  networks: list(hostName).describe('other services on these find its published ports; default: SERVICE_default'),
   aliases: list(hostName),
   dns: list(address),
   dnsSearch: list(hostName),
@@ -216,9 +218,11 @@ export function publishedPorts(containers: Containers = {}): readonly PublishedP
     );
 }
 
+export const isLoopback = (bound = ''): boolean => /^(?:127\.|::1$)/.test(bound);
+
 /** The published ports that other machines can reach. */
 export function reachablePorts(containers?: Containers): readonly PublishedPort[] {
-  return publishedPorts(containers).filter(({ address = '' }) => !/^(?:127\.|::1$)/.test(address));
+  return publishedPorts(containers).filter(({ address }) => !isLoopback(address));
 }
 
 /** Each container after those that it needs. Throws if one is unknown or they need each other. */

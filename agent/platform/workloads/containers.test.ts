@@ -2,12 +2,14 @@ import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
-import { hasEnded, launchErrorOf, serviceFiles } from './container-files.ts';
+import { serviceFiles } from './container-files.ts';
+import { planOf } from './container-plan.ts';
+import { hasEnded, launchErrorOf } from './container-units.ts';
 import { isInTheWay, listenersIn, whyUnreachable } from './listening.ts';
 import { containerGrants, containerSpec, isBoundToNode, startOrder } from './container-spec.ts';
 
 const image = { digest: `sha256:${'a'.repeat(64)}`, volumes: [] };
-const placement = { service: 'web', name: 'main', hosts: [], hasMemoryController: true };
+const placement = { service: 'web', hasMemoryController: true };
 
 test.each([
   { user: '--privileged' },
@@ -34,8 +36,9 @@ test('a command cannot become an option of Podman, and reaches it unchanged', ()
     resolverOf({}),
   );
   expect(all.slice(0, all.indexOf('--')).map((word) => word.split('=')[0])).toEqual([
-    '--network',
-    '--network-alias',
+    '--sysctl',
+    '--sysctl',
+    '--pids-limit',
     '--entrypoint',
   ]);
   expect(spawnSync('sh', ['-c', `printf '%s\\0' ${quoted(all)}`], { encoding: 'utf8' }).stdout.split('\0')).toEqual([
@@ -53,11 +56,8 @@ test('secret variables are in no script', () => {
     stopTimeoutMs: 1,
     restartMs: 1,
   };
-  const files = serviceFiles(
-    service as never,
-    { containers: { main: { spec, image } }, bundles: {} },
-    { folder: '/run/x', hasMemoryController: true, systemdVersion: 252 },
-  );
+  const group = { containers: { main: { spec, image } }, bundles: {} };
+  const files = serviceFiles({ service, group, plan: planOf(service, group), folder: '/run/x', systemdVersion: 252 });
   const holders = files.filter(({ content }) => atob(content ?? '').includes('horse'));
   expect(holders).toMatchObject([
     { path: 'main.env', mode: 0o600 },

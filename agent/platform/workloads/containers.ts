@@ -65,7 +65,23 @@ export interface ContainerStatus {
   readonly state: (typeof CONTAINER_STATES)[number];
 }
 
+/** Another service, or one of its containers, as the containers of a service reach it. */
+export interface Peer {
+  readonly names: readonly string[];
+  /** Of its node. Undefined for this node. */
+  readonly address: string | undefined;
+  /** Leads the container's own ports to the published ones. If absent, the names lead to every port of the node. */
+  readonly ports?: readonly {
+    readonly protocol: 'tcp' | 'udp';
+    readonly container: number;
+    readonly host: number;
+    readonly count: number;
+  }[];
+}
+
 export interface ExecOptions {
+  /** In a new container with the same settings and no published ports, which is removed afterwards. */
+  readonly oneOff?: boolean | undefined;
   readonly user?: string | undefined;
   /** The result is then for `driveTerminal`. */
   readonly terminal?: { readonly rows: number; readonly columns: number; readonly term: string } | undefined;
@@ -85,4 +101,8 @@ export interface ContainerEngine {
   /** `container` may be left out if the service has only one. */
   attach(service: string, container: string | undefined, command: readonly string[], options?: ExecOptions): Spawned;
   restart(service: string, container: string | undefined): Promise<void>;
+  /** Applies them to the running containers. It costs nothing if they are unchanged. */
+  setPeers(service: string, peers: readonly Peer[]): Promise<void>;
+  /** Removes the containers that a reboot has kept, except those of `services`. */
+  removeLeftovers(services: readonly string[]): Promise<void>;
 }

@@ -119,21 +119,27 @@ export function taskInContainer(
     ...Object.entries(task.environment).map(([name, value]) => `--env=${name}=${value}`),
     ...['--', localImage(digest), ...(needsFolder ? wordsOf(task) : task.command)],
   ];
+  const properties = [
+    'CPUWeight=20',
+    `RuntimeMaxSec=${String(task.timeoutMs + SANDBOX_LIMITS.graceMs + 5 * SECOND)}ms`,
+  ];
+  return temporaryContainer(id, { name: `${id}.service`, description: 'a command of the mesh', properties, command });
+}
+
+/** A unit whose command runs `container` in the foreground. The container is removed when the unit ends. */
+export function temporaryContainer(container: string, given: Parameters<typeof attachedUnit>[0]): Confined {
   // In a unit of its own, because stopping a task kills everything in the task's unit.
   const removal = systemdRun({
     description: 'roboNet removal of a container',
     mode: 'detached',
-    command: ['podman', 'rm', '--force', '--ignore', '--time=0', id],
+    command: ['podman', 'rm', '--force', '--ignore', '--time=0', container],
   });
   const properties = [
-    ...['Delegate=yes', 'KillMode=mixed', 'CPUWeight=20', 'OOMPolicy=continue'],
-    `RuntimeMaxSec=${String(task.timeoutMs + SANDBOX_LIMITS.graceMs + 5 * SECOND)}ms`,
+    ...['Delegate=yes', 'KillMode=mixed', 'OOMPolicy=continue'],
+    ...(given.properties ?? []),
     `ExecStopPost=-${removal.map((word) => `"${word}"`).join(' ')}`,
   ];
-  const unit = attachedUnit(
-    { name: `${id}.service`, description: 'a command of the mesh', properties, command },
-    undefined,
-  );
+  const unit = attachedUnit({ ...given, properties }, undefined);
   let wasStopped = false;
   return {
     ...unit,

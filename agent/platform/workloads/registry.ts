@@ -48,6 +48,10 @@ export class WorkloadRegistry implements Workloads {
       this.#supervised.delete(name);
       this.#principals.delete(name);
     },
+    stopChanged: async (next) =>
+      this.#hasContainers(next.name) ? (await this.containers()).stopChanged(next) : this.services.stop(next.name),
+    stopFailing: async (name) =>
+      this.#hasContainers(name) ? (await this.containers()).stopFailing(name) : this.services.stop(name),
     adopt: async () => {
       const before = [...this.#supervised];
       const names = await (await this.#loadDriver()).adopt();
@@ -183,8 +187,12 @@ export class WorkloadRegistry implements Workloads {
     return join(this.#host.runDirectory, 'containers');
   }
 
+  #hasContainers(name: string): boolean {
+    return existsSync(join(this.#containerFolders(), name));
+  }
+
   #driverOf(name: string): Promise<Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'stop'>> {
-    return existsSync(join(this.#containerFolders(), name)) ? this.containers() : this.#loadDriver();
+    return this.#hasContainers(name) ? this.containers() : this.#loadDriver();
   }
 
   #loadDriver(): Promise<Driver> {

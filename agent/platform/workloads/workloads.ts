@@ -1,5 +1,5 @@
 /** `platform.workloads`: starts what this node runs for the mesh, and lists it (docs/internals/workloads.md). */
-import type { ContainerEngine, ContainerGroup, ContainerStatus } from './containers.ts';
+import type { ContainerEngine, ContainerGroup, ContainerStatus, Peer } from './containers.ts';
 import type { Principal } from '../contract/principal.ts';
 import type { Spawned } from '../sandbox/execution.ts';
 import type { SandboxCommand } from '../sandbox/sandbox.ts';
@@ -37,8 +37,9 @@ export interface ServiceWorkload
   readonly processesMax: number;
   /** Containers run instead of the command. */
   readonly group?: ContainerGroup | undefined;
-  /** Names that lead to this node from inside the containers. */
-  readonly hosts?: readonly string[] | undefined;
+  /** By container. An update keeps a container running if its fingerprint stays the same. */
+  readonly fingerprints?: ReadonlyMap<string, string> | undefined;
+  readonly peers?: readonly Peer[] | undefined;
   readonly volumes?: AttachedVolumes | undefined;
 }
 
@@ -48,6 +49,9 @@ export interface AttachedVolumes {
   /** Every unit that can write them needs `BindsTo=` and `After=` on this unit, which kills those units when the node's lease ends. */
   readonly fence?: string | undefined;
 }
+
+/** The version of a service of which only some containers run. `start` adds the others. */
+export const PARTLY_STOPPED = '';
 
 export interface ProcessState {
   readonly version: string;
@@ -126,7 +130,13 @@ export interface Workloads {
   launcher(): Promise<Launch>;
   /** The same for the strict sandbox. `directory` is for the sandbox's own files. */
   strictLauncher(directory: string): Promise<StrictLaunch>;
-  readonly services: Driver & { homeOf(name: string): string };
+  readonly services: Driver & {
+    homeOf(name: string): string;
+    /** Stops what cannot keep running as a part of `next`. Call it before `start`. */
+    stopChanged(next: ServiceWorkload): Promise<void>;
+    /** Stops the containers that made the last `inspect` fail, or the whole service if the cause lies elsewhere. */
+    stopFailing(name: string): Promise<void>;
+  };
   containers(): Promise<ContainerEngine>;
   /** Lists work that is not one process, such as a pool worker between jobs, until `work` settles. */
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result>;

@@ -35,9 +35,9 @@ export const labPasswords = { pi: 'raspberry', root: 'toor' } as const;
 export async function baseTree(
   progress: (text: string) => void = () => undefined,
   extraPackages: readonly string[] = [],
+  suite = labSuite(),
 ): Promise<string> {
   const packages = [...PACKAGES, ...extraPackages];
-  const suite = labSuite();
   return cachedFolder('base', [RECIPE, suite, packages], async (folder) => {
     progress(`building the blank ${suite} tree for lab hosts (once, about 20 s)`);
     await bootstrap(suite, folder, packages);
@@ -81,17 +81,22 @@ export function speechTree(): Promise<string> {
 }
 
 /** The tree of `full` hosts: a container engine, btrfs and network tools. Like `cloudInitTree`, it must first be built outside the lab. */
-export function appsTree(extraPackages: readonly string[] = []): Promise<string> {
+export function appsTree(extraPackages: readonly string[] = [], suite = labSuite()): Promise<string> {
   const containers = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'uidmap'];
-  return baseTree(undefined, [
-    ...containers,
-    'btrfs-progs',
-    'iputils-arping',
-    'curl',
-    'sqlite3',
-    'busybox',
-    ...extraPackages,
-  ]);
+  return baseTree(
+    undefined,
+    [...containers, 'btrfs-progs', 'iputils-arping', 'curl', 'sqlite3', 'busybox', ...extraPackages],
+    suite,
+  );
+}
+
+/** The trees for comparing container engines. Like `cloudInitTree`, they must first be built outside the lab. */
+export async function engineTrees(): Promise<Readonly<Record<'docker' | 'podman5' | 'podman4', string>>> {
+  return {
+    docker: await appsTree(['docker.io', 'docker-cli', 'docker-compose'], 'trixie'),
+    podman5: await appsTree([], 'trixie'),
+    podman4: await appsTree([], 'bookworm'),
+  };
 }
 
 /** The tree of virtual machines, which need a kernel. Like `cloudInitTree`, it must first be built outside the lab. */

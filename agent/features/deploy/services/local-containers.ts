@@ -1,7 +1,12 @@
 /** What containers need on this node besides their supervisor: images, and commands from outside. */
 import { stat } from 'node:fs/promises';
 import { PassThrough } from 'node:stream';
-import { CONTAINERS_SKILL, type ContainerGroup, type ExecOptions } from '#agent/platform/workloads/containers.ts';
+import {
+  CONTAINERS_SKILL,
+  type ContainerGroup,
+  type ExecOptions,
+  type Peer,
+} from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
@@ -12,6 +17,7 @@ import { bundlesOf, effectiveContainers, imagesOf } from '#agent/lib/services/co
 import type { ExecOutput, ServiceSpec } from './contract.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import type { Parts } from './parts.ts';
+import { peersOf, type PlacedService } from './peers.ts';
 import type { Assignment } from './records.ts';
 
 /** Loads the images. Throws if the containers cannot start, so that the running version stays up. */
@@ -34,6 +40,36 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
   );
   if (device !== undefined) throw new Error(`the device ${device} does not exist`);
   return group;
+}
+
+/** Of two services that use one name on a shared network, a protected one wins, and then the older one. */
+export function currentPeers(parts: Parts, own: Pick<Assignment, 'name' | 'spec'>): readonly Peer[] {
+  const { records, nodes, permissions, publisher } = parts;
+  const rank = (name: string): number => Number(!permissions.isProtected(name));
+  const others = records
+    .all()
+    .toSorted((a, b) => rank(a.key) - rank(b.key) || a.created - b.created)
+    .map(({ key: name, value }): PlacedService => {
+      const { replicas, versions } = records.placementOf(name);
+      const replica =
+        replicas.find(({ node }) => nodes.find(node)?.self) ??
+        replicas.find(({ node }) => nodes.isOnline(node)) ??
+        replicas[0];
+      const node = replica && nodes.find(replica.node);
+      const address = node?.self === false ? node.address?.replace(/:\d+$/, '') : undefined;
+      return { name, spec: versions[replica?.version ?? ''] ?? value.spec, address };
+    });
+  const published = publisher
+    .hosts()
+    .map(({ host, service }) => ({ host, address: others.find(({ name }) => name === service)?.address }));
+  return peersOf(own, published, others);
+}
+
+export async function renewPeers(parts: Parts, name: string, version: string): Promise<void> {
+  const spec = parts.records.placementOf(name).versions[version];
+  if (spec === undefined) return;
+  const engine = await parts.platform.workloads.containers();
+  await engine.setPeers(name, currentPeers(parts, { name, spec }));
 }
 
 /** A path in a folder that the agent may not enter does not count as missing. */

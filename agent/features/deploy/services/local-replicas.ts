@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
+import { containerSkills } from '#agent/platform/workloads/containers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { secretValuesOf } from '#agent/lib/services/containers.ts';
@@ -54,6 +55,12 @@ export class LocalReplicas {
     if (isCurrent && !signal.aborted)
       for (const name of await this.#supervisor.adopt())
         if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
+    if (containerSkills().length > 0 && !signal.aborted) {
+      const engine = await this.#parts.platform.workloads.containers();
+      await engine.removeLeftovers(
+        this.report().replicas.flatMap(({ name, state }) => (state === 'stopping' ? [] : name)),
+      );
+    }
   }
 
   /** A node that the mesh refuses no longer receives the store, so it stops its replicas by itself. */

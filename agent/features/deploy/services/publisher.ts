@@ -123,9 +123,11 @@ export class Publisher {
     );
   }
 
-  /** The host names that a container must resolve to its node's proxy. */
-  hosts(): readonly string[] {
-    return this.#publications().flatMap(({ name }) => [`${name}.local`, `${name}.internal`]);
+  /** The published host names, for the containers of this node. */
+  hosts(): readonly { readonly host: string; readonly service: string | null }[] {
+    return this.#publications().flatMap(({ name, service }) =>
+      [`${name}.local`, `${name}.internal`].map((host) => ({ host, service })),
+    );
   }
 
   /** Also of a stopped service. */

@@ -1,6 +1,6 @@
 /** One service on this node: starts the assigned version or adopts it from an earlier agent, checks its health, and stops it. */
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
-import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
+import { type AttachedVolumes, PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
 import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -54,7 +54,7 @@ export class Replica {
     const { version: runningVersion = version, containers } = this.#running ?? {};
     return {
       version,
-      ...(runningVersion !== version && { runningVersion }),
+      ...(runningVersion !== version && runningVersion !== PARTLY_STOPPED && { runningVersion }),
       ...this.#health.status,
       ...this.#usage?.figures,
       ...(containers && { containers }),
@@ -127,14 +127,14 @@ export class Replica {
       if (health !== this.#health) return 0;
       if (!health.observe(running, failure, systemClock.mono()))
         return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
-      await supervisor.stop(name);
+      await supervisor.stopFailing(name);
       return health.backoffMs;
     }
     this.#host.admit(assignment);
     const secrets = await this.#host.readSecrets(assignment);
     await supervisor.prepare(assignment);
     if (health !== this.#health) return 0;
-    if (running !== undefined) await supervisor.stop(name);
+    if (running !== undefined) await supervisor.stopChanged(assignment, secrets);
     this.#running = undefined;
     const volumes = await this.#host.attachVolumes(assignment).catch((error: unknown) => new Error(messageOf(error)));
     if (health !== this.#health) return 0;

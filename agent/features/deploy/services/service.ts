@@ -44,7 +44,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     volumes,
     publisher,
   };
-  const supervisor = supervisorOf(platform, publisher);
+  const supervisor = supervisorOf(parts);
   const registry = new Registry(parts);
   const changes = new Changes(parts, registry);
   const scheduler = new Scheduler(parts);

@@ -1,6 +1,7 @@
 /** Runs assigned replicas on `platform.workloads`. */
 import type { ContainerGroup } from '#agent/platform/workloads/containers.ts';
-import type { Platform } from '#agent/platform/feature.ts';
+import { containerFingerprints } from '#agent/lib/services/container-changes.ts';
+import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import type {
   AttachedVolumes,
   CommandResult,
@@ -10,35 +11,49 @@ import type {
   Workloads,
 } from '#agent/platform/workloads/workloads.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
-import { prepareGroup } from './local-containers.ts';
-import type { Publisher } from './publisher.ts';
+import { currentPeers, prepareGroup, renewPeers } from './local-containers.ts';
+import type { Parts } from './parts.ts';
 import type { Assignment } from './records.ts';
 
 export type ProcessState = WorkloadState;
 export type CursorLine = OutputLine;
 type Secrets = Readonly<Record<string, string>>;
 
-export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'> {
+export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start' | 'stopChanged'> {
   /** Call it before `start`, while the earlier version still runs. */
   prepare(assignment: Assignment): Promise<void>;
+  /** Stops the containers that this version changes, or the whole replica. */
+  stopChanged(assignment: Assignment, secrets: Secrets): Promise<void>;
   start(assignment: Assignment, secrets: Secrets, volumes?: AttachedVolumes): Promise<void>;
   exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
 }
 
-export function supervisorOf(platform: Platform, publisher: Publisher): Supervisor {
+export function supervisorOf(parts: Parts): Supervisor {
+  const { platform, publisher } = parts;
   const { services } = platform.workloads;
   const groups = new WeakMap<Assignment, ContainerGroup>();
+  const prepared = (assignment: Assignment, secrets: Secrets): ServiceWorkload => ({
+    ...workloadOf(assignment, secrets),
+    group: groups.get(assignment),
+    fingerprints: containerFingerprints(assignment.spec, resolverOf(secrets)),
+  });
   return {
     ...services,
+    inspect: async (name) => {
+      const state = await services.inspect(name);
+      if (state?.containers !== undefined)
+        await platform.health
+          .loop('updating the names in containers')
+          .run(() => renewPeers(parts, name, state.version));
+      return state;
+    },
     prepare: async (assignment) =>
       void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
     start: (assignment, secrets, volumes) =>
-      services.start({
-        ...workloadOf(assignment, secrets),
-        volumes,
-        group: groups.get(assignment),
-        hosts: publisher.hosts(),
-      }),
+      services.start({ ...prepared(assignment, secrets), volumes, peers: currentPeers(parts, assignment) }),
+    stopChanged: (assignment, secrets) =>
+      publisher.drain(assignment.name).then(() => services.stopChanged(prepared(assignment, secrets))),
+    stopFailing: (name) => publisher.drain(name).then(() => services.stopFailing(name)),
     stop: (name) => publisher.drain(name).then(() => services.stop(name)),
     exec: (assignment, secrets, command, timeoutMs) =>
       services.exec(workloadOf(assignment, secrets), command, timeoutMs),

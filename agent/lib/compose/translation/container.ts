@@ -5,7 +5,7 @@ import { type ContainerSpec, containerSpec, type ContainerValue } from '#agent/p
 import { child, entriesOf, type Field, itemsOf, textOf } from '../parser/field.ts';
 import type { Draft } from './draft.ts';
 import type { Mounts } from './mounts.ts';
-import { aliasesOf, networkOf, portsOf } from './network.ts';
+import { aliasesOf, networkOf, networksOf, portsOf } from './network.ts';
 import { millisecondsOf, numberOf } from './settings.ts';
 
 const CONDITIONS: Readonly<Record<string, string>> = {
@@ -122,6 +122,7 @@ export function containerOf(
   const aliases = aliasesOf(draft, name, service);
   if (spec['network'] === undefined) {
     set('container_name', 'aliases', () => aliases, child(service, 'container_name') ?? service);
+    set('networks', 'networks', () => networksOf(draft, service), child(service, 'networks') ?? service);
     set('ports', 'ports', () => portsOf(draft, itemsOf(child(service, 'ports'))), child(service, 'ports') ?? service);
   } else {
     const ports = draft.take(service, 'ports');
@@ -135,6 +136,11 @@ export function containerOf(
       needed.map(([other, dependency]) => [other, CONDITIONS[textOf(child(dependency, 'condition'))]]),
     );
   });
+  set('depends_on', 'restartWith', (source) =>
+    entriesOf(source).flatMap(([other, each]) =>
+      running.has(other) && child(each, 'restart')?.value === true ? other : [],
+    ),
+  );
   set('healthcheck', 'healthCheck', (source) => healthCheckOf(draft, source), child(service, 'healthcheck'));
   const checked = mounts
     .of(name, service)

@@ -31,8 +31,19 @@ export function aliasesOf(draft: Draft, name: string, service: Field): readonly 
   const linked = servicesOf(draft)
     .flatMap(([, other]) => itemsOf(draft.take(other, 'links')))
     .flatMap((link) => (textOf(link).startsWith(`${name}:`) ? [textOf(link).slice(name.length + 1)] : []));
+  // The node adds Compose's default name, but from the app's name, which has no underscores.
+  const project = textOf(child(draft.project.model, 'name'));
+  if (project.includes('_')) linked.push(`${project}-${name}-1`);
   const names = [...[draft.take(service, 'container_name'), child(service, 'hostname'), ...own].map(textOf), ...linked];
   return [...new Set(names)].filter((alias) => alias !== '' && alias !== name);
+}
+
+/** The names that its networks have in Docker. Undefined for the project's default network alone. */
+export function networksOf({ project: { model } }: Draft, service: Field): readonly string[] | undefined {
+  const names = entriesOf(child(service, 'networks')).map(
+    ([key]) => textOf(child(model, 'networks', key, 'name')) || key,
+  );
+  return names.every((name) => name === `${textOf(child(model, 'name'))}_default`) ? undefined : names;
 }
 
 /** Consecutive ports become one range. */
@@ -89,7 +100,7 @@ export function checkNetworks(draft: Draft): void {
     if (external !== undefined)
       draft.findings.warn(
         external.at,
-        `the network ${name} is not shared with other apps; reach them at NAME.local and their published ports`,
+        `on the network ${name}, apps reach only each other's published ports; list the ports that they need under \`ports\``,
       );
   }
   const joined = servicesOf(draft)

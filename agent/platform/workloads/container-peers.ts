@@ -1,0 +1,83 @@
+/**
+ * How a container reaches other services. Each peer has a fixed virtual address in the container's hosts file, and
+ * rules in the container's own network namespace lead from there to the peer's node. So a program that resolves a name
+ * only once still reaches a peer that has moved. Pure.
+ */
+import { isIPv4 } from 'node:net';
+import { file } from './container-mounts.ts';
+import { freeNumber } from './container-plan.ts';
+import { hostName } from './container-spec.ts';
+import type { BundledFile, Peer } from './containers.ts';
+
+/** The last two bytes in 198.19.0.0/16, which is reserved for benchmarks (RFC 2544) and so not routed. */
+const VIRTUAL_HOSTS = { first: 1, count: 65_534 };
+/** Marks the lines of a hosts file that the agent keeps current. */
+const MARK = '# roboNet';
+/** Configuration files for nginx and HAProxy name Docker's DNS server by its address. */
+const DOCKER_DNS = '127.0.0.11';
+
+/**
+ * `write_hosts FILE PEERS NODE` renews the marked lines in place, because the file is mounted.
+ * `route_peers PID` replaces the rules in the network namespace of that process.
+ */
+export const PEER_FUNCTIONS = `write_hosts() {
+  { grep -av '${MARK}$' "$1" || true; sed "s/^@node/$3/" "$2"; } >"$1.new"
+  cat "$1.new" 1<>"$1"
+  truncate --reference="$1.new" "$1"
+}
+route_peers() { sed "s/@node/$(cat gateway)/" peers.nft | nsenter --target="$1" --net nft -f /dev/stdin; }`;
+
+/** `peers.direct` has the nodes' own addresses, for containers that get no rules. */
+export function peerFiles(peers: readonly Peer[]): readonly BundledFile[] {
+  const taken = new Set<number>();
+  const routes = peers.flatMap(({ names: given, address, ports }) => {
+    const names = given.filter((name) => hostName.safeParse(name).success);
+    if (names[0] === undefined || (address !== undefined && !isIPv4(address))) return [];
+    const number = freeNumber(names[0], VIRTUAL_HOSTS, taken);
+    taken.add(number);
+    return [
+      { names, ports, node: address ?? '@node', virtual: `198.19.${String(number >> 8)}.${String(number & 255)}` },
+    ];
+  });
+  const hosts = (key: 'node' | 'virtual'): string =>
+    routes.map((route) => `${route[key]}\t${route.names.join(' ')} ${MARK}\n`).join('');
+  const translations = routes.flatMap(({ virtual, node, ports }) => {
+    if (ports === undefined) return [`ip daddr ${virtual} dnat to ${node}`];
+    return [
+      `ip daddr ${virtual} ip protocol icmp dnat to ${node}`,
+      ...ports.flatMap((port) => portRules(port, node)).map((rule) => `ip daddr ${virtual} ${rule}`),
+    ];
+  });
+  const rules = `table ip robonet
+delete table ip robonet
+table ip robonet {
+  chain translate {
+    type nat hook output priority -100
+    ip daddr ${DOCKER_DNS} meta l4proto { tcp, udp } th dport 53 dnat to @node
+    ${translations.join('\n    ')}
+  }
+  chain unpublished {
+    type filter hook output priority 0
+    ${routes.map(({ virtual }) => `ip daddr ${virtual} reject`).join('\n    ')}
+  }
+  chain from_loopback {
+    type nat hook postrouting priority 100
+    ip saddr 127.0.0.0/8 ip daddr @node masquerade
+  }
+  chain to_loopback {
+    type filter hook prerouting priority -300
+    iifname != lo ip daddr 127.0.0.0/8 drop
+  }
+}
+`;
+  return [file('peers.virtual', hosts('virtual')), file('peers.direct', hosts('node')), file('peers.nft', rules)];
+}
+
+function portRules({ protocol, container, host, count }: NonNullable<Peer['ports']>[number], node: string): string[] {
+  if (container === host && count > 1)
+    return [`${protocol} dport ${String(host)}-${String(host + count - 1)} dnat to ${node}`];
+  return Array.from(
+    { length: count },
+    (_, offset) => `${protocol} dport ${String(container + offset)} dnat to ${node}:${String(host + offset)}`,
+  );
+}

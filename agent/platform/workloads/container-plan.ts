@@ -1,0 +1,106 @@
+/** What a later agent needs to know of a running service, and which of its containers an update keeps. Pure. */
+import { hash } from 'node:crypto';
+import { healthCheckOf, resolverOf } from './container-arguments.ts';
+import { type Containers, type PublishedPort, publishedPorts, startOrder } from './container-spec.ts';
+import type { ContainerGroup, HealthCheck } from './containers.ts';
+import type { PortRange } from './listening.ts';
+import type { AttachedVolumes, ServiceWorkload } from './workloads.ts';
+
+/** The last bytes of the addresses in a service's /24 network. */
+const SERVICE_HOSTS = { first: 2, count: 198 };
+export const ONE_OFF_HOSTS = { first: 200, count: 50 };
+
+export interface PlannedContainer {
+  readonly name: string;
+  readonly isPermanent: boolean;
+  readonly check?: Omit<HealthCheck, 'command'> | undefined;
+  readonly published?: readonly PortRange[];
+  /** Absent once the driver has begun to stop the container. */
+  readonly fingerprint?: string | undefined;
+  /** The last byte of its address on the service's network. It stays the same through restarts and updates. */
+  readonly hostNumber?: number | undefined;
+  /** systemd gives up on it after `restartsMax`, and so does the agent. */
+  readonly hasRestartLimit?: boolean;
+  /** It may block DNS on purpose, as a VPN client does. */
+  readonly hasOwnFirewall?: boolean;
+}
+
+export interface Plan {
+  /** Absent if release 0.2 started the service. Its containers can then be replaced only together. */
+  readonly version?: string;
+  /** In the order in which they start. */
+  readonly containers: readonly PlannedContainer[];
+  readonly ports: readonly string[];
+  readonly volumes?: AttachedVolumes | undefined;
+}
+
+export const specsOf = ({ containers }: ContainerGroup): Containers =>
+  Object.fromEntries(Object.entries(containers).map(([name, { spec }]) => [name, spec]));
+export const hostPortsOf = (group: ContainerGroup): readonly PublishedPort[] => publishedPorts(specsOf(group));
+export const portLabel = ({ port, protocol }: PublishedPort): string => `${String(port)}/${protocol}`;
+
+export function planOf(service: ServiceWorkload, group: ContainerGroup, previous?: Plan): Plan {
+  const resolve = resolverOf(service.secrets ?? {});
+  const specs = specsOf(group);
+  const hostNumbers = hostNumbersOf(specs, previous);
+  const containers = launchOrder(specs).map((name): PlannedContainer => {
+    const { spec, image } = group.containers[name] as ContainerGroup['containers'][string];
+    const check = healthCheckOf(spec, image, resolve);
+    // The command may hold a secret.
+    const timing = check && { ...check, command: undefined };
+    const ports = spec.network === undefined ? (spec.ports ?? []) : [];
+    return {
+      name,
+      isPermanent: (spec.restart ?? 'always') === 'always' && spec.restartsMax === undefined,
+      check: timing,
+      published: ports.map(({ container, count = 1, protocol = 'tcp' }) => ({ first: container, count, protocol })),
+      fingerprint: service.fingerprints?.get(name),
+      hostNumber: hostNumbers.get(name),
+      hasRestartLimit: spec.restartsMax !== undefined,
+      hasOwnFirewall:
+        spec.privileged === true || (spec.addCapabilities ?? []).some((each) => /NET_ADMIN|ALL/i.test(each)),
+    };
+  });
+  return { version: service.version, containers, ports: hostPortsOf(group).map(portLabel), volumes: service.volumes };
+}
+
+export function isKept({ name, fingerprint }: PlannedContainer, next: ServiceWorkload): boolean {
+  return fingerprint !== undefined && fingerprint === next.fingerprints?.get(name);
+}
+
+/** A running container stays bound to the fence and the folders with which it started. */
+export function keepsVolumes({ volumes: before }: Plan, after: AttachedVolumes | undefined): boolean {
+  const paths = new Map(Object.entries(after?.paths ?? {}));
+  const hasSamePaths = Object.entries(before?.paths ?? {}).every(([name, path]) => (paths.get(name) ?? path) === path);
+  return hasSamePaths && before?.fence === after?.fence;
+}
+
+/** Containers start one at a time, so those that wait for a condition come after those that need not wait. */
+function launchOrder(specs: Containers): readonly string[] {
+  const waits = new Map<string, number>();
+  const waitsOf = (name: string): number => waits.get(name) ?? 0;
+  for (const name of startOrder(specs)) {
+    const { dependsOn = {}, network } = specs[name] ?? {};
+    const counts = Object.entries(dependsOn).map(([other, when]) => waitsOf(other) + Number(when !== 'started'));
+    waits.set(name, Math.max(typeof network === 'object' ? waitsOf(network.container) : 0, ...counts));
+  }
+  return [...waits.keys()].sort((a, b) => waitsOf(a) - waitsOf(b));
+}
+
+/** A new number comes from the container's name, so that it is the same after a reboot, which loses the plan. */
+function hostNumbersOf(specs: Containers, previous: Plan | undefined): ReadonlyMap<string, number> {
+  const names = Object.keys(specs).filter((name) => specs[name]?.network === undefined);
+  const numbers = new Map<string, number>();
+  for (const { name, hostNumber } of previous?.containers ?? [])
+    if (hostNumber !== undefined && names.includes(name)) numbers.set(name, hostNumber);
+  for (const name of names.filter((each) => !numbers.has(each)).sort())
+    numbers.set(name, freeNumber(name, SERVICE_HOSTS, new Set(numbers.values())));
+  return numbers;
+}
+
+/** The same key gives the same number, unless that is taken. The range must not be full. */
+export function freeNumber(key: string, { first, count }: typeof SERVICE_HOSTS, taken: ReadonlySet<number>): number {
+  let offset = hash('sha256', key, 'buffer').readUInt32BE() % count;
+  while (taken.has(first + offset)) offset = (offset + 1) % count;
+  return first + offset;
+}

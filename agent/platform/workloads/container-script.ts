@@ -1,0 +1,320 @@
+/** The script that creates, starts, stops and checks one container, and the files that it reads. Pure. */
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import { SECOND } from '#core/time/time.ts';
+import { PATH } from '../sandbox/sandbox.ts';
+import { systemdRun } from '../sandbox/systemd-run.ts';
+import {
+  containerArguments,
+  DOCKER_OPTIONS,
+  endpointArguments,
+  healthCheckOf,
+  namesOf,
+  podmanName,
+  quoted,
+  resolverOf,
+  RUN_OPTIONS,
+} from './container-arguments.ts';
+import { fingerprintOf } from './container-fingerprint.ts';
+import { file, MOUNT_FUNCTIONS, mountsOf } from './container-mounts.ts';
+import { PEER_FUNCTIONS } from './container-peers.ts';
+import { type Plan, type PlannedContainer, specsOf } from './container-plan.ts';
+import type { ContainerSpec } from './container-spec.ts';
+import { bindTo, containerUnit } from './container-units.ts';
+import type { BundledFile, ContainerGroup } from './containers.ts';
+import { unitOf } from './systemd-driver.ts';
+import type { ServiceWorkload } from './workloads.ts';
+
+/** Podman reads longer lines of an environment file wrongly. */
+const LINE_BYTES_MAX = 60_000;
+/** Time for Podman's own work when it stops a container. */
+const STOP_OVERHEAD_MS = 20 * SECOND;
+
+const DOCKER_HOSTS = `127.0.0.1\tlocalhost
+::1\tlocalhost ip6-localhost ip6-loopback
+fe00::0\tip6-localnet
+ff00::0\tip6-mcastprefix
+ff02::1\tip6-allnodes
+ff02::2\tip6-allrouters`;
+
+/**
+ * `configured COMMAND…` applies containers.conf on top of the node's settings, or before Podman 4.6 in their place.
+ * `make_workdir CONTAINER FOLDER` creates a missing working folder, as Docker does. It follows no link of the image.
+ * `is_stopped` is false for a container that Podman has lost track of, as after a SIGKILL.
+ */
+const FUNCTIONS = `configured() {
+  if grep -q ' 4\\.[0-5]\\.' version; then setting=CONTAINERS_CONF; else setting=CONTAINERS_CONF_OVERRIDE; fi
+  env "$setting=$PWD/containers.conf" "$@"
+}
+make_workdir() {
+  root=$(realpath "$(podman mount "$1")")
+  if [ "$(realpath -m "$root$2")" = "$root$2" ]; then mkdir -p "$root$2"; fi
+  podman unmount "$1" >/dev/null
+}
+inspect() { podman container inspect --format="$1" "$container" 2>/dev/null; }
+is_stopped() { [ "$(inspect '{{.State.Status}}')" = exited ]; }
+remove() { podman rm --force --ignore --depend --time=0 "$container"; }`;
+
+export interface ServiceContext {
+  readonly service: ServiceWorkload;
+  readonly group: ContainerGroup;
+  readonly plan: Plan;
+  /** The service's folder under /run. */
+  readonly folder: string;
+  readonly hasMemoryController: boolean;
+  readonly systemdVersion?: number;
+}
+
+export const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));
+
+const networkOwnerOf = ({ network }: ContainerSpec): string | undefined =>
+  typeof network === 'object' ? network.container : undefined;
+
+/** A stopped container starts again with its own files, if its label shows that it has the same settings. */
+export function containerFiles(context: ServiceContext, planned: PlannedContainer): readonly BundledFile[] {
+  const { service, group, folder, hasMemoryController } = context;
+  const { name, hostNumber } = planned;
+  const { spec, image } = group.containers[name] as ContainerGroup['containers'][string];
+  const resolve = resolverOf(service.secrets ?? {});
+  const check = healthCheckOf(spec, image, resolve);
+  const mounts = mountsOf(service, { name, spec, image }, folder);
+  const environment = environmentOf(service, name, spec);
+  const hosts = hostsOf(context, planned, spec);
+  const order = orderOf(context, name, spec);
+  const words = containerArguments(spec, image.digest, { service: service.name, hasMemoryController }, resolve);
+  const [, imageName = '', ...command] = words.slice(words.indexOf('--'));
+  const common = [
+    ...RUN_OPTIONS,
+    ...DOCKER_OPTIONS,
+    ...environment.options,
+    ...hosts.options,
+    ...mounts.map((mount) => mount.option),
+    ...words.slice(0, words.indexOf('--')),
+  ];
+  const own = [
+    '--sdnotify=conmon',
+    '--log-driver=journald',
+    `--log-opt=tag=${unitOf(service.name)}`,
+    `--pidfile=${join(folder, `${name}.pid`)}`,
+    `--label-file=${name}.label`,
+    ...endpointArguments(service.name, name, spec),
+    '--',
+    imageName,
+    ...command,
+  ];
+  const label = fingerprintOf(spec, resolve, [common, own, hostNumber]);
+  const address =
+    '--network="$(cat network)" --ip="$subnet.$number" --mac-address="$(printf 02:42:00:00:00:%02x "$number")"';
+  const hooks = join(folder, `${name}.hooks`);
+  const start = `exec podman --log-level=error ${quoted([`--hooks-dir=${hooks}`])} start`;
+  const script = `set -e; cd ${quoted([folder])}
+container=${podmanName(service.name, name)}
+number=${String(hostNumber ?? '')}
+gateway=$(cat gateway 2>/dev/null) || true
+subnet=\${gateway%.*}
+${FUNCTIONS}
+${MOUNT_FUNCTIONS}
+${PEER_FUNCTIONS}
+${environment.functions}
+${hosts.functions}
+create() {
+  id=$(configured podman --log-level=error create --name="$container" ${hostNumber === undefined ? '' : address} ${quoted(common)} "$@")
+  ${spec.workdir === undefined ? '' : `make_workdir "$container" ${quoted([spec.workdir])}`}
+}
+case $1 in
+launch) rm -f ${name}.exit ${name}.restarts; exec ${quoted(launchCommand(context, name, spec))};;
+run)
+  exec >/dev/null 2>${name}.error
+  ${[...order.beforeStart, ...mounts.flatMap((mount) => mount.steps)].join('\n  ')}
+  forget_secrets; store_secrets
+  rm -f ${name}.pid
+  found=$(inspect '{{.ID}} {{.State.Status}} {{index .Config.Labels "robonet.settings"}}') || true
+  case \${found#* } in
+  'exited ${label}' | 'created ${label}') id=\${found%% *};;
+  *) [ -z "$found" ] || remove; create ${quoted(own)};;
+  esac
+  create_hosts
+  ${start} "$container";;
+once)
+  container=$2; number=$3; user=$4; term=$5; shift 5
+  [ $# != 0 ] || set -- ${quoted(command)}
+  store_secrets >/dev/null 2>&1 || true
+  create --interactive --log-driver=none --sdnotify=ignore --tty=false \${term:+--tty "--env=TERM=$term"} \\
+    \${user:+"--user=$user"} -- ${imageName} "$@"
+  ${start} --attach --interactive --detach-keys= "$container";;
+created) on_created "$(sed -n 's/.*"pid": *\\([0-9]*\\).*/\\1/p')" >/dev/null 2>&1 || true;;
+peers) renew_peers;;
+stop)
+  ${order.beforeStop.join('\n  ')}
+  exec podman stop --ignore --time=${seconds(spec.stopTimeoutMs ?? service.stopTimeoutMs)} "$container" >/dev/null;;
+exited)
+  set +e; exec >/dev/null
+  echo "$EXIT_CODE $EXIT_STATUS" >${name}.exit
+  forget_secrets
+  [ -e ${name}.pid ] || { remove; exit 0; }
+  is_stopped || { podman stop --time=0 "$container"; podman container cleanup "$container"; is_stopped; } || remove;;
+forget) forget_secrets;;
+remove) forget_secrets; remove;;
+check) ${check === undefined ? 'true' : `exec timeout -k 1 ${seconds(check.timeoutMs)} podman exec -- "$container" ${quoted(check.command)}`};;
+esac
+`;
+  const hook = {
+    version: '1.0.0',
+    hook: { path: '/bin/sh', args: ['sh', join(folder, `${name}.sh`), 'created'], env: [`PATH=${PATH}`] },
+    when: { always: true },
+    stages: ['prestart'],
+  };
+  return [
+    file(`${name}.sh`, script),
+    file(`${name}.label`, `robonet.settings=${label}\n`),
+    file(`${name}.hooks/peers.json`, JSON.stringify(hook)),
+    ...environment.files,
+    ...mounts.flatMap((mount) => mount.files ?? []),
+  ];
+}
+
+interface ScriptPart {
+  readonly options: readonly string[];
+  readonly functions: string;
+}
+
+/** An inherited variable would also be Podman's, and an environment file has no line breaks. */
+function environmentOf(
+  service: ServiceWorkload,
+  name: string,
+  { environment = {} }: ContainerSpec,
+): ScriptPart & { readonly files: readonly BundledFile[] } {
+  const resolve = resolverOf(service.secrets ?? {});
+  const variables = Object.entries(environment).map(([variable, value]) => ({
+    variable,
+    value: resolve(value),
+    id: `robonet-${hash('sha256', `${podmanName(service.name, name)} ${variable}`).slice(0, 32)}`,
+  }));
+  const { plain = [], stored = [] } = Object.groupBy(variables, ({ value }) =>
+    /[\r\n]/.test(value) || Buffer.byteLength(value) >= LINE_BYTES_MAX ? 'stored' : 'plain',
+  );
+  const ids = stored.map(({ id }) => id).join(' ');
+  return {
+    options: [
+      `--env-file=${name}.env`,
+      ...stored.map(({ id, variable }) => `--secret=${id},type=env,target=${variable}`),
+    ],
+    functions: `store_secrets() { for secret in ${ids}; do podman secret create $secret $secret; done; }
+forget_secrets() { for secret in ${ids}; do podman secret rm $secret >/dev/null 2>&1 || true; done; }`,
+    files: [
+      file(`${name}.env`, plain.map(({ variable, value }) => `${variable}=${value}\n`).join('')),
+      ...stored.map(({ id, value }) => file(id, value)),
+    ],
+  };
+}
+
+/**
+ * `create_hosts` writes Docker's hosts file. `on_created PID` runs before the container's program, and adds the peers.
+ * `renew_peers` applies changed ones.
+ */
+function hostsOf(context: ServiceContext, { name }: PlannedContainer, spec: ContainerSpec): ScriptPart {
+  const { service, group, plan, folder } = context;
+  const { network, hostname = '$(printf %.12s "$id")', extraHosts = {}, dns = [], mounts = [], readOnly } = spec;
+  const specs = specsOf(group);
+  const ownerOf = (each: string): string => {
+    const owner = networkOwnerOf(specs[each] as ContainerSpec);
+    return owner === undefined ? each : ownerOf(owner);
+  };
+  const node = network === 'host' ? '127.0.0.1' : '$gateway';
+  // With its own DNS servers, Podman 4.3 does not resolve the other containers.
+  const siblings = plan.containers.flatMap(({ name: other, hostNumber }) =>
+    dns.length === 0 || hostNumber === undefined
+      ? []
+      : `$subnet.${String(hostNumber)}\t${namesOf(service.name, other, specs[other] as ContainerSpec).join(' ')}`,
+  );
+  const lines = [
+    network === 'host' ? '$(cat /etc/hosts)' : DOCKER_HOSTS,
+    ...Object.entries(extraHosts).map(([host, address]) => `${address === 'host-gateway' ? node : address}\t${host}`),
+    ...(network === undefined ? [`$subnet.$number\t${hostname}`, ...siblings] : []),
+  ];
+  const direct = `write_hosts ${name}.hosts peers.direct ${node}`;
+  // The rules include the one that keeps other containers away from the loopback addresses.
+  const routed = `if route_peers "$1"; then
+    nsenter --target="$1" --net sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet' || true
+    write_hosts ${name}.hosts peers.virtual ${node}
+  else ${direct}; fi`;
+  const mount = `--volume=${join(folder, `${ownerOf(name)}.hosts`)}:/etc/hosts:${readOnly === true ? 'ro' : 'rw'},nosuid,nodev`;
+  return {
+    options: ['--no-hosts', ...(mounts.some(({ target }) => target === '/etc/hosts') ? [] : [mount])],
+    functions: `create_hosts() { printf '%s\\n' "${lines.join('\n')}" >${name}.hosts; }
+lock() { exec 9>${name}.lock; flock 9; }
+is_own() { grep -qsF '/${containerUnit(service.name, name)}' "/proc/$1/cgroup"; }
+add_peers() {
+  ${network === undefined ? routed : network === 'host' ? direct : 'true'}
+}
+on_created() { lock; if is_own "$1"; then echo "$1" >${name}.init; fi; add_peers "$1"; }
+renew_peers() { lock; if pid=$(cat ${name}.init 2>/dev/null) && is_own "$pid"; then add_peers "$pid"; fi; }`,
+  };
+}
+
+/** The scripts keep the order, because systemd cannot replace a transient unit that another is ordered after. */
+function orderOf(
+  { service, group }: ServiceContext,
+  name: string,
+  spec: ContainerSpec,
+): Readonly<Record<'beforeStart' | 'beforeStop', readonly string[]>> {
+  const unitsThat = (matches: (other: ContainerSpec) => boolean): readonly string[] =>
+    Object.entries(specsOf(group)).flatMap(([key, other]) => (matches(other) ? containerUnit(service.name, key) : []));
+  const owner = networkOwnerOf(spec);
+  const sharers = unitsThat((other) => networkOwnerOf(other) === name);
+  const dependants = unitsThat(({ dependsOn = {} }) => Object.hasOwn(dependsOn, name));
+  return {
+    beforeStart: [
+      // Podman would start the owner of the network inside this unit.
+      ...(owner === undefined
+        ? []
+        : [`until systemctl -q is-active ${containerUnit(service.name, owner)}; do sleep 0.5; done`]),
+      // They would stay in the network namespace of its last run.
+      ...sharers.map((unit) => `systemctl --no-block try-restart ${unit} 2>/dev/null || true`),
+    ],
+    beforeStop: dependants.map(
+      (unit) => `while [ "$(systemctl is-active ${unit})" = deactivating ]; do sleep 0.2; done`,
+    ),
+  };
+}
+
+function launchCommand(context: ServiceContext, name: string, spec: ContainerSpec): readonly string[] {
+  const { service, group, folder, systemdVersion } = context;
+  const script = ['/bin/sh', join(folder, `${name}.sh`)];
+  // It may have to wait for all others to stop.
+  const stopMs = Object.values(specsOf(group)).reduce(
+    (sum, each) => sum + (each.stopTimeoutMs ?? service.stopTimeoutMs) + STOP_OVERHEAD_MS,
+    0,
+  );
+  const properties = [
+    'Type=notify',
+    'NotifyAccess=all',
+    'KillMode=mixed',
+    'Delegate=yes',
+    'CPUAccounting=yes',
+    'TimeoutStartSec=10min',
+    'OOMPolicy=continue',
+    ...bindTo(unitOf(service.name)),
+    ...bindTo(service.volumes?.fence),
+    `Restart=${spec.restart ?? 'always'}`,
+    `RestartSec=${String(service.restartMs)}ms`,
+    ...(spec.restartsMax === undefined
+      ? ['StartLimitIntervalSec=0']
+      : ['StartLimitIntervalSec=1y', `StartLimitBurst=${String(spec.restartsMax + 1)}`]),
+    `ExecStop=${script.join(' ')} stop`,
+    `ExecStopPost=${script.join(' ')} exited`,
+    `TimeoutStopSec=${String(stopMs)}ms`,
+    `LogExtraFields=ROBONET_VERSION=${service.version}`,
+  ];
+  const description = `roboNet container ${name} of service ${service.name}`;
+  return systemdRun(
+    {
+      name: containerUnit(service.name, name),
+      description,
+      mode: 'supervised',
+      properties,
+      command: [...script, 'run'],
+    },
+    systemdVersion,
+  );
+}

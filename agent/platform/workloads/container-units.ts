@@ -1,0 +1,40 @@
+/** The systemd units of a service with containers. */
+import { run } from './systemd-driver.ts';
+
+/** The output of `systemctl show`. */
+export type Unit = Readonly<Partial<Record<string, string>>>;
+
+const UNIT_NOT_LOADED = 5;
+const PROPERTIES =
+  'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
+
+export const containerUnit = (service: string, container: string): string =>
+  `robonet-container-${service}.${container}.service`;
+
+/** Starts the containers that do not run. The fence kills it by this name, which no container can have. */
+export const starterUnit = (service: string): string => containerUnit(service, '_start');
+
+export const bindTo = (unit: string | undefined): readonly string[] =>
+  unit === undefined ? [] : [`BindsTo=${unit}`, `After=${unit}`];
+
+/** An ended unit stays loaded while another is ordered after it. */
+export function hasEnded({ LoadState, SubState, Job = '' }: Unit): boolean {
+  return LoadState !== 'loaded' || ((SubState === 'dead' || SubState === 'failed') && Job === '');
+}
+
+/** The last line that is neither a warning of Podman nor systemd's advice. */
+export const launchErrorOf = (output: string): string =>
+  output.split('\n').findLast((line) => !/^$|level=warning|^Job for|^See /.test(line)) ?? '';
+
+export async function showUnits(names: readonly string[]): Promise<readonly Unit[]> {
+  const shown = await run(['systemctl', 'show', `--property=${PROPERTIES}`, ...names]);
+  return shown
+    .split('\n\n')
+    .map((block) =>
+      Object.fromEntries([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key = '', value]) => [key, value])),
+    );
+}
+
+export async function stopUnits(names: readonly string[]): Promise<void> {
+  if (names.length > 0) await run(['systemctl', 'stop', ...names], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
+}
