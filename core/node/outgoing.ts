@@ -18,6 +18,8 @@ export interface OutgoingRequest {
   readonly signal: AbortSignal;
   /** Never through a proxy, because the request must stay on the local network. */
   readonly isDirect?: boolean;
+  /** Takes the place of the variable `https_proxy`. */
+  readonly httpsProxy?: string | undefined;
   /** The request fails if connecting, or a later silence of the server, takes this long. */
   readonly idleMs?: number;
 }
@@ -31,13 +33,14 @@ export const isLoopback = (host: string): boolean =>
 /** One request on its own connection. Redirects are returned, not followed. It avoids `fetch`, which would stay in the agent's memory. */
 export async function sendOutgoing(
   url: URL,
-  { method, headers, body, signal, isDirect = false, idleMs }: OutgoingRequest,
+  { method, headers, body, signal, isDirect = false, httpsProxy, idleMs }: OutgoingRequest,
 ): Promise<IncomingMessage> {
   const host = hostOf(url);
   const isTls = url.protocol === 'https:';
   const { request, Agent } = isTls ? await import('node:https') : await import('node:http');
   const tls = isTls ? { secureContext: await systemTrust() } : {};
-  const proxy = isDirect || isLoopback(host) ? undefined : proxyFor(host, isTls, process.env);
+  const variables = httpsProxy === undefined ? process.env : { ...process.env, https_proxy: httpsProxy };
+  const proxy = isDirect || isLoopback(host) ? undefined : proxyFor(host, isTls, variables);
   const silent = new AbortController();
   const timer = idleMs === undefined ? undefined : setTimeout(() => silent.abort(), idleMs);
   const either = idleMs === undefined ? signal : AbortSignal.any([signal, silent.signal]);

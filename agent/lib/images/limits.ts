@@ -22,6 +22,13 @@ export const IMAGE_LIMITS = {
   retryingMsMax: 2 * MINUTE,
   /** No retry starts after this time if the registry has not responded at all during the pull. */
   unreachableMsMax: 5 * SECOND,
+  /** Time between lines of progress during a layer. */
+  progressMs: 3 * SECOND,
+  /** The part of a layer that a failed pull has fetched is kept this long. */
+  partialLayerMsMax: 2 * DAY,
+  /** A layer may unpack to this many times its size. All layers of an image may exceed that by the allowance. */
+  expansionMax: 200,
+  expansionAllowanceBytes: 64 * MIB,
   /** Loading an image needs this many times its compressed size, and leaves the reserve free. */
   unpackedFactor: 4,
   reserveBytes: 100 * MIB,

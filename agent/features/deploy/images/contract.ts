@@ -5,6 +5,7 @@ import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.
 import { nothing } from '#agent/platform/contract/inputs.ts';
 import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { errors } from './errors.ts';
+import { parseMirrors } from './mirrors.ts';
 
 export const bundle = z
   .array(
@@ -48,6 +49,20 @@ export const imagesInUseMethod = {
 
 export const settings = z.object({
   insecure: z.string().default('').describe('registries without TLS, as HOST:PORT, separated by commas'),
+  mirrors: z
+    .string()
+    .refine((text) => parseMirrors(text) !== undefined, {
+      error: 'expected URL or REGISTRY=URL, such as http://nas:5000',
+    })
+    .default('')
+    .describe('asked before the registry: URL for Docker Hub, or REGISTRY=URL, separated by commas'),
+  proxy: z
+    .string()
+    .regex(/^(?:(?:https?:\/\/)?[\w.:[\]-]+\/?)?$/, {
+      error: 'expected an address without a password, such as http://nas:3128',
+    })
+    .default('')
+    .describe("the proxy for registries with TLS; by default, the agent's variable https_proxy"),
 });
 
 export const contract = {

@@ -7,9 +7,11 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { formatBytes } from '#core/terminal/size.ts';
 import { DAY } from '#core/time/time.ts';
-import { type PullProgress, settings } from './contract.ts';
+import { checkExpansion } from './compression.ts';
+import type { PullProgress } from './contract.ts';
+import { Downloads } from './downloads.ts';
+import { ImageSource } from './image-source.ts';
 import { errors } from './errors.ts';
 import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 import {
@@ -22,8 +24,7 @@ import {
   variantsOf,
   verified,
 } from './manifests.ts';
-import { parseReference, type Reference, secretOf } from './reference.ts';
-import { RegistryClient } from './registry-client.ts';
+import { parseReference, type Reference } from './reference.ts';
 
 const record = z.object({
   /** Empty for a bundle of files. */
@@ -56,10 +57,12 @@ const isEnough = ({ isPushed }: ImageRecord, { refresh = false, replace = false 
 export class Library {
   /** By digest. */
   readonly records: FeatureStore<ImageRecord>;
+  readonly downloads: Downloads;
   readonly #platform: Platform;
 
   constructor(platform: Platform) {
     this.#platform = platform;
+    this.downloads = new Downloads(platform);
     this.records = platform.store.at('trusted/images/', record);
   }
 
@@ -87,7 +90,7 @@ export class Library {
     const known = this.find(image);
     if (known !== undefined && isEnough(known.value, freshness))
       return { digest: known.key, architectures: known.value.architectures };
-    const client = this.#clientFor(parseReference(image), signal);
+    const client = new ImageSource(this.#platform, parseReference(image), signal);
     const digest = await client.resolve(known?.key);
     const objects = digest === known?.key ? await this.objects() : undefined;
     const read: ReadDocument = (each, kind) =>
@@ -110,7 +113,7 @@ export class Library {
       };
     }
     const reference = parseReference(image);
-    const client = this.#clientFor(reference, signal);
+    const client = new ImageSource(this.#platform, reference, signal);
     const digest = await client.resolve(known?.key);
     const objects = await this.objects();
     const documents = new Map<string, Uint8Array>();
@@ -122,12 +125,12 @@ export class Library {
       return bytes;
     });
     const missing = layersOf(variants).filter((layer) => !objects.has(objectOf(layer.digest)));
-    for (const [index, layer] of missing.entries()) {
-      yield {
-        text: `${reference.name}: fetching layer ${String(index + 1)} of ${String(missing.length)} (${formatBytes(layer.size)})`,
-      };
-      await this.putBlob(layer.digest, client.layer(layer), layer.size);
-    }
+    const progress = this.downloads.fetch(client, missing, {
+      has: (layer) => objects.has(objectOf(layer.digest)),
+      put: (layer, content) => this.putBlob(layer.digest, content, layer.size),
+    });
+    for await (const text of progress) yield { text: `${reference.name}: ${text}` };
+    if (missing.length > 0) yield { text: `${reference.name}: checking its layers` };
     for (const [each, bytes] of documents) if (!objects.has(objectOf(each))) await objects.put(objectOf(each), [bytes]);
     const pin = await this.#name(reference, digest, variants, false);
     yield { text: `${reference.name} is in the mesh`, pin };
@@ -205,6 +208,10 @@ export class Library {
     isPushed: boolean,
     pusher?: string,
   ): Promise<ImagePin> {
+    const objects = await this.objects();
+    const accepted = this.records.local.get(digest)?.value.architectures ?? [];
+    for (const { layers } of variants.filter(({ architecture }) => !accepted.includes(architecture)))
+      await checkExpansion(name, layers, (layer) => this.content(objects, layer.digest, layer.size));
     const pin = this.#pinOf(digest, variants);
     const bytes = layersOf(variants).reduce((sum, { size }) => sum + size, 0);
     const pushers = pusher === undefined ? {} : { [name]: pusher };
@@ -258,21 +265,6 @@ export class Library {
       });
       if (succeeded) return;
     }
-  }
-
-  #clientFor(reference: Reference, signal: AbortSignal): RegistryClient {
-    const platform = this.#platform;
-    const credentials = async (): Promise<string | undefined> => {
-      const secrets = await platform.use('secrets');
-      // A node without the secret can still fetch public images.
-      const isReader = secrets.readers(secretOf(reference)).includes(platform.members.self().aid);
-      return isReader ? secrets.read(secretOf(reference), `images from ${reference.registry}`) : undefined;
-    };
-    return new RegistryClient(reference, {
-      insecure: platform.config.read(settings).insecure.split(/[\s,]+/),
-      credentials,
-      signal,
-    });
   }
 }
 

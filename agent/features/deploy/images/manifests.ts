@@ -14,10 +14,11 @@ export const MANIFEST_TYPES = [
   'application/vnd.docker.distribution.manifest.list.v2+json',
   'application/vnd.docker.distribution.manifest.v2+json',
 ];
+export const INDEX_DEPTH_MAX = 2;
 const NANOSECONDS_PER_MS = 1e6;
 
 const platform = z.object({ os: z.string(), architecture: z.string(), variant: z.string().optional() });
-const descriptor = z.object({
+export const descriptor = z.object({
   mediaType: z.string().default(''),
   digest: digestSchema,
   size: z.int().min(0),
@@ -128,7 +129,7 @@ export async function variantsOf(
       offered: [architecture],
     };
   }
-  if (depth > 2) throw new Fault(errors['RN-IMAGE-006'], "the image's indexes are nested too deeply");
+  if (depth > INDEX_DEPTH_MAX) throw new Fault(errors['RN-IMAGE-006'], "the image's indexes are nested too deeply");
   const variants = new Map<string, Variant>();
   const offered = new Set<string>();
   // The baseline of an architecture comes before variants such as amd64/v3.

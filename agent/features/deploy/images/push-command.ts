@@ -1,11 +1,9 @@
 /** `robonet image push`. */
 import { spawnSync } from 'node:child_process';
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream, existsSync, statSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
-import { createGunzip } from 'node:zlib';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -21,14 +19,15 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
   const { output, signal } = context;
   const client = clientFor(invocation);
   const source = invocation.argument(0) ?? '';
-  const isFile = source === '-' || existsSync(source);
+  // An image often has the name of the folder in which it was built.
+  const isFile = source === '-' || (existsSync(source) && !statSync(source).isDirectory());
   // /tmp may be in memory.
   const folder = await mkdtemp(
     join(process.env['TMPDIR'] ?? (existsSync('/var/tmp') ? '/var/tmp' : tmpdir()), 'robonet-image-'),
   );
   try {
     const stream = source === '-' ? process.stdin : createReadStream(isFile ? source : saved(source, folder));
-    const { images, blobs } = await readArchive(uncompressed(stream), folder);
+    const { images, blobs } = await readArchive(stream, folder);
     const given = invocation.argument(1) ?? (isFile ? undefined : source);
     if (given !== undefined && images.length !== 1)
       throw new Fault('RN-CLI-001', `the archive has ${String(images.length)} images, so they keep their own names`);
@@ -77,18 +76,4 @@ function saved(image: string, folder: string): string {
   throw new Fault(errors['RN-IMAGE-001'], printable(reasons.join('; ')), {
     next: 'Name an archive, or an image that `docker images` or `podman images` lists.',
   });
-}
-
-async function* uncompressed(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const chunks = stream[Symbol.asyncIterator]();
-  const first = await chunks.next();
-  if (first.done === true) return;
-  const whole = (async function* (): AsyncGenerator<Buffer> {
-    yield first.value;
-    yield* { [Symbol.asyncIterator]: () => chunks };
-  })();
-  // A failure destroys the last stream, and so reaches the reader.
-  yield* first.value.toString('hex', 0, 2) === '1f8b'
-    ? (pipeline(whole, createGunzip(), () => undefined) as AsyncIterable<Buffer>)
-    : whole;
 }

@@ -29,6 +29,7 @@ interface Options {
   /** `USER:PASSWORD`, if there is a secret. */
   credentials(): Promise<string | undefined>;
   readonly signal: AbortSignal;
+  readonly httpsProxy?: string | undefined;
   readonly timer?: Timer;
 }
 
@@ -82,10 +83,10 @@ export class RegistryClient {
     return bytes;
   }
 
-  /** Yields each byte once, and resumes with `Range` if the connection breaks. The caller verifies the whole. */
-  async *layer({ digest, size }: Descriptor): AsyncGenerator<Uint8Array> {
+  /** Yields each byte from `start` once, and resumes with `Range` if the connection breaks. The caller verifies the whole. */
+  async *layer({ digest, size }: Descriptor, start = 0): AsyncGenerator<Uint8Array> {
     const backoff = new Backoff(this.#options.signal, this.#options.timer);
-    let delivered = 0;
+    let delivered = start;
     let usesRange = true;
     for (;;) {
       try {
@@ -218,6 +219,7 @@ export class RegistryClient {
         method,
         headers,
         signal: this.#options.signal,
+        httpsProxy: this.#options.httpsProxy,
         idleMs: LIMITS.idleMsMax,
       }).catch((cause: unknown) => {
         const isPermanent = TLS_REFUSAL.test((cause as NodeJS.ErrnoException).code ?? '');

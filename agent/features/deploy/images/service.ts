@@ -28,6 +28,7 @@ export function start(platform: Platform): Service<'images'> {
   platform.loop('removing unused images', { every: LIMITS.collectMs, graceMs: LIMITS.collectMs }, () =>
     collector.round().then(unload, ignoreLostQuorum),
   );
+  platform.loop('removing partly fetched layers', { every: LIMITS.collectMs }, () => library.downloads.collect());
   return {
     api: {
       'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),

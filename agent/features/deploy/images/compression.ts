@@ -1,0 +1,122 @@
+/** Recognizes and undoes the compression of archives and layers. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { pipeline } from 'node:stream';
+import { createGunzip, createZstdDecompress, type ZstdDecompress } from 'node:zlib';
+import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { errors } from './errors.ts';
+import type { Descriptor } from './manifests.ts';
+
+type Bytes = AsyncIterable<Uint8Array>;
+
+/** The formats of `docker load`, by their first bytes. */
+const MAGIC = { gzip: '1f8b', zstd: '28b52ffd', xz: 'fd377a58', bzip2: '425a68' };
+export const MAGIC_BYTES = 4;
+const CHUNK_BYTES = 256 * 1024;
+
+export function compressionOf(start: Buffer): string | undefined {
+  return Object.entries(MAGIC).find(([, magic]) => start.toString('hex', 0, MAGIC_BYTES).startsWith(magic))?.[0];
+}
+
+export async function* uncompressed(stream: Bytes): AsyncGenerator<Uint8Array> {
+  const chunks = stream[Symbol.asyncIterator]();
+  let start = Buffer.alloc(0);
+  while (start.length < MAGIC_BYTES) {
+    const next = await chunks.next();
+    if (next.done === true) break;
+    start = Buffer.concat([start, next.value]);
+  }
+  const whole = (async function* (): AsyncGenerator<Uint8Array, void> {
+    try {
+      yield start;
+      yield* { [Symbol.asyncIterator]: () => chunks };
+    } finally {
+      await chunks.return?.();
+    }
+  })();
+  const format = compressionOf(start);
+  if (format === undefined) return yield* whole;
+  if (format === 'zstd') return yield* decompressZstd(whole);
+  if (format !== 'gzip') return yield* decompressWith(format, whole);
+  // A failure destroys the last stream, and so reaches the reader.
+  yield* pipeline(whole, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) as Bytes;
+}
+
+/** Node's decompressor may end after any frame, so another one continues with the bytes that it has left. */
+async function* decompressZstd(input: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array> {
+  const next = async (): Promise<Uint8Array | undefined> => (await input.next()).value ?? undefined;
+  const feed = async (decompressor: ZstdDecompress, first: Uint8Array): Promise<Uint8Array | undefined> => {
+    for (let chunk: Uint8Array | undefined = first; chunk !== undefined; chunk = await next()) {
+      const before = decompressor.bytesWritten;
+      await new Promise((resolve) => decompressor.write(chunk, resolve));
+      const consumed = decompressor.bytesWritten - before;
+      if (consumed < chunk.length) return chunk.subarray(consumed);
+    }
+    decompressor.end();
+    return undefined;
+  };
+  try {
+    let rest = await next();
+    while (rest !== undefined) {
+      const decompressor = createZstdDecompress({ chunkSize: CHUNK_BYTES });
+      const fed = feed(decompressor, rest);
+      fed.catch((error: Error) => decompressor.destroy(error));
+      yield* decompressor as Bytes;
+      rest = await fed;
+    }
+  } finally {
+    await input.return();
+  }
+}
+
+async function* decompressWith(program: string, input: Bytes): AsyncGenerator<Uint8Array> {
+  const child = spawn(program, ['--decompress', '--stdout'], { stdio: ['pipe', 'pipe', 'ignore'] });
+  await once(child, 'spawn').catch((cause: unknown) => {
+    throw new Error(`it is compressed with ${program}, which is not installed`, { cause });
+  });
+  const closed = once(child, 'close');
+  // Input that breaks off makes the program fail.
+  pipeline(input, child.stdin, () => undefined);
+  try {
+    yield* child.stdout as Bytes;
+    await closed;
+    if (child.exitCode !== 0) throw new Error(`${program} finds it damaged`);
+  } finally {
+    child.kill();
+  }
+}
+
+/** Refuses layers that would fill a node's disk out of all proportion to their download. They share one allowance. */
+export async function checkExpansion(
+  image: string,
+  layers: readonly Descriptor[],
+  read: (layer: Descriptor) => Bytes,
+): Promise<void> {
+  let allowance: number = LIMITS.expansionAllowanceBytes;
+  for (const layer of layers) {
+    const proportionate = layer.size * LIMITS.expansionMax;
+    const unpacked = await countUpTo(proportionate + allowance, uncompressed(read(layer))).catch((cause: unknown) => {
+      if (cause instanceof Fault) throw cause;
+      throw new Fault(errors['RN-IMAGE-006'], `a layer of ${image} cannot be unpacked: ${messageOf(cause)}`, { cause });
+    });
+    allowance -= Math.max(0, unpacked - proportionate);
+    if (allowance < 0)
+      throw new Fault(
+        errors['RN-IMAGE-006'],
+        `a layer of ${image} unpacks to more than ${String(LIMITS.expansionMax)} times its size of ${formatBytes(layer.size)}`,
+        { next: 'If you trust the image, store it uncompressed: `podman save IMAGE | robonet image push -`.' },
+      );
+  }
+}
+
+async function countUpTo(bytesMax: number, content: Bytes): Promise<number> {
+  let bytes = 0;
+  for await (const chunk of content) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) break;
+  }
+  return bytes;
+}
