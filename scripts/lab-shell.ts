@@ -5,14 +5,14 @@
  */
 import { spawn } from 'node:child_process';
 import { cloudInitTree, engineTrees, speechTree } from '#test/lan/lab/base-tree.ts';
-import { debianImages } from '#test/lan/lab/debian-images.ts';
+import { debianImages, networkImages } from '#test/lan/lab/debian-images.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 import { podmanPackages } from '#test/lan/stage/podman-packages.ts';
 
 /** What each test project needs first, because there is no package mirror inside. */
 const DOWNLOADS = new Map<string, readonly (() => Promise<unknown>)[]>([
   ['lan-journeys', [speechTree]],
-  ['lan*', [cloudInitTree, speechTree, podmanPackages, engineTrees, debianImages]],
+  ['lan*', [cloudInitTree, speechTree, podmanPackages, engineTrees, debianImages, networkImages]],
 ]);
 
 const argv = process.argv.slice(process.argv[2] === '--' ? 3 : 2);

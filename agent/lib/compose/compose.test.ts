@@ -207,6 +207,7 @@ describe('the app', () => {
     expect(spec.containers).toEqual({
       web: {
         image: 'web',
+        aliases: ['my_shop-web-1'],
         restart: 'always',
         dependsOn: { db: 'healthy' },
         ports: [
@@ -214,7 +215,12 @@ describe('the app', () => {
           { host: 8, container: 8, count: 4, protocol: 'udp' },
         ],
       },
-      db: { image: 'db', restart: 'no', aliases: ['pg', 'sql'], healthCheck: { command: ['/bin/sh', '-c', 'ready'] } },
+      db: {
+        image: 'db',
+        restart: 'no',
+        aliases: ['pg', 'sql', 'my_shop-db-1'],
+        healthCheck: { command: ['/bin/sh', '-c', 'ready'] },
+      },
     });
   });
 

@@ -15,6 +15,7 @@ export function serviceFiles(context: ServiceContext): readonly BundledFile[] {
   return [
     file('start', startScript(context)),
     file('containers.conf', DOCKER_SETTINGS),
+    file('dockerenv', '', 0o755),
     ...peerFiles(service.peers ?? []),
     ...Object.entries(group.bundles).flatMap(([digest, files]) =>
       files.map((each) => ({ ...each, path: join(bundlePath(digest), each.path) })),

@@ -118,7 +118,7 @@ export function mountsOf(
       case 'tmpfs': {
         const size = mount.sizeBytes === undefined ? '' : `,size=${String(mount.sizeBytes)}`;
         return {
-          option: `--tmpfs=${mount.target}:rw,nosuid,nodev,mode=${(mount.mode ?? 0o1777).toString(8)}${size}`,
+          option: `--tmpfs=${mount.target}:rw,nosuid,nodev,notmpcopyup,${mount.noExec === true ? 'noexec,' : ''}mode=${(mount.mode ?? 0o1777).toString(8)}${size}`,
           steps: [],
         };
       }

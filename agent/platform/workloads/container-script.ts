@@ -86,6 +86,8 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
   const common = [
     ...RUN_OPTIONS,
     ...DOCKER_OPTIONS,
+    // Many programs look for this file to learn that they are in a container.
+    `--volume=${join(folder, 'dockerenv')}:/.dockerenv:ro`,
     ...environment.options,
     ...hosts.options,
     ...mounts.map((mount) => mount.option),
@@ -127,7 +129,7 @@ run)
   exec >/dev/null 2>${name}.error
   ${[...order.beforeStart, ...mounts.flatMap((mount) => mount.steps)].join('\n  ')}
   forget_secrets; store_secrets
-  rm -f ${name}.pid
+  rm -f ${name}.pid; : >${name}.hosts
   found=$(inspect '{{.ID}} {{.State.Status}} {{index .Config.Labels "robonet.settings"}}') || true
   case \${found#* } in
   'exited ${label}' | 'created ${label}') id=\${found%% *};;

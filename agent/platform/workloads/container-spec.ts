@@ -58,6 +58,7 @@ const mount = z.discriminatedUnion('type', [
     target: path,
     sizeBytes: z.int().min(1).optional(),
     mode: z.int().min(0).max(0o1777).optional(),
+    noExec: z.boolean().optional(),
   }),
   z.strictObject({
     type: z.literal('files'),
@@ -149,6 +150,7 @@ export const containerSpec = z.strictObject({
   ulimits: z
     .record(z.string().regex(/^[a-z]{1,20}$/), z.strictObject({ soft: z.int().min(-1), hard: z.int().min(-1) }))
     .optional(),
+  hasGrantedUlimits: z.boolean().optional().describe('filled in; without it, ulimits that need approval do not apply'),
   memoryBytes: z
     .int()
     .min(6 * 1024 * 1024)
@@ -173,6 +175,22 @@ export const containersSchema = z
   });
 export type Containers = Readonly<Record<string, ContainerSpec>>;
 
+/** Above these, a container can starve the agent. The limit of locked memory is the kernel's default. */
+const GUARDED_ULIMITS = [
+  { name: 'rtprio', freeMax: 0, grant: 'real-time priority' },
+  { name: 'nice', freeMax: 20, grant: 'raised priority' },
+  { name: 'memlock', freeMax: 8 * 1024 * 1024, grant: 'locked memory' },
+];
+
+/** By the name of the limit. A definition from release 0.2 can have such limits without an approval. */
+export function ulimitGrants({ ulimits = {} }: Pick<ContainerSpec, 'ulimits'>): ReadonlyMap<string, string> {
+  const raised = GUARDED_ULIMITS.filter(({ name, freeMax }) => {
+    const { soft = 0, hard = 0 } = ulimits[name] ?? {};
+    return Math.min(soft, hard) < 0 || Math.max(soft, hard) > freeMax;
+  });
+  return new Map(raised.map(({ name, grant }) => [name, grant]));
+}
+
 /** What needs approval, such as "host path /srv/media (read-only)". */
 export function containerGrants(containers: Containers = {}): readonly string[] {
   const grants = Object.values(containers).flatMap((each) => [
@@ -184,6 +202,7 @@ export function containerGrants(containers: Containers = {}): readonly string[] 
     ...(each.addCapabilities ?? []).map((name) => `capability ${name}`),
     ...(each.hostNamespaces ?? []).map((name) => `the host's ${name} namespace`),
     ...(each.unconfined ?? []).map((name) => `no ${name} profile`),
+    ...(each.hasGrantedUlimits === true ? ulimitGrants(each).values() : []),
     ...(each.privileged === true ? ['privileged mode'] : []),
   ]);
   return [...new Set(grants)];

@@ -108,15 +108,42 @@ const RECIPES = {
   },
 } as const satisfies Readonly<Record<string, Recipe>>;
 
-type DebianImages = Readonly<Record<keyof typeof RECIPES, string>>;
+const NETWORK_PACKAGES = ['busybox', 'util-linux', 'mosquitto', 'mosquitto-clients', 'dnsmasq-base'];
+const NETWORK_RECIPES = {
+  mosquitto: {
+    tag: 'localhost/mosquitto:2',
+    programs: ['usr/sbin/mosquitto', 'usr/bin/mosquitto_pub', 'usr/bin/mosquitto_sub'],
+    data: [],
+    files: {},
+    config: { Env: [PATH], User: '65534', Cmd: ['mosquitto', '-c', '/mosquitto/config/mosquitto.conf'] },
+  },
+  dnsmasq: {
+    tag: 'localhost/dnsmasq:2',
+    programs: ['usr/sbin/dnsmasq'],
+    data: [],
+    files: {},
+    config: { Env: [PATH], Entrypoint: ['dnsmasq', '--keep-in-foreground', '--pid-file', '--log-facility=-'] },
+  },
+} as const satisfies Readonly<Record<string, Recipe>>;
+
+type Archives<Name extends string> = Readonly<Record<Name, string>>;
 
 /** The paths of the archives, as `docker save` would write them: `localhost/nginx:1`, `localhost/postgres:17` and `localhost/miniflux:2`. */
-export async function debianImages(): Promise<DebianImages> {
-  const folder = await cachedFolder('images', [2, PACKAGES, BASE, RECIPES], async (target) => {
-    const tree = await cachedFolder('unpacked', PACKAGES, unpack);
+export const debianImages = (): Promise<Archives<keyof typeof RECIPES>> => buildImages(PACKAGES, RECIPES);
+
+/** The same for `localhost/mosquitto:2` and `localhost/dnsmasq:2`. */
+export const networkImages = (): Promise<Archives<keyof typeof NETWORK_RECIPES>> =>
+  buildImages(NETWORK_PACKAGES, NETWORK_RECIPES);
+
+async function buildImages<Name extends string>(
+  packages: readonly string[],
+  recipes: Readonly<Record<Name, Recipe>>,
+): Promise<Archives<Name>> {
+  const folder = await cachedFolder('images', [2, packages, BASE, recipes], async (target) => {
+    const tree = await cachedFolder('unpacked', packages, (root) => unpack(root, packages));
     const work = join(target, 'work');
     const base = await layerOf(tree, BASE, await skeleton(tree, join(work, 'base')));
-    for (const [name, recipe] of Object.entries(RECIPES))
+    for (const [name, recipe] of Object.entries<Recipe>(recipes))
       await writeArchive(
         join(target, `${name}.tar`),
         recipe,
@@ -125,15 +152,11 @@ export async function debianImages(): Promise<DebianImages> {
       );
     await rm(work, { recursive: true });
   });
-  return {
-    nginx: join(folder, 'nginx.tar'),
-    postgres: join(folder, 'postgres.tar'),
-    miniflux: join(folder, 'miniflux.tar'),
-  };
+  return Object.fromEntries(Object.keys(recipes).map((name) => [name, join(folder, `${name}.tar`)])) as Archives<Name>;
 }
 
-async function unpack(tree: string): Promise<void> {
-  await bootstrap('trixie', tree, PACKAGES, 'extract');
+async function unpack(tree: string, packages: readonly string[]): Promise<void> {
+  await bootstrap('trixie', tree, packages, 'extract');
   await runChecked(['sh', '-ec', 'for name in lib lib64; do [ -e $name ] || ln -s usr/$name $name; done'], {
     cwd: tree,
   });

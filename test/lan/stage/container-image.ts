@@ -24,6 +24,8 @@ export interface TinyImage {
   readonly programs?: readonly string[];
   /** A further file, to make the image large. */
   readonly padding?: Buffer;
+  /** Further commands of busybox. */
+  readonly applets?: readonly string[];
   /** Further fields of its configuration, such as `Volumes` or `Healthcheck`. */
   readonly config?: Readonly<Record<string, unknown>>;
 }
@@ -34,6 +36,7 @@ export async function tinyImage({
   text,
   architecture = process.arch === 'x64' ? 'amd64' : process.arch,
   programs = [],
+  applets = [],
   padding,
   config,
 }: TinyImage): Promise<Buffer> {
@@ -44,7 +47,9 @@ export async function tinyImage({
         { name: path.slice(1), mode: 0o755 },
         readFileSync(path),
       ]),
-      ...APPLETS.map((applet): Entry => [{ name: `bin/${applet}`, type: 'symlink', linkname: 'busybox' }]),
+      ...[...APPLETS, ...applets].map((applet): Entry => [
+        { name: `bin/${applet}`, type: 'symlink', linkname: 'busybox' },
+      ]),
       [{ name: 'tmp', type: 'directory', mode: 0o1777 }],
       [{ name: 'data', type: 'directory', uid: 1000, gid: 1000 }],
       [{ name: 'data/seed', uid: 1000, gid: 1000 }, 'from the image\n'],

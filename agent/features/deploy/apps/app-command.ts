@@ -1,4 +1,4 @@
-/** `robonet app list`, `logs`, `exec` and `down`. */
+/** `robonet app list`, `logs`, `exec`, `run` and `down`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
@@ -77,19 +77,27 @@ export async function showLogs(invocation: Invocation, context: VerbContext): Pr
   return isComplete ? EXIT.ok : EXIT.partlyFailed;
 }
 
-export async function exec(invocation: Invocation, context: VerbContext): Promise<number> {
+export async function exec(invocation: Invocation, context: VerbContext, oneOff?: true): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const [name, ...words] = invocation.arguments;
   const app = await findApp(client, name, context);
   const names = containerNames(app);
   // A sole container often has the name of its program, as in `nginx -t`.
-  const isNamed = names.length > 1 || (words[0] === names[0] && words[1]?.startsWith('-') === false);
+  const hasCommandAfter = words[1] === undefined ? oneOff === true : !words[1].startsWith('-');
+  const isNamed = names.length > 1 || (words[0] === names[0] && hasCommandAfter);
   const [container, ...command] = isNamed ? words : [names[0] ?? '', ...words];
   checkContainer(app, container);
-  if (command.length === 0)
+  if (command.length === 0 && !oneOff)
     throw new Fault('RN-CLI-001', `give a command: \`robonet app exec ${app.name} CONTAINER -- COMMAND\``);
-  const target = { name: app.name, container, command, node: invocation.text('on'), user: invocation.text('user') };
+  const target = {
+    name: app.name,
+    container,
+    command,
+    oneOff,
+    node: invocation.text('on'),
+    user: invocation.text('user'),
+  };
   if (invocation.flag('tty')) {
     if (output.json) throw new Fault('RN-CLI-001', 'a terminal has no JSON output', { next: 'Leave out --tty.' });
     const term = context.env['TERM'] ?? 'xterm';

@@ -16,6 +16,12 @@ const fileOptions: readonly OptionSpec[] = [
   { flags: '--profile <name>', text: 'also enable the services of this profile (repeatable)', repeatable: true },
   { flags: '--env-file <file>', text: 'read variables from this file instead of .env (repeatable)', repeatable: true },
 ];
+const execOptions = [
+  { flags: '-i, --interactive', text: 'pass standard input on' },
+  { flags: '-t, --tty', text: 'run it in a terminal' },
+  { flags: '-u, --user <user>', text: "as USER or USER:GROUP of the image (default: the container's)" },
+  { flags: '--on <node>', text: 'the replica on this node', complete: nodeNames },
+];
 const deployOptions: readonly OptionSpec[] = [
   { flags: '-d, --detach', text: 'do not wait until the app is healthy' },
   { flags: '--yes', text: 'do not ask for confirmation of grants and private values' },
@@ -98,12 +104,7 @@ const verbs: readonly VerbSpec[] = [
         isForeign: true,
       },
     ],
-    options: [
-      { flags: '-i, --interactive', text: 'pass standard input on' },
-      { flags: '-t, --tty', text: 'run it in a terminal' },
-      { flags: '-u, --user <user>', text: "as USER or USER:GROUP of the image (default: the container's)" },
-      { flags: '--on <node>', text: 'the replica on this node', complete: nodeNames },
-    ],
+    options: execOptions,
     examples: [
       ['robonet app exec -it wiki web -- sh', 'open a shell'],
       ['robonet app exec wiki db -- pg_dump -U wiki', 'print a dump'],
@@ -111,6 +112,25 @@ const verbs: readonly VerbSpec[] = [
     ],
     exits: [unknown, agentSilent],
     run: async (invocation, context) => (await import('./app-command.ts')).exec(invocation, context),
+  },
+  {
+    name: 'run',
+    summary: 'run a command in a temporary copy of a container, and exit with its code',
+    arguments: [
+      { form: '<app>', text: 'the name of the app' },
+      {
+        form: '[command...]',
+        text: "the container, unless the app has only one; then -- and what replaces the container's command",
+        isForeign: true,
+      },
+    ],
+    options: execOptions,
+    examples: [
+      ['robonet app run wiki web -- manage migrate', "with web's variables, volumes and network"],
+      ['robonet app run -it wiki web -- sh', 'also works while web keeps exiting'],
+    ],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./app-command.ts')).exec(invocation, context, true),
   },
   {
     name: 'restart',

@@ -24,7 +24,7 @@ export const documents = {
     stream: z.enum(['stdout', 'stderr']).optional(),
     data: z.string().optional().describe('base64'),
     code: z.int().optional().describe('only in the last one'),
-  }).describe('`app exec`, one for each piece of output'),
+  }).describe('`app exec` and `app run`, one for each piece of output'),
   'app-down': documentOf('app-down', {
     name: z.string(),
     volumes: z.array(z.string()).describe('they are kept'),

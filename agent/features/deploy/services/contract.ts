@@ -113,8 +113,9 @@ export type NodeLogLine = z.infer<typeof nodeLogLine>;
 const named = z.strictObject({ name: serviceName });
 const inContainer = { name: serviceName, container: containerName.optional().describe('needed if it has several') };
 const replicaNode = nodeReference.optional().describe('default: the first replica');
-const execCommand = z.array(text).min(1).readonly();
+const execCommand = z.array(text).readonly();
 const execOptions = {
+  oneOff: z.boolean().optional().describe('in a temporary copy of the container; an empty command is then its own'),
   user: containerSpec.shape.user,
   terminal: terminalSize
     .extend({

@@ -45,6 +45,7 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
 /** Of two services that use one name on a shared network, a protected one wins, and then the older one. */
 export function currentPeers(parts: Parts, own: Pick<Assignment, 'name' | 'spec'>): readonly Peer[] {
   const { records, nodes, permissions, publisher } = parts;
+  const hosts = publisher.hosts();
   const rank = (name: string): number => Number(!permissions.isProtected(name));
   const others = records
     .all()
@@ -56,12 +57,15 @@ export function currentPeers(parts: Parts, own: Pick<Assignment, 'name' | 'spec'
         replicas.find(({ node }) => nodes.isOnline(node)) ??
         replicas[0];
       const node = replica && nodes.find(replica.node);
-      const address = node?.self === false ? node.address?.replace(/:\d+$/, '') : undefined;
+      const ofLink = node?.self === false ? node.address?.replace(/:\d+$/, '') : undefined;
+      // The members' link may use IPv6, which the containers lack.
+      const address = hosts.find(({ service }) => service === name)?.address ?? ofLink;
       return { name, spec: versions[replica?.version ?? ''] ?? value.spec, address };
     });
-  const published = publisher
-    .hosts()
-    .map(({ host, service }) => ({ host, address: others.find(({ name }) => name === service)?.address }));
+  const published = hosts.map(({ host, service, address }) => ({
+    host,
+    address: address ?? others.find(({ name }) => name === service)?.address,
+  }));
   return peersOf(own, published, others);
 }
 
@@ -161,7 +165,7 @@ export async function restartContainer(
 
 export async function* execInContainer(
   parts: Parts,
-  { name, container, command, user, terminal }: Target & ExecOptions & { readonly command: readonly string[] },
+  { name, container, command, user, terminal, oneOff }: Target & ExecOptions & { readonly command: readonly string[] },
   principal: Principal,
   input: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
@@ -170,7 +174,7 @@ export async function* execInContainer(
   checkCaller(parts, name, principal, 'run commands in it');
   const child = await parts.platform.workloads
     .containers()
-    .then((engine) => engine.attach(name, container, command, { user, terminal }))
+    .then((engine) => engine.attach(name, container, command, { user, terminal, oneOff }))
     .catch((error: unknown) => Promise.reject(refused(error)));
   if (terminal !== undefined) {
     for await (const item of driveTerminal(child, readTerminalInput(input), signal))

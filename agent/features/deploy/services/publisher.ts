@@ -123,10 +123,11 @@ export class Publisher {
     );
   }
 
-  /** The published host names, for the containers of this node. */
-  hosts(): readonly { readonly host: string; readonly service: string | null }[] {
+  /** The published host names, for the containers of this node, which may start before the ingress feature does. */
+  hosts(): ReturnType<Ingress['hosts']> {
+    if (this.#ingress !== undefined) return this.#ingress.hosts();
     return this.#publications().flatMap(({ name, service }) =>
-      [`${name}.local`, `${name}.internal`].map((host) => ({ host, service })),
+      [`${name}.local`, `${name}.internal`].map((host) => ({ host, service, address: undefined })),
     );
   }
 

@@ -1,7 +1,12 @@
 /** One Compose service as a container. */
 import { relative } from 'node:path';
 import { SERVICE_LIMITS } from '#agent/lib/services/limits.ts';
-import { type ContainerSpec, containerSpec, type ContainerValue } from '#agent/platform/workloads/container-spec.ts';
+import {
+  type ContainerSpec,
+  containerSpec,
+  type ContainerValue,
+  ulimitGrants,
+} from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, itemsOf, textOf } from '../parser/field.ts';
 import type { Draft } from './draft.ts';
 import type { Mounts } from './mounts.ts';
@@ -104,6 +109,7 @@ export function containerOf(
     source.value === null ? undefined : itemsOf(source).map((word) => draft.valueOf(word, 'argument'));
 
   for (const [key, field, convert] of DIRECT) set(key, field, convert);
+  if (ulimitGrants(spec).size > 0) spec['hasGrantedUlimits'] = true;
   set('stop_grace_period', 'stopTimeoutMs', (source) => {
     const wanted = millisecondsOf(source) ?? 0;
     if (wanted > SERVICE_LIMITS.stopTimeoutMsMax)
@@ -150,6 +156,7 @@ export function containerOf(
   draft.take(service, 'expose');
   draft.take(service, 'profiles');
   checkBuild(draft, name, service);
+  warnOfDifferences(draft, service);
   return { ...spec, ...securityOf(draft, service) } as ContainerSpec;
 }
 
@@ -212,6 +219,20 @@ function securityOf(draft: Draft, service: Field): Partial<ContainerSpec> {
     ...(noNewPrivileges && { noNewPrivileges }),
     ...(hostNamespaces.length > 0 && { hostNamespaces }),
   };
+}
+
+/** Keys with which Podman allows more than Docker does. */
+function warnOfDifferences({ findings }: Draft, service: Field): void {
+  const readOnly = child(service, 'read_only');
+  if (readOnly?.value === true)
+    findings.warn(readOnly.at, 'unlike in Docker, /tmp, /var/tmp and /run stay writable, in memory');
+  const added = child(service, 'cap_add');
+  const isRoot = /^(?:0|root)?(?::|$)/.test(textOf(child(service, 'user')));
+  if (added !== undefined && !isRoot)
+    findings.warn(
+      added.at,
+      'unlike in Docker, a user other than root gets these capabilities too; remove those that it must not have',
+    );
 }
 
 function checkBuild(draft: Draft, name: string, service: Field): void {

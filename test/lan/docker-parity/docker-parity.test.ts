@@ -1,0 +1,114 @@
+/** Runs one project under Docker Compose and under roboNet with Podman 5 and 4.3, and compares what the containers observe. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { engineTrees } from '../lab/base-tree.ts';
+import { waitFor } from '../lab/wait-for.ts';
+import { tinyImage } from '../stage/container-image.ts';
+import { useLan } from '../stage/lan.ts';
+import { found } from '../stage/mesh.ts';
+import { robonetProgram } from '../stage/programs.ts';
+import {
+  AFTER_EXIT,
+  AFTER_RESTART,
+  AFTER_START,
+  AFTER_UPDATE,
+  APPLETS,
+  composeFile,
+  IMAGE,
+  ONE_OFF,
+  PROJECT,
+} from './behaviours.ts';
+
+/** By behaviour: words from its row in the guide, and from its warning if a key of the file causes it. */
+const DIFFERENCES = {
+  'published names in the hosts file': { row: '| `/etc/hosts`' },
+  'resolv.conf': { row: '| `/etc/resolv.conf`' },
+  'address range': { row: '10.89.0.0/16' },
+  'mode of the root folder': { row: 'mode 555' },
+  'mount options of a volume': { row: '`nosuid`' },
+  '/tmp under read_only': { row: '| `read_only`', warning: 'stay writable' },
+  'cap_add for a user': { row: '| `cap_add`', warning: 'gets these capabilities too' },
+};
+
+const DOCKER = {
+  load: 'systemctl start docker; docker load',
+  up: 'docker compose up --detach',
+  ready: 'true',
+  exec: (container) => `docker compose exec -T ${container} sh`,
+  run: (container) => `docker compose run --rm --no-deps -T ${container} sh`,
+  restart: 'docker compose stop; docker compose up --detach',
+};
+const ROBONET = {
+  load: 'robonet image push -',
+  up: 'robonet app up --yes',
+  ready: 'robonet app list --check',
+  exec: (container) => `robonet app exec -i ${PROJECT} ${container} -- sh`,
+  run: (container) => `robonet app run -i ${PROJECT} ${container} -- sh`,
+  restart: `robonet app restart ${PROJECT}`,
+};
+
+const trees = await engineTrees();
+const lan = useLan(() =>
+  Object.entries(trees).map(([name, base]) => ({ name, kind: 'full', base, programs: { robonet: robonetProgram() } })),
+);
+
+async function observe(name, system) {
+  const host = lan.host(name);
+  const sh = (script, stdin = '') => host.check(['sh', '-ec', `cd /srv; ${script}`], { stdin, timeoutMs: 300_000 });
+  const until = (script, stdin?) =>
+    waitFor(script, { withinMs: 120_000, everyMs: 2_000, evidence: lan.evidence }, () =>
+      sh(script, stdin).then(() => true),
+    );
+  const seen = {};
+  const probe = async (probes, enter = system.exec) => {
+    for (const [container, commands] of Object.entries(probes)) {
+      const script = Object.values(commands).map((command) => `(${command}) 2>&1 </dev/null; echo @@`);
+      const outputs = (await sh(enter(container), script.join('\n'))).split('@@');
+      for (const [index, behaviour] of Object.keys(commands).entries())
+        seen[behaviour] = outputs[index].trim().replace(/\s+/g, ' ');
+    }
+  };
+  const up = (mode) => sh(`cat >compose.yaml; ${system.up} 2>&1`, composeFile(mode));
+
+  if (system === ROBONET) await found(host);
+  await sh(system.load, await tinyImage({ name: IMAGE, text: 'hello', applets: APPLETS }));
+  const printed = await up('one');
+  await probe(AFTER_START);
+  for (const container of ['db', 'app']) {
+    // The command may end with the container.
+    await sh(`${system.exec(container)} || true`, 'kill -USR2 1');
+    await until(system.exec(container), `test $(grep -c ${container} /log/order) = 2`);
+  }
+  await until(system.ready);
+  await probe(AFTER_EXIT);
+  await up('two');
+  await probe(AFTER_UPDATE);
+  await sh(system.restart);
+  await probe(AFTER_RESTART);
+  await probe(ONE_OFF, system.run);
+  return { seen, printed };
+}
+
+test('containers observe the same as under Docker, apart from the documented differences', async () => {
+  const [docker, ...ours] = await Promise.all([
+    observe('docker', DOCKER),
+    observe('podman5', ROBONET),
+    observe('podman4', ROBONET),
+  ]);
+  const broken = Object.entries(docker.seen).filter(([, output]) => /^$|not found|No such file/.test(output));
+  expect.soft(broken).toEqual([]);
+  const compared = ({ seen }) => Object.fromEntries(Object.entries(seen).filter(([key]) => !(key in DIFFERENCES)));
+  for (const each of ours) expect.soft(compared(each)).toEqual(compared(docker));
+
+  const guide = readFileSync(new URL('../../../docs/guides/apps.md', import.meta.url), 'utf8');
+  for (const [behaviour, { row, warning }] of Object.entries(DIFFERENCES)) {
+    expect
+      .soft(
+        ours.some(({ seen }) => seen[behaviour] !== docker.seen[behaviour]),
+        behaviour,
+      )
+      .toBe(true);
+    expect.soft(guide.includes(row), row).toBe(true);
+    if (warning !== undefined) expect.soft(ours[0].printed).toContain(warning);
+  }
+}, 840_000);
