@@ -80,11 +80,13 @@ function verbInside({ commands }: Command, word: string): string | undefined {
 
 /** Rejects a short option after the name of another program. It could belong to either, and would be dropped silently if taken as ours. */
 export function foreignFault(verb: VerbSpec, words: readonly string[], argv: readonly string[]): Fault | undefined {
-  const first = takesForeign(verb)
-    ? words[(verb.arguments ?? []).findIndex(({ isForeign }) => isForeign === true)]
-    : undefined;
+  if (!takesForeign(verb)) return undefined;
+  const foreign = words.slice((verb.arguments ?? []).findIndex(({ isForeign }) => isForeign === true));
+  const [first] = foreign;
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length;
-  const from = first === undefined ? end : argv.indexOf(first);
+  // Counted from the end, because one of our own words may be the same, as in `app exec -i wiki app`.
+  const places = argv.flatMap((each, index) => (each === first ? index : []));
+  const from = places.at(-foreign.filter((each) => each === first).length) ?? end;
   const word = argv.slice(from, end).find((each) => /^-\w$/.test(each));
   if (word === undefined) return undefined;
   return new Fault('RN-CLI-001', `'${word}' could also be an option of ${String(first)}`, {
