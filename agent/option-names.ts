@@ -54,6 +54,7 @@ declare module '#core/node/command-line/invocation.ts' {
     private: true;
     prometheus: true;
     prune: true;
+    public: true;
     publish: true;
     pull: true;
     purge: true;

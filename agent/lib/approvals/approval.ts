@@ -121,7 +121,7 @@ function noteMissingKey({ env, output }: VerbContext): void {
     output.note(printable(`Not signing: ROBONET_OPERATOR_KEY names ${path}, which does not exist.`));
 }
 
-function failureOf(view: CommandView): Fault {
+export function failureOf(view: CommandView): Fault {
   const code = view.outcomes.some(({ result }) => result !== 'done') ? 'RN-ACT-003' : 'RN-MESH-072';
   return new Fault(
     code,

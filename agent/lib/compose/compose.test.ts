@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { Findings } from './parser/field.ts';
 import { documentOf, loadProject } from './parser/project.ts';
-import { describeChanges } from '#agent/features/deploy/apps/difference.ts';
+import { fieldDiffs } from '#agent/lib/services/difference.ts';
 import { appOf } from './translation/app.ts';
 
 /** `files` are in /opt/kim/My_Shop. An empty name after the last slash is an empty folder. */
@@ -148,7 +148,7 @@ describe('the app', () => {
       'a.env': 'TOKEN=hunter2',
       'key.txt': 'hunter3',
     });
-    expect(JSON.stringify([app.spec, app.uploads, describeChanges({}, app.spec.containers)])).not.toContain('hunter');
+    expect(JSON.stringify([app.spec, app.uploads, fieldDiffs(undefined, app.spec)])).not.toContain('hunter');
     expect(app.spec.containers.web.environment).toMatchObject({ PLAIN: 'p', URL: { key: 'URL' } });
     expect(Object.fromEntries(app.privateValues)).toEqual({
       URL: 'db://hunter1',

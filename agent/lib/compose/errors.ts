@@ -19,4 +19,12 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
+  'RN-APP-003': {
+    title: "an app's files cannot be copied",
+    why: 'A path does not exist, is in use, or may not be read or written.',
+    effect: 'Files that were already copied stay.',
+    next: 'Check the paths.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
 });

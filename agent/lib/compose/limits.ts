@@ -1,6 +1,17 @@
+const MIB = 1024 * 1024;
+
 export const APP_LIMITS = {
   /** A Compose file or environment file; a larger one is refused. */
-  fileBytesMax: 1024 * 1024,
+  fileBytesMax: MIB,
+  /** Compose files that a project reads, and their text, counting each `include` and `extends`; more is refused. */
+  composeFilesMax: 256,
+  composeBytesMax: 2 * MIB,
+  /** An app's source as JSON with base64, and the same without its read-only mounts; a larger one is refused. */
+  sourceBytesMax: 96 * MIB,
+  storedSourceBytesMax: 8 * MIB,
+  /** Entries of one writable folder, and bytes of all, in which `app up` looks for edits. The plan names a larger folder. */
+  ownerFilesMax: 1_000,
+  ownerBytesMax: 4 * MIB,
   /** Latest changes of an app whose private values are kept, besides those of its last healthy version. */
   secretVersionsMax: 3,
 } as const;

@@ -1,6 +1,6 @@
 /** Pulls images from a command, and shows the progress. */
 import type { AgentClient } from '#agent/api/client.ts';
-import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -28,22 +28,4 @@ export async function pullImage(
   }
   assert(result !== undefined, 'a pull ends with its pin');
   return result;
-}
-
-/** Pins the containers that have no pin; with `refresh`, all. */
-export async function pullImages(
-  client: AgentClient,
-  containers: Containers,
-  context: VerbContext,
-  options: PullOptions = {},
-): Promise<Containers> {
-  const pins = new Map<string, ImagePin>();
-  const pinned: Record<string, ContainerSpec> = {};
-  for (const [name, container] of Object.entries(containers)) {
-    const kept = options.refresh === true ? undefined : container.pin;
-    if (kept === undefined && !pins.has(container.image))
-      pins.set(container.image, await pullImage(client, container.image, context, options));
-    pinned[name] = { ...container, pin: kept ?? pins.get(container.image) };
-  }
-  return pinned;
 }

@@ -13,6 +13,9 @@ import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 /** The name of the container that `--image` makes. */
 export const MAIN_CONTAINER = 'main';
 
+/** The variable of the service's `secrets` that holds the app's private values. */
+export const PRIVATE_VALUES = 'APP_VALUES';
+
 /** The references to secrets in any field of the containers. */
 export function secretValuesOf({ containers = {} }: ServiceSpec): readonly Exclude<ContainerValue, string>[] {
   return Object.values(containers)
@@ -65,6 +68,16 @@ export function bundlesOf({ containers = {} }: ServiceSpec): readonly string[] {
   ];
 }
 
+/** By volume. */
+export function ownerFilesOf({ containers = {} }: ServiceSpec): ReadonlyMap<string, string> {
+  const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
+  return new Map(
+    mounts.flatMap((mount) =>
+      mount.type === 'volume' && mount.ownerFiles !== undefined ? [[mount.source, mount.ownerFiles]] : [],
+    ),
+  );
+}
+
 /** Containers start one after another, and their own checks may allow them more time. */
 export function startPeriodOf({ startPeriodMs, containers }: ServiceSpec): number {
   const allowed = Object.values(containers ?? {}).reduce(
@@ -88,8 +101,13 @@ export function describeProgram({ command, containers }: ServiceSpec): string {
   return containers === undefined ? command.join(' ') : Object.values(containers).map(describe).join(', ');
 }
 
-export function describePrivileges({ grant, secrets, containers }: ServiceSpec): string {
-  return (
-    [...containerGrants(containers), describeGrant(grant, secrets)].filter(Boolean).join(', ') || 'its protected data'
-  );
+export function describePrivileges({ grant, secrets, containers }: ServiceSpec, name = ''): string {
+  const describeSecret = (secret: string): string =>
+    secret.replace(/\.[\da-f]{12}$/, '.*') === `app.${name}.*` ? 'its private values' : `secret ${secret}`;
+  const privileges = [
+    ...containerGrants(containers),
+    describeGrant(grant),
+    ...Object.values(secrets).map(describeSecret),
+  ];
+  return privileges.filter(Boolean).join(', ') || 'its protected data';
 }

@@ -7,7 +7,13 @@ export const SERVICE_LIMITS = {
   replicasMax: 100,
   /** One service's definition as JSON, and the same with containers. */
   specBytesMax: 8 * 1024,
-  containerSpecBytesMax: 14 * 1024,
+  containerSpecBytesMax: 96 * 1024,
+  /** A larger definition is stored compressed, and refused if it is still larger. */
+  storedSpecBytesMax: 14 * 1024,
+  /** Latest versions of an app whose source is kept, besides those that run or were last healthy. */
+  sourcesMax: 6,
+  /** Deployments that one node prepares or remembers; it refuses to prepare more. */
+  deploymentsMax: 32,
   /** Processes and threads of one replica. */
   processesMax: 1_024,
   /** Default time between SIGTERM and SIGKILL. */

@@ -4,7 +4,8 @@ import type { ServiceView } from './view.ts';
 
 /** The API calls a service that wants and has no replica healthy, although nothing runs. */
 export function stateWord({ state, spec, replicas }: ServiceView): string {
-  return spec.replicas === 0 && replicas.length === 0 ? 'scaled to 0' : state;
+  if (spec.replicas > 0 || replicas.length > 0) return state;
+  return spec.containers === undefined ? 'scaled to 0' : 'stopped';
 }
 
 /** A stopped service is in no list and on no node. */

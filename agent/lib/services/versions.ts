@@ -1,18 +1,8 @@
-/** Identifies and compares service definitions. Pure. */
+/** Identifies service definitions. Pure. */
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
-import { formatLimit } from '#core/terminal/duration.ts';
-import { formatBytes } from '#core/terminal/size.ts';
-import { serviceSpec, type ServiceSpec } from './spec.ts';
-
-/** Fields that the options name or write differently. */
-const LABELS: Readonly<Record<string, readonly [label: string, format?: (value: number) => string]>> = {
-  memoryBytes: ['memory', formatBytes],
-  healthCommand: ['health-cmd'],
-  startPeriodMs: ['start-period', formatLimit],
-  stopTimeoutMs: ['stop-timeout', formatLimit],
-};
+import type { ServiceSpec } from './spec.ts';
 
 /** The host ports that a replica occupies. */
 export function portsOf({ port, containers }: ServiceSpec): readonly string[] {
@@ -71,49 +61,11 @@ export function versionOf(spec: ServiceSpec): string {
     .slice(0, 32);
 }
 
-/** The whole difference when a failed definition is applied again. */
-export const RETRY_LINE = 'retry: the version that failed';
-
-export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonly<Record<string, unknown>>): string[] {
-  return Object.keys(serviceSpec.shape)
-    .filter((field) => show(before[field]) !== show(after[field]))
-    .flatMap((field) => {
-      if (field === 'containers')
-        return containerDiff(before[field] as Fields | undefined, after[field] as Fields | undefined);
-      if (field === 'env')
-        return variablesDiff(before[field] as Variables | undefined, after[field] as Variables | undefined);
-      if (field === 'generation') return 'restart: all replicas';
-      const [label, format] = LABELS[field] ?? [field, undefined];
-      const text = (value: unknown): string =>
-        typeof value === 'number' && format !== undefined ? format(value) : show(value);
-      return `${label}: ${text(before[field])} -> ${text(after[field])}`;
-    });
-}
-
-type Fields = Readonly<Record<string, Readonly<Record<string, unknown>> | undefined>>;
-
-type Variables = ServiceSpec['env'];
-
-function variablesDiff(before: Variables = {}, after: Variables = {}): string[] {
-  const text = (variables: Variables, name: string): string =>
-    Object.hasOwn(variables, name) ? JSON.stringify(variables[name]) : '(none)';
-  const changed = Object.keys({ ...before, ...after }).filter((name) => text(before, name) !== text(after, name));
-  return changed.sort().map((name) => `env ${name}: ${text(before, name)} -> ${text(after, name)}`);
-}
-
-function containerDiff(before: Fields = {}, after: Fields = {}): string[] {
-  return Object.keys({ ...before, ...after }).flatMap((name) => {
-    const from = before[name];
-    const to = after[name];
-    if (from === undefined || to === undefined)
-      return `container ${name}: ${show(from?.['image'])} -> ${show(to?.['image'])}`;
-    const changed = Object.keys({ ...from, ...to }).filter((field) => show(from[field]) !== show(to[field]));
-    return changed.map((field) =>
-      `container ${name}, ${field}: ${show(from[field])} -> ${show(to[field])}`.replace(/(sha256:\w{12})\w{52}/g, '$1'),
-    );
-  });
-}
-
-function show(value: unknown): string {
-  return canonicalJson(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
+/** JSON with sorted keys. */
+export function canonical(value: unknown): string {
+  return JSON.stringify(value, (_key, part: unknown) =>
+    typeof part === 'object' && part !== null && !Array.isArray(part)
+      ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : part,
+  );
 }

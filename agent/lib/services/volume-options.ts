@@ -1,6 +1,6 @@
 /** `--volume`, and what a deployment says about its volumes. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { describeCopies } from '#agent/features/deploy/volumes/describe.ts';
+import { describeCopies } from '#agent/lib/volumes/describe-copies.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

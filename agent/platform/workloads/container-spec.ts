@@ -45,6 +45,11 @@ const mount = z.discriminatedUnion('type', [
     readOnly,
     noCopy: z.boolean().optional().describe("do not fill an empty volume with the image's files"),
     files: digestSchema.optional().describe('from `images.put-files`; fills an empty volume'),
+    ownerFiles: z
+      .string()
+      .regex(/^[\da-f]{12}$/)
+      .optional()
+      .describe("identifies the files of the app's source that are merged into the volume"),
   }),
   z.strictObject({
     type: z.literal('host'),

@@ -11,7 +11,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { portText } from './difference.ts';
+import { portText } from '#agent/lib/services/difference.ts';
 import { checkContainer, containerNames, findApp, listApps } from './find-app.ts';
 
 const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS'].map((heading) => ({ heading }));
@@ -42,7 +42,10 @@ function rowsOf(app: ServiceView): string[][] {
     const running =
       replica === undefined || (replica.runningVersion ?? replica.version) === version ? spec : (previous ?? spec);
     return Object.entries(running.containers ?? {}).map(([container, { image, ports = [] }]) => {
-      const status = replica?.containers?.find((each) => each.name === container)?.state ?? replica?.state ?? 'pending';
+      const status =
+        replica?.containers?.find((each) => each.name === container)?.state ??
+        replica?.state ??
+        (spec.replicas === 0 ? 'stopped' : 'pending');
       return [name, state, replica?.node ?? '-', container, status, image, ports.map(portText).join(', ') || '-'].map(
         printable,
       );

@@ -24,7 +24,7 @@ const execOptions = [
 ];
 const deployOptions: readonly OptionSpec[] = [
   { flags: '-d, --detach', text: 'do not wait until the app is healthy' },
-  { flags: '--yes', text: 'do not ask for confirmation of grants and private values' },
+  { flags: '--yes', text: 'do not ask for confirmation of grants, private values and files outside the project' },
   reasonOption,
   dryRunOption,
 ];
@@ -148,7 +148,7 @@ const verbs: readonly VerbSpec[] = [
     options: deployOptions,
     examples: [['robonet app update wiki --dry-run', 'only show the newer digests']],
     exits: [unknown, ...deployExits],
-    run: async (invocation, context) => (await import('./deploy-command.ts')).update(invocation, context),
+    run: async (invocation, context) => (await import('./deploy-command.ts')).change('update', invocation, context),
   },
   {
     name: 'rollback',
@@ -158,6 +158,38 @@ const verbs: readonly VerbSpec[] = [
     examples: [['robonet app rollback wiki', 'needs neither the file nor a registry']],
     exits: [unknown, ...deployExits],
     run: async (invocation, context) => (await import('./deploy-command.ts')).rollBack(invocation, context),
+  },
+  {
+    name: 'stop',
+    summary: 'stop an app; it stays listed, with its definition and data',
+    arguments: [app],
+    options: deployOptions,
+    examples: [['robonet app stop wiki', 'until `robonet app start wiki`']],
+    exits: [unknown, notApproved, agentSilent],
+    run: async (invocation, context) => (await import('./deploy-command.ts')).change('stop', invocation, context),
+  },
+  {
+    name: 'start',
+    summary: 'start a stopped app, and wait until it is healthy',
+    arguments: [app],
+    options: deployOptions,
+    examples: [['robonet app start wiki', 'needs neither the file nor a registry']],
+    exits: [unknown, ...deployExits],
+    run: async (invocation, context) => (await import('./deploy-command.ts')).change('start', invocation, context),
+  },
+  {
+    name: 'export',
+    summary: 'write the files that an app was deployed from into a folder',
+    description:
+      "With an admin's key they include .env and the other private files. For its data, see `robonet volume export`.",
+    arguments: [
+      { form: '<app>', text: 'the name of the app' },
+      { form: '<folder>', text: 'a new or empty folder' },
+    ],
+    options: [{ flags: '--public', text: 'leave out the private files' }, dryRunOption],
+    examples: [['robonet app export wiki wiki', 'then edit it, and run `robonet app up` there']],
+    exits: [[EXIT.badInput, 'the mesh has no files of this app, or the folder is not empty'], agentSilent],
+    run: async (invocation, context) => (await import('./export-command.ts')).exportApp(invocation, context),
   },
   {
     name: 'down',

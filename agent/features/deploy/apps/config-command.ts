@@ -4,7 +4,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { documentOf } from '#agent/lib/compose/parser/project.ts';
-import { deployable, optionsOf, readApp } from '#agent/lib/compose/load.ts';
+import { collectSource, optionsOf, readApp } from '#agent/lib/compose/load.ts';
 
 export function showConfig(invocation: Invocation, context: VerbContext): undefined {
   const reading = readApp(optionsOf(invocation, context));
@@ -19,5 +19,5 @@ export function showConfig(invocation: Invocation, context: VerbContext): undefi
         .map((line) => printable(line)),
     );
   }
-  deployable(reading, context);
+  collectSource(reading, context);
 }

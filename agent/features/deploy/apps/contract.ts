@@ -1,4 +1,4 @@
-/** Apps have no methods of their own: the commands use those of services, images, volumes and secrets. */
+/** Apps have no methods of their own: the commands use those of services. */
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { errors } from '#agent/lib/compose/errors.ts';
 

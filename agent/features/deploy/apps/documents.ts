@@ -16,7 +16,7 @@ export const documents = {
     .loose()
     .describe('`app config`; without `v` and `type`, the output of `docker compose config --format json`'),
   'app-status': documentOf('app-status', serviceView.shape).describe(
-    '`app up`, `app update`, `app rollback`, `app restart`',
+    '`app up`, `app update`, `app rollback`, `app restart`, `app stop`, `app start`',
   ),
   'app-list': documentOf('app-list', { apps: z.array(serviceView) }).describe('`app list`'),
   'app-log': documentOf('app-log', nodeLogLine.shape).describe('`app logs`, one for each line'),
@@ -24,7 +24,13 @@ export const documents = {
     stream: z.enum(['stdout', 'stderr']).optional(),
     data: z.string().optional().describe('base64'),
     code: z.int().optional().describe('only in the last one'),
-  }).describe('`app exec` and `app run`, one for each piece of output'),
+  }).describe('`app exec`, `app run`, one for each piece of output'),
+  'app-export': documentOf('app-export', {
+    name: z.string(),
+    files: z.array(z.string()),
+    withheld: z.array(z.string()).describe('private files and variables that were left out'),
+    command: z.array(z.string()).describe('deploys the app from there'),
+  }).describe('`app export`'),
   'app-down': documentOf('app-down', {
     name: z.string(),
     volumes: z.array(z.string()).describe('they are kept'),

@@ -1,4 +1,5 @@
 /** Accounts for changes of services: in the timeline, to Sentinel, and by undoing them. It keeps its own history, since a member can erase the replicated one. */
+import { fieldDiffs, labelOf } from '#agent/lib/services/difference.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { DefinitionHistory } from '#agent/platform/definitions/definition-history.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -77,7 +78,7 @@ export class Changes {
         skipPlacement: true,
         action: 'undone',
       } as const;
-      const { change, diff, needsApproval } = await this.#registry.apply({ ...request, dryRun: true }, by);
+      const { change, needsApproval } = await this.#registry.apply({ ...request, dryRun: true }, by);
       const command =
         current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
       if (needsApproval) return void skips.push({ name, reason: `it needs approval again; run \`${command}\`` });
@@ -86,7 +87,9 @@ export class Changes {
       changes.push({
         name,
         action:
-          current === undefined ? 'restore it' : `change ${diff.map((line) => line.split(':')[0]).join(', ')} back`,
+          current === undefined
+            ? 'restore it'
+            : `change ${fieldDiffs(current.value.spec, spec).map(labelOf).join(', ')} back`,
       });
     };
     // Stopping comes first, to make room for the services that return.

@@ -10,15 +10,12 @@ import {
 } from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
 import { publishOptions } from '#agent/lib/ingress/publish-options.ts';
+import { fieldOptions } from '#agent/lib/services/fields.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
-import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
-import { parseBytes } from '#core/terminal/size.ts';
 
-const parseWhole = (text: string): Parsed<number> =>
-  /^\d{1,9}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a whole number`);
 const parsePort = (text: string): Parsed<string> =>
   /^\d{1,9}(?::\d{1,9})?$/.test(text) ? parsed(text) : problem(`'${text}' is not a whole number`);
 
@@ -30,7 +27,6 @@ const commandArgument: ArgumentSpec = {
 };
 const specOptions: readonly OptionSpec[] = [
   { flags: '--image <image>', text: "run this container image; a command replaces the image's own" },
-  { flags: '--replicas <number>', text: 'how many nodes run it (a new service: 1)', parse: parseWhole },
   { flags: '--needs <list>', text: 'what a node must have, as with `robonet run` (repeatable)', repeatable: true },
   { flags: '--on <node>', text: 'use only this node (repeatable)', repeatable: true, complete: nodeNames },
   {
@@ -38,18 +34,7 @@ const specOptions: readonly OptionSpec[] = [
     text: 'check that it accepts connections on this port; an image publishes it, or HOST:CONTAINER',
     parse: parsePort,
   },
-  { flags: '--health <path>', text: 'check that this HTTP path on --port returns 2xx or 3xx' },
-  { flags: '--health-cmd <command>', text: "check that this shell command exits with 0, as the service's user" },
-  {
-    flags: '--start-period <duration>',
-    text: 'time to pass the first health check (a new service: 2m)',
-    parse: parseDuration,
-  },
-  {
-    flags: '--stop-timeout <duration>',
-    text: 'time between SIGTERM and SIGKILL (a new service: 10s)',
-    parse: parseDuration,
-  },
+  ...fieldOptions,
   {
     flags: '--env-file <file>',
     text: 'read variables from a file of NAME=value lines on this computer (repeatable)',
@@ -61,7 +46,6 @@ const specOptions: readonly OptionSpec[] = [
     text: 'a folder in its home that follows it; NAME:/path in a container; add ,copies=1 to keep no copies (repeatable)',
     repeatable: true,
   },
-  { flags: '--memory <size>', text: "memory limit (a new service: half of the node's)", parse: parseBytes },
   ...publishOptions,
   { flags: '--detach', text: 'do not wait until the replicas are healthy' },
   dryRunOption,

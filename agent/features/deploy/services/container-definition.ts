@@ -7,6 +7,7 @@ import { effectiveContainers, imagesOf, secretValuesOf } from '#agent/lib/servic
 import type { ServiceSpec } from './contract.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import type { Parts } from './parts.ts';
+import { rankNodes, withoutSecret } from './rank-nodes.ts';
 
 /** Pins each image to a digest, and a service with a host path or a device to its nodes. An image that was pinned before keeps its digest. */
 export async function withPins(
@@ -15,6 +16,7 @@ export async function withPins(
   spec: ServiceSpec,
   before: ServiceSpec | undefined,
   dryRun: boolean,
+  pendingSecret: string | undefined,
 ): Promise<ServiceSpec> {
   if (spec.containers === undefined) return spec;
   check(spec);
@@ -28,7 +30,7 @@ export async function withPins(
   if (spec.on.length > 0 || !isBoundToNode(effectiveContainers(spec))) return pinned;
   if (before !== undefined && before.on.length > 0 && isBoundToNode(effectiveContainers(before)))
     return { ...pinned, on: before.on };
-  return { ...pinned, on: chooseNodes(parts, name, pinned) };
+  return { ...pinned, on: chooseNodes(parts, name, withoutSecret(pinned, pendingSecret)) };
 }
 
 /**
@@ -70,13 +72,12 @@ export async function checkPushers(
 }
 
 /** Where it runs now; otherwise this node if it can, since that is where the paths were typed. */
-function chooseNodes({ platform, records, nodes }: Parts, name: string, spec: ServiceSpec): readonly string[] {
+function chooseNodes(parts: Parts, name: string, spec: ServiceSpec): readonly string[] {
+  const { platform, records, nodes } = parts;
   const running = records.placementOf(name).replicas.map(({ node }) => node);
-  const fitting = platform.members
-    .online()
-    .filter((node) => nodes.obstacles(node, name, spec).length === 0)
-    .toSorted((a, b) => Number(b.self) - Number(a.self) || a.name.localeCompare(b.name));
-  const chosen = [...new Set([...running, ...fitting.map(({ aid }) => aid)])].slice(0, Math.max(1, spec.replicas));
+  const self = platform.members.self().aid;
+  const fitting = rankNodes(parts, name, spec).sort((a, b) => Number(b === self) - Number(a === self));
+  const chosen = [...new Set([...running, ...fitting])].slice(0, Math.max(1, spec.replicas));
   if (chosen.length > 0) return chosen.sort();
   const reasons = platform.members
     .list()

@@ -1,12 +1,14 @@
 /** What the services feature offers to clients and other features. */
 import * as z from 'zod';
 import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
+import { deploymentPlan, deploymentView, deployRequest, versionPrefix } from '#agent/lib/services/deployment.ts';
+import { fileProblems, sourceView } from '#agent/lib/services/source.ts';
+import { digestSchema, containerName, containerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINER_STATES } from '#agent/platform/workloads/containers.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
-import { containerName, containerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
@@ -147,6 +149,18 @@ export const nodeNeeds = z.object({
 });
 export type NodeNeeds = z.infer<typeof nodeNeeds>;
 
+const deploymentQuery = { name: serviceName, id: z.string().max(100).optional().describe('default: the latest') };
+const fileComparison = z.object({
+  hasManifest: z.boolean(),
+  /** Whether the owner has changed a file since the last delivery. */
+  isEdited: z.boolean(),
+  sent: z.array(z.string()),
+  /** With the start of the app's version, for the first few. */
+  conflicts: z.array(z.object({ path: z.string(), text: z.string().optional() })),
+  removed: z.array(z.string()),
+});
+export type FileComparison = z.infer<typeof fileComparison>;
+
 export const contract = {
   operations: {
     'services.prepare-node': {
@@ -156,6 +170,55 @@ export const contract = {
     },
   },
   api: {
+    'services.plan': {
+      summary: 'What a deployment would change. It runs the checks of `services.deploy`, and stores nothing.',
+      role: 'admin',
+      risk: 'read',
+      upload: true,
+      input: deployRequest,
+      output: deploymentPlan,
+    },
+    'services.deploy': {
+      summary:
+        'Start to deploy, update, roll back, stop or start an app or service. It continues without the client; follow it with `services.deployment`.',
+      role: 'admin',
+      risk: 'write',
+      upload: true,
+      input: deployRequest,
+      output: deploymentView,
+    },
+    'services.deployment': {
+      summary: 'The state of a deployment, on any node; null if the service has had none.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject(deploymentQuery),
+      output: deploymentView.nullable(),
+    },
+    'services.cancel': {
+      summary: 'Cancel a deployment that this node is preparing. Returns false if it is too late.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ id: z.string().max(100) }),
+      output: z.boolean(),
+    },
+    'services.check': {
+      summary: "The errors and warnings of a target's Compose files, with their lines.",
+      role: 'admin',
+      risk: 'read',
+      upload: true,
+      input: deployRequest.pick({ name: true, target: true }),
+      output: z.object({ errors: fileProblems, warnings: fileProblems }),
+    },
+    'services.source': {
+      summary: 'The files that an app was deployed from; null if the mesh has none.',
+      role: 'admin',
+      risk: 'read',
+      input: named.extend({
+        version: versionPrefix.optional(),
+        withPrivate: z.boolean().default(false).describe("needs an admin's key"),
+      }),
+      output: sourceView.nullable(),
+    },
     'services.apply': {
       summary:
         "Create a service or replace its definition. A grant or a secret needs approval, and so does any change of a protected service without an admin's key.",
@@ -293,6 +356,12 @@ export const contract = {
     },
   },
   rpc: {
+    'services.job': {
+      summary: 'A deployment that this node has started.',
+      access: 'read',
+      input: z.object(deploymentQuery),
+      output: deploymentView.nullable(),
+    },
     'services.report': {
       summary: 'The replicas on this node, and whether it accepts more.',
       access: 'read',
@@ -319,6 +388,20 @@ export const contract = {
     },
   },
   streams: {
+    'services.private-source': {
+      summary: "Decrypt the private part of an app's source for an admin.",
+      access: 'work',
+      input: z.object({ name: serviceName, digest: digestSchema }),
+      output: 'bytes',
+    },
+    'services.compare-files': {
+      summary:
+        "Compare the hashes of the owner's files with a volume on this node. With `adopt`, they become its first manifest.",
+      access: 'work',
+      input: z.object({ name: serviceName, volume: z.string().max(64), adopt: z.boolean() }),
+      upload: z.array(z.tuple([text, z.string().length(64)])),
+      output: fileComparison,
+    },
     'services.exec-here': {
       summary: 'Run a command in a container on this node.',
       access: 'work',
@@ -340,6 +423,8 @@ export const contract = {
     SERVICE_STALLED:
       'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
+    SERVICE_FILES_KEPT: "an app started without some of the owner's edits in a writable folder",
+    SERVICE_SOURCE_READ: 'the private files of an app were exported',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
     NODE_UNPREPARED: 'a node lacks the private values or the certificate of an app that it may run',
     OUT_OF_MEMORY: 'the kernel has killed a container or another process for lack of memory',

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { diffOf } from '#agent/lib/services/difference.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
-import { diffOf } from '#agent/lib/services/versions.ts';
+import { judgeRollout } from './deployment/rollout.ts';
 
 const JOURNAL = [
   { text: 'serving /srv/www', version: 'a54755e5' },
@@ -14,11 +15,16 @@ async function failedUpdate(option) {
   const replicas = [
     { node: 'pi', aid: 'rn1pi', version, state: 'failing', restarts: 0, detail: 'the command exited with code 1' },
   ];
+  const view = { name: 'web', spec, previous: spec, revision: 2, version, replicas, unplaced: null, state: 'degraded' };
+  let kind;
   const agent = await startFakeAgent({
-    'services.list': () => [
-      { name: 'web', spec, previous: spec, revision: 2, version, replicas, unplaced: null, state: 'degraded' },
-    ],
-    'services.apply': () => ({ change: 'updated', diff: [], version, needsApproval: false, request: null }),
+    'services.list': () => [view],
+    'services.plan': () => ({ change: 'updated', spec, revision: 2, lines: [], effects: [] }),
+    'services.deploy': ({ target }) => {
+      ({ kind } = target);
+      return { name: 'web', id: '1' };
+    },
+    'services.deployment': () => ({ name: 'web', version, ...judgeRollout({ kind, version }, view, false) }),
     async *'services.logs'() {
       yield* JOURNAL.map((line) => ({ at: 0, ...line, node: 'pi', isError: false }));
     },

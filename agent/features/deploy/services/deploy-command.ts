@@ -1,33 +1,29 @@
 /** `robonet service run` and `update`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { pullImages } from '#agent/lib/images/pull-progress.ts';
 import { publishOf } from '#agent/lib/ingress/publish-options.ts';
+import { confirmAndApply, planDeployment, remarksOf } from '#agent/lib/services/deploy.ts';
+import type { Target } from '#agent/lib/services/deployment.ts';
+import { readFields, SERVICE_FIELDS, type ServiceField, shellWords } from '#agent/lib/services/fields.ts';
+import { canonical } from '#agent/lib/services/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { OptionName, Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { describePrivileges, describeProgram, MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
+import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
 import type { ServiceSpec } from './contract.ts';
 import { readEnvFiles } from '#agent/lib/services/env-file.ts';
 import { errors } from '#agent/lib/services/errors.ts';
-import { awaitRollout, reportRollout, viewOf } from '#agent/lib/services/rollout-progress.ts';
-import { rolledBack } from '#agent/lib/services/versions.ts';
-import { parseVolume, reportVolumes, withVolumes } from '#agent/lib/services/volume-options.ts';
+import { viewOf } from '#agent/lib/services/rollout-progress.ts';
+import { parseVolume, withVolumes } from '#agent/lib/services/volume-options.ts';
 
 const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['needs', { needs: '' }],
   ['on', { on: [] }],
   ['port', { port: undefined, health: undefined }],
-  ['health', { health: undefined }],
-  ['health-cmd', { healthCommand: undefined }],
-  ['start-period', { startPeriodMs: undefined }],
-  ['stop-timeout', { stopTimeoutMs: undefined }],
+  ...SERVICE_FIELDS.map(({ name, field }) => [name, { [field]: undefined }] as const),
   ['image', { containers: undefined }],
-  ['memory', { memoryBytes: undefined }],
   ['grant', { grant: undefined }],
   ['volume', { volumes: undefined }],
   ['publish', { publish: undefined }],
@@ -39,23 +35,25 @@ export async function runService(invocation: Invocation, context: VerbContext): 
   return deploy(
     invocation,
     context,
-    withOptions({ command: [], replicas: 1, needs: '', on: [], env: {}, secrets: {} }, invocation),
+    {
+      kind: 'spec',
+      spec: withOptions({ command: [], replicas: 1, needs: '', on: [], env: {}, secrets: {} }, invocation),
+    },
     0,
   );
 }
 
 export async function updateService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { name, spec, previous, revision } = await viewOf(clientFor(invocation), invocation.argument(0) ?? '', context);
-  const isRollback = invocation.flag('rollback');
-  if (isRollback && previous === null)
-    throw new Fault(errors['RN-SERVICE-002'], `${name} has no earlier healthy version`, {
-      next: 'Give the new command or options instead.',
-    });
-  const kept = invocation.texts('unset').reduce<ServiceSpec>(without, {
-    ...(isRollback && previous !== null ? rolledBack(spec, previous) : spec),
-    ...(invocation.flag('restart') ? { generation: revision } : {}),
-  });
-  return deploy(invocation, context, withOptions(kept, invocation), revision);
+  const client = clientFor(invocation);
+  const { name, spec: current, revision } = await viewOf(client, invocation.argument(0) ?? '', context);
+  const rollback = { name, target: { kind: 'rollback' }, skipPlacement: true } as const;
+  const base = invocation.flag('rollback') ? (await planDeployment(client, rollback, context)).spec : current;
+  const kept = invocation
+    .texts('unset')
+    .reduce<ServiceSpec>(without, { ...base, ...(invocation.flag('restart') && { generation: revision }) });
+  const spec = withOptions(kept, invocation);
+  const isPlainRollback = invocation.flag('rollback') && canonical(spec) === canonical(base);
+  return deploy(invocation, context, isPlainRollback ? rollback.target : { kind: 'spec', spec }, revision);
 }
 
 export async function restoreService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -66,7 +64,7 @@ export async function restoreService(invocation: Invocation, context: VerbContex
     throw new Fault(errors['RN-SERVICE-002'], `${name} is not stopped`, {
       next: `To undo an update, run \`robonet service update ${name} --rollback\`.`,
     });
-  return deploy(invocation, context, withOptions(last, invocation), 0);
+  return deploy(invocation, context, { kind: 'spec', spec: withOptions(last, invocation) }, 0);
 }
 
 function without(spec: ServiceSpec, field: string): ServiceSpec {
@@ -93,25 +91,24 @@ function containersWithout({ containers, port }: ServiceSpec, field: string): Se
   };
 }
 
+function optionValue({ name, kind }: ServiceField, invocation: Invocation): unknown {
+  const value = invocation.value(name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) as OptionName);
+  return kind === 'command' && typeof value === 'string' ? shellWords(value) : value;
+}
+
 function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
   const command = invocation.arguments.slice(1);
   const on = invocation.texts('on');
   const grant = grantOf(invocation);
-  const check = invocation.text('healthCmd');
   return {
     ...base,
     command: command.length > 0 ? command : base.command,
-    replicas: invocation.number('replicas') ?? base.replicas,
+    ...readFields((field) => optionValue(field, invocation)),
     needs: invocation.texts('needs').join(',') || base.needs,
     on: on.length > 0 ? on : base.on,
     env: { ...base.env, ...readEnvFiles(invocation.texts('envFile')), ...variablesOf(invocation, 'env') },
     secrets: { ...base.secrets, ...variablesOf(invocation, 'secret') },
     port: invocation.text('port')?.split(':').map(Number)[0] ?? base.port,
-    health: invocation.text('health') ?? base.health,
-    healthCommand: check === undefined ? base.healthCommand : ['sh', '-c', check],
-    startPeriodMs: invocation.number('startPeriod') ?? base.startPeriodMs,
-    stopTimeoutMs: invocation.number('stopTimeout') ?? base.stopTimeoutMs,
-    memoryBytes: invocation.number('memory') ?? base.memoryBytes,
     volumes: withVolumes(base.volumes, invocation.texts('volume').map(parseVolume)),
     publish: publishOf(base.publish, invocation),
     grant: grant === undefined ? base.grant : { ...base.grant, ...grant },
@@ -163,49 +160,26 @@ function containerOptions(base: ServiceSpec, invocation: Invocation): Partial<Se
 async function deploy(
   invocation: Invocation,
   context: VerbContext,
-  given: ServiceSpec,
+  target: Target,
   ifRevision: number,
 ): Promise<number | undefined> {
-  const { output, signal } = context;
+  const { output } = context;
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
-  const spec =
-    given.containers === undefined
-      ? given
-      : {
-          ...given,
-          containers: await pullImages(client, given.containers, context, { dryRun: invocation.flag('dryRun') }),
-        };
-  const input = {
-    name,
-    spec,
-    ifRevision,
-    reason: invocation.text('reason'),
-    ...(invocation.flag('adopt') && { adopt: true }),
-  };
-  const { change, diff, needsApproval, version } = await client.call(
-    'services.apply',
-    { ...input, dryRun: true },
-    { signal },
-  );
+  const request = { name, target, ifRevision, reason: invocation.text('reason'), adopt: invocation.flag('adopt') };
+  const plan = await planDeployment(client, request, context);
+  const { change, needsApproval } = plan;
+  const lines = plan.lines.map(printable);
   if (invocation.flag('dryRun')) {
-    const what = `${change === 'created' ? 'create' : 'update'} ${name}${needsApproval ? ' after approval' : ''} (${diff.join('; ')})`;
-    return sayWould(context, change === 'unchanged' ? `leave ${name} unchanged` : printable(what));
-  }
-  if (change !== 'created')
-    output.note(...(diff.length === 0 ? ['The definition is unchanged.'] : diff.map((line) => printable(line))));
-  if (needsApproval) {
-    output.note(
-      printable(`About to run \`${describeProgram(spec)}\` as service ${name} with ${describePrivileges(spec)}.`),
+    for (const remark of remarksOf(plan)) output.note(remark);
+    const what = `${change === 'created' ? 'create' : 'update'} ${name}${needsApproval ? ' after approval' : ''}`;
+    return sayWould(
+      context,
+      change === 'unchanged' ? `leave ${name} unchanged` : `${what} (${lines.map((line) => line.trim()).join('; ')})`,
     );
-    if (!invocation.flag('yes')) await confirm(signal);
   }
-  const { request } = await client.call('services.apply', input, { signal });
-  await approved(client, { request, value: null }, context);
-  const view = invocation.flag('detach')
-    ? await viewOf(client, name, context)
-    : await awaitRollout(client, name, version, context, invocation.flag('rollback'));
-  if (spec.volumes !== undefined) await reportVolumes(client, name, context);
+  if (change !== 'created') output.note(...(lines.length === 0 ? ['The definition is unchanged.'] : lines));
+  const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);
   output.document('service-status', view);
-  return reportRollout(view, version, context, invocation.flag('detach') && change !== 'unchanged');
+  return exit;
 }

@@ -7,6 +7,7 @@ export const services: Feature = {
   name: 'services',
   requires: ['approvals', 'secrets', 'images', 'ingress', 'volumes', 'status', 'logs'],
   commands: () => commands,
+  requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),

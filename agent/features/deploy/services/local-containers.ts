@@ -121,6 +121,9 @@ export async function imagesInUse({ records }: Parts): Promise<{ digest: string;
     ...definitions.entries.flatMap((entry) =>
       uses(entry.key, [entry.value.spec, entry.value.previous, records.rollbackOf(entry)]),
     ),
+    ...records.deployments.local
+      .list('')
+      .entries.flatMap(({ key: user, value }) => value.sources.map(({ digest }) => ({ digest, user }))),
     ...placements.entries.flatMap(({ key, value }) => uses(key, Object.values(value.versions))),
     ...histories.entries.flatMap(({ key, value }) =>
       value.at(-1)?.spec === null ? uses(`${key} (stopped)`, [value.at(-2)?.spec]) : [],

@@ -16,7 +16,11 @@ import { hasVolumes } from './volume-link.ts';
  * Each is followed by `NAME/VERSION`, and one approved transaction writes all three. Any trusted member can delete the `active` key,
  * which withdraws the approval. Nobody can create it again at the approval's revision.
  */
-const KEYS = { approvals: 'approved/', scopes: 'approved/_scopes/', active: 'trusted/active-approvals/' } as const;
+export const APPROVAL_KEYS = {
+  approvals: 'approved/',
+  scopes: 'approved/_scopes/',
+  active: 'trusted/active-approvals/',
+} as const;
 
 const scope = z.object({ replicas: z.int(), author: authorSchema });
 
@@ -32,7 +36,7 @@ export class Permissions {
   constructor(platform: Pick<Platform, 'store' | 'authority'>, records: Records) {
     this.#platform = platform;
     this.#records = records;
-    this.#scopes = platform.store.at(KEYS.scopes, scope);
+    this.#scopes = platform.store.at(APPROVAL_KEYS.scopes, scope);
   }
 
   /** Why its replicas must stop, or null. */
@@ -102,16 +106,16 @@ export class Permissions {
     const id = `${name}/${versionOf(spec)}`;
     const used = [id, ...this.#versionsInUse(name).map((each) => `${name}/${versionOf(each)}`)];
     const unused = store.local
-      .list(`${KEYS.approvals}${name}/`)
-      .entries.map(({ key }) => key.slice(KEYS.approvals.length))
+      .list(`${APPROVAL_KEYS.approvals}${name}/`)
+      .entries.map(({ key }) => key.slice(APPROVAL_KEYS.approvals.length))
       .filter((other) => !used.includes(other));
     return [
       ...unused.flatMap((other) =>
-        Object.values(KEYS).map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + other })),
+        Object.values(APPROVAL_KEYS).map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + other })),
       ),
-      { kind: 'put', key: KEYS.approvals + id, value: true },
-      { kind: 'put', key: KEYS.scopes + id, value: { replicas: spec.replicas, author } },
-      { kind: 'put', key: KEYS.active + id, value: true },
+      { kind: 'put', key: APPROVAL_KEYS.approvals + id, value: true },
+      { kind: 'put', key: APPROVAL_KEYS.scopes + id, value: { replicas: spec.replicas, author } },
+      { kind: 'put', key: APPROVAL_KEYS.active + id, value: true },
     ];
   }
 
@@ -119,8 +123,8 @@ export class Permissions {
   withdraw(name: string, next: ServiceSpec | null): readonly Write<unknown>[] {
     const kept =
       next === null ? [] : [next, ...this.#versionsInUse(name).filter((earlier) => !withdraws(next, earlier))];
-    const keys = kept.map((spec) => `${KEYS.active}${name}/${versionOf(spec)}`);
-    const { entries } = this.#platform.store.local.list(`${KEYS.active}${name}/`);
+    const keys = kept.map((spec) => `${APPROVAL_KEYS.active}${name}/${versionOf(spec)}`);
+    const { entries } = this.#platform.store.local.list(`${APPROVAL_KEYS.active}${name}/`);
     return entries.filter(({ key }) => !keys.includes(key)).map(({ key }) => ({ kind: 'delete', key }));
   }
 
@@ -134,12 +138,12 @@ export class Permissions {
     if (!isPrivileged(spec)) return true;
     const { local } = this.#platform.store;
     const id = `${name}/${versionOf(spec)}`;
-    const approvedAt = local.get(KEYS.approvals + id)?.revision ?? 0;
+    const approvedAt = local.get(APPROVAL_KEYS.approvals + id)?.revision ?? 0;
     if (approvedAt < (this.#records.definitions.local.get(name)?.created ?? Infinity)) return false;
     const scoped = this.#scopeOf(name, spec);
     return (
       scoped === undefined ||
-      (local.get(KEYS.active + id)?.revision === approvedAt && replicas <= scoped.value.replicas)
+      (local.get(APPROVAL_KEYS.active + id)?.revision === approvedAt && replicas <= scoped.value.replicas)
     );
   }
 
@@ -147,7 +151,9 @@ export class Permissions {
   #scopeOf(name: string, spec: ServiceSpec): ReturnType<FeatureStore<z.infer<typeof scope>>['local']['get']> {
     const id = `${name}/${versionOf(spec)}`;
     const entry = this.#scopes.local.get(id);
-    return entry?.revision === this.#platform.store.local.get(KEYS.approvals + id)?.revision ? entry : undefined;
+    return entry?.revision === this.#platform.store.local.get(APPROVAL_KEYS.approvals + id)?.revision
+      ? entry
+      : undefined;
   }
 
   #ended(name: string, spec: ServiceSpec, author: Author | undefined): string | null {

@@ -83,6 +83,17 @@ export class Problems {
           next: stall.next,
         },
       ];
+    const undone = this.#parts.records.undoneTo(name, value.spec);
+    if (undone?.undo !== undefined)
+      return [
+        {
+          code: 'SERVICE_STALLED',
+          severity: 'warning',
+          subject: name,
+          text: `the update of ${name} to version ${undone.version.slice(0, 7)} was undone: ${undone.undo.reason}`,
+          next: `Read \`robonet app logs ${name}\`. Then correct the app, or keep the present version with \`robonet app rollback ${name}\`.`,
+        },
+      ];
     if (value.author !== undefined || !isPrivileged(value.spec)) return [];
     const text = `service ${name} has a grant or a secret, but no recorded author`;
     return [

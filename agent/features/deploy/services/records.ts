@@ -1,11 +1,13 @@
 /** The keys of services in the replicated store (docs/internals/services.md). Older agents ignore, and drop, the optional fields. */
 import * as z from 'zod';
+import { storedSpec } from '#agent/lib/services/stored-spec.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { Entry } from '#mesh/store/types.ts';
-import { changeAction, dataFolder, type DataFolder, serviceName, serviceSpec, type ServiceSpec } from './contract.ts';
+import { changeAction, dataFolder, type DataFolder, serviceName, type ServiceSpec } from './contract.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { type Change, rollbackVersion } from './history.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
@@ -14,17 +16,19 @@ export const KEYS = {
   definitions: 'trusted/definitions/',
   placements: 'trusted/placements/',
   histories: 'trusted/histories/',
+  deployments: 'trusted/deployments/',
 } as const;
 
-const storedSpec = z.object(serviceSpec.shape);
 const names = z.array(z.string()).readonly();
 
-const definition = z.object({
+export const definition = z.object({
   spec: storedSpec,
   previous: storedSpec.nullable(),
   author: authorSchema.optional(),
   /** Changes with each request to roll `spec` out, so that a failed version can be tried again. */
   attempt: z.int().optional(),
+  /** The snapshot that the volumes return to before `spec` starts. */
+  restore: z.string().optional(),
 });
 export type Definition = z.infer<typeof definition>;
 
@@ -60,6 +64,33 @@ const change = z.object({
   author: authorSchema.optional(),
 });
 
+const sourceReference = z.object({
+  digest: digestSchema,
+  /** Equal for equal sources. The digest is not, because part of a source is encrypted. */
+  fingerprint: z.string(),
+});
+export type SourceReference = z.infer<typeof sourceReference>;
+
+const lastDeployment = z.object({
+  id: z.string(),
+  kind: z.string(),
+  at: z.number(),
+  version: z.string(),
+  /** The version that took its place. */
+  undo: z.object({ version: z.string(), reason: z.string() }).optional(),
+  /** The service has been healthy since the deployment, or since its undo. */
+  isComplete: z.boolean(),
+});
+export type LastDeployment = z.infer<typeof lastDeployment>;
+
+/** It outlives the definition, as the history does. */
+export const deployments = z.object({
+  last: lastDeployment.optional(),
+  /** Oldest first. */
+  sources: z.array(sourceReference.extend({ version: z.string() })).readonly(),
+});
+export type Deployments = z.infer<typeof deployments>;
+
 export const assignment = z.object({
   name: serviceName,
   version: z.string(),
@@ -72,6 +103,7 @@ export class Records {
   readonly definitions: FeatureStore<Definition>;
   readonly placements: FeatureStore<Placement>;
   readonly histories: FeatureStore<readonly Change[]>;
+  readonly deployments: FeatureStore<Deployments>;
   /** Under `NODE/folders`. */
   readonly folders: FeatureStore<readonly DataFolder[]>;
 
@@ -79,6 +111,7 @@ export class Records {
     this.definitions = store.at(KEYS.definitions, definition).cached();
     this.placements = store.at(KEYS.placements, placement).cached();
     this.histories = store.at(KEYS.histories, z.array(change).readonly());
+    this.deployments = store.at(KEYS.deployments, deployments).cached();
     this.folders = store.at('nodes/', z.array(dataFolder).readonly());
   }
 
@@ -119,12 +152,33 @@ export class Records {
     return this.histories.local.get(name)?.value ?? [];
   }
 
+  deploymentsOf(name: string): Deployments {
+    return this.deployments.local.get(name)?.value ?? { sources: [] };
+  }
+
+  /** `version` may be a prefix. Without it, that of the definition, or of the last one if the service was removed. */
+  sourceOf(name: string, version?: string): SourceReference | undefined {
+    const spec = this.definitions.local.get(name)?.value.spec ?? this.historyOf(name).at(-2)?.spec;
+    const wanted = version ?? (spec && versionOf(spec));
+    return wanted == null
+      ? undefined
+      : this.deploymentsOf(name).sources.find((each) => each.version.startsWith(wanted));
+  }
+
+  /** The last deployment, if it failed and `spec` took its place. */
+  undoneTo(name: string, spec: ServiceSpec): LastDeployment | undefined {
+    const { last } = this.deploymentsOf(name);
+    return last?.undo !== undefined && last.undo.version === versionOf(spec) ? last : undefined;
+  }
+
   foldersOn(node: string): readonly DataFolder[] {
     return this.folders.local.list(`${node}/folders`).entries[0]?.value ?? [];
   }
 
   /** What a rollback returns to. */
   rollbackOf({ key: name, value: { spec, previous } }: Entry<Definition>): ServiceSpec | null {
+    // Whoever answers a failed update with a rollback wants the version that has already returned.
+    if (this.undoneTo(name, spec) !== undefined) return spec;
     const placed = this.placementOf(name);
     const history = this.historyOf(name);
     const sinceCreation = history.slice(

@@ -1,30 +1,62 @@
 /** Creates, changes and removes services. Each change is one transaction that also extends the history. */
+import { randomUUID } from 'node:crypto';
+import type { DeployRequest, Effect, Target } from '#agent/lib/services/deployment.ts';
+import { diffOf } from '#agent/lib/services/difference.ts';
+import { packSpec, sizeProblemOf } from '#agent/lib/services/stored-spec.ts';
 import type { Author } from '#agent/platform/authority/author.ts';
-import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
 import { checkPushers, withPins } from './container-definition.ts';
 import { describePrivileges, describeProgram, stopPeriodOf } from '#agent/lib/services/containers.ts';
-import { type Applied, type ChangeAction, serviceSpec, type ServiceSpec } from './contract.ts';
+import type { Applied, ChangeAction, ServiceSpec } from './contract.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { type Change, withChange } from './history.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
-import { type Definition, KEYS } from './records.ts';
-import { diffOf, isPrivileged, RETRY_LINE, rolledBack, versionOf } from '#agent/lib/services/versions.ts';
+import { withoutSecret } from './rank-nodes.ts';
+import {
+  type Assignment,
+  type Deployments,
+  type LastDeployment,
+  type SourceReference,
+  type Definition,
+  KEYS,
+} from './records.ts';
+import { isPrivileged, rolledBack, versionOf } from '#agent/lib/services/versions.ts';
 import { hasVolumes } from './volume-link.ts';
 
-type Request = Pick<ParsedInputOf<Api['services.apply']>, 'name' | 'spec'> &
-  Partial<ParsedInputOf<Api['services.apply']>> & { readonly action?: ChangeAction };
+interface Request extends Omit<DeployRequest, 'target'> {
+  readonly spec: ServiceSpec;
+  readonly dryRun?: boolean;
+  readonly action?: ChangeAction;
+  /** Of the deployment. */
+  readonly id?: string | undefined;
+  readonly kind?: Target['kind'];
+  /** Undefined keeps the present one. */
+  readonly source?: SourceReference | null | undefined;
+  /** For a dry run, a secret that will exist by then. */
+  readonly pendingSecret?: string | undefined;
+}
+
+interface Changed extends Applied {
+  readonly spec: ServiceSpec;
+  readonly effects: readonly Effect[];
+}
+
+const putDefinition = (name: string, definition: Definition): Write<unknown> => ({
+  kind: 'put',
+  key: KEYS.definitions + name,
+  value: { ...definition, spec: packSpec(definition.spec), previous: packSpec(definition.previous) },
+});
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
-const conflict = (name: string): Fault =>
+export const conflict = (name: string): Fault =>
   refused(`${name} was changed by another command`, 'Check `robonet service list` and try again.');
 
 export class Registry {
@@ -34,28 +66,49 @@ export class Registry {
     this.#parts = parts;
   }
 
-  async apply(
-    { name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action }: Request,
-    by: Principal,
-  ): Promise<Applied> {
+  async apply(request: Request, by: Principal): Promise<Applied> {
+    const { spec: _spec, effects: _effects, ...applied } = await this.change(request, by);
+    return applied;
+  }
+
+  async change(request: Request, by: Principal): Promise<Changed> {
+    const { name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action } = request;
+    const { restore, pendingSecret } = request;
     const { platform, records, nodes, permissions } = this.#parts;
     const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
     const on = given.on.map((node) => (before?.on.includes(node) === true ? node : platform.members.find(node).aid));
-    const spec = await withPins(this.#parts, name, { ...given, on: [...new Set(on)].sort() }, before, dryRun);
+    const spec = await withPins(
+      this.#parts,
+      name,
+      { ...given, on: [...new Set(on)].sort() },
+      before,
+      dryRun,
+      pendingSecret,
+    );
     const version = versionOf(spec);
     const isNewVersion = before === undefined || versionOf(before) !== version;
     const isAdoption =
       !isNewVersion && (adopt === true || permissions.revocation(name, spec, existing?.value.author) !== null);
-    const diff = diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec));
-    const isRetry = diff.length === 0 && records.placementOf(name).failed.includes(version);
-    if (isRetry) diff.push(RETRY_LINE);
-    if (isAdoption) diff.push(`author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
+    const isRetry =
+      records.placementOf(name).failed.includes(version) && (isNewVersion || diffOf(before, spec).length === 0);
+    const effects: Effect[] = [];
+    const note = (kind: Effect['kind'], text: string): void =>
+      void effects.push({ kind, level: 'change', subject: name, text });
+    if (isRetry) note('retry', 'retry: the version that failed');
+    if (isAdoption) note('author', `author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
+    if (restore !== undefined) note('restore', `volumes: return to the snapshot ${restore}`);
+    const diff = [
+      ...diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec)),
+      ...effects.map(({ text }) => text),
+    ];
     const needsGrant = permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec));
-    if (diff.length === 0 && !needsGrant)
-      return { change: 'unchanged', diff, version, needsApproval: false, request: null };
-    const needsApproval = needsGrant || permissions.isClosedTo(name, by);
     const revision = existing?.revision ?? 0;
+    if (diff.length === 0 && !needsGrant) {
+      if (!dryRun && !permissions.isClosedTo(name, by)) await this.#noteUnchanged(request, spec, revision);
+      return { change: 'unchanged', diff, version, needsApproval: false, request: null, spec, effects };
+    }
+    const needsApproval = needsGrant || permissions.isClosedTo(name, by);
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0
         ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
@@ -66,33 +119,37 @@ export class Registry {
         'Leave out --replicas; standbys keep the copies.',
       );
     if (isNewVersion) this.#check(name, spec);
+    this.#parts.publisher.checkRights(name, spec, by);
     await this.#parts.publisher.check(name, spec);
     const pushed = await checkPushers(this.#parts, name, spec, by);
-    if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, spec);
+    if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, withoutSecret(spec, pendingSecret));
 
     const author = platform.authority.sign(by, subjectOf(name, spec));
     const definition: Definition = {
       spec,
       previous: (isNewVersion ? before : existing?.value.previous) ?? null,
       author: isNewVersion || isAdoption || needsGrant ? author : existing?.value.author,
-      attempt: isNewVersion || isRetry ? revision : existing?.value.attempt,
+      attempt: isNewVersion || isRetry || restore !== undefined ? revision : existing?.value.attempt,
+      restore,
     };
     const { checks, writes } = this.#record(name, existing, action ?? this.#actionOf(name, before, spec), spec, author);
-    writes.push(...permissions.protect(name, spec, by), {
-      kind: 'put',
-      key: KEYS.definitions + name,
-      value: definition,
-    });
+    writes.push(
+      ...permissions.protect(name, spec, by),
+      this.#putDeployment(request, spec),
+      putDefinition(name, definition),
+    );
     const result = {
       change: before === undefined ? 'created' : 'updated',
       diff,
       version,
       needsApproval,
       request: null,
+      spec,
+      effects,
     } as const;
     if (needsApproval && !dryRun) {
       const where = `${String(spec.replicas)} of ${nodes.withNames(spec).on.join(', ') || 'all nodes'}`;
-      const summary = `${pushed}on ${where} with ${describePrivileges(spec)}: ${describeProgram(spec)}`;
+      const summary = `${pushed}on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`;
       const transaction = {
         checks,
         writes: [...writes.reverse(), ...(needsGrant ? permissions.approve(name, spec, author) : [])],
@@ -103,20 +160,33 @@ export class Registry {
     return result;
   }
 
-  /** Applies an edit of the current definition. */
-  async edit(name: string, by: Principal, edit: (current: Entry<Definition>) => ServiceSpec): Promise<Applied> {
-    await this.#parts.records.definitions.get(name);
-    const current = this.#parts.records.find(name);
-    return this.apply({ name, spec: validate(serviceSpec, edit(current)), ifRevision: current.revision }, by);
-  }
-
-  rollBack(name: string, by: Principal): Promise<Applied> {
-    return this.edit(name, by, (current) => {
-      const spec = this.#parts.records.rollbackOf(current);
-      if (spec === null)
-        throw refused(`${name} has no earlier healthy version`, `See \`robonet service history ${name}\`.`);
-      return rolledBack(current.value.spec, spec);
+  /** Makes the last healthy version the definition again. It keeps its author, approval and source. */
+  async undo(
+    { name, version, spec: healthy, author }: Assignment,
+    last: LastDeployment,
+    reason: string,
+  ): Promise<void> {
+    const { platform, records } = this.#parts;
+    const existing = records.find(name);
+    const { spec: failed, attempt } = existing.value;
+    const isNameWithdrawn = rolledBack(failed, healthy).publish === undefined;
+    const spec = {
+      ...healthy,
+      replicas: Math.min(failed.replicas, healthy.replicas || 1),
+      publish: isNameWithdrawn ? undefined : healthy.publish,
+    };
+    const by = platform.authority.sign(platform.authority.ofAgent('services'), subjectOf(name, spec));
+    const { checks, writes } = this.#record(name, existing, 'undone', spec, by);
+    const value: Deployments = {
+      ...records.deploymentsOf(name),
+      last: { ...last, undo: { version, reason }, isComplete: false },
+    };
+    writes.push(putDefinition(name, { spec, previous: failed, author, attempt }), {
+      kind: 'put',
+      key: KEYS.deployments + name,
+      value,
     });
+    await platform.store.transact({ checks, writes });
   }
 
   /** Returns the names of the nodes on which it may still run. */
@@ -163,6 +233,39 @@ export class Registry {
     if (!dryRun && !(await platform.store.transact(removal)).succeeded) throw conflict(name);
   }
 
+  /** Stores a new source of the same definition. Asking for the version that an undo brought back ends its warning. */
+  async #noteUnchanged(request: Request, spec: ServiceSpec, revision: number): Promise<void> {
+    const { platform, records } = this.#parts;
+    const { name, source, kind } = request;
+    const isNewSource = source != null && source.digest !== records.sourceOf(name)?.digest;
+    const acceptsUndo = kind !== 'update' && records.undoneTo(name, spec) !== undefined;
+    if (!isNewSource && !acceptsUndo) return;
+    const { succeeded } = await platform.store.transact({
+      checks: [{ kind: 'revision', key: KEYS.definitions + name, equals: revision }],
+      writes: [this.#putDeployment(request, spec)],
+    });
+    if (!succeeded) throw conflict(name);
+  }
+
+  #putDeployment(
+    { name, id = randomUUID(), kind = 'spec', source: given }: Request,
+    spec: ServiceSpec,
+  ): Write<unknown> {
+    const { platform, records } = this.#parts;
+    const version = versionOf(spec);
+    const isSameApp = spec.containers !== undefined && records.definitions.local.get(name) !== undefined;
+    const kept = records.sourceOf(name, version) ?? (isSameApp ? records.sourceOf(name) : undefined);
+    const source = given === undefined ? kept : given;
+    const others = records.deploymentsOf(name).sources.filter((each) => each.version !== version);
+    const all = source == null ? others : [...others, { ...source, version }];
+    const { versions } = records.placementOf(name);
+    const value: Deployments = {
+      last: { id, kind, version, at: platform.clock.wall(), isComplete: false },
+      sources: all.filter((each, index) => index >= all.length - LIMITS.sourcesMax || each.version in versions),
+    };
+    return { kind: 'put', key: KEYS.deployments + name, value };
+  }
+
   #hostsOf(name: string): string[] {
     return this.#parts.records.placementOf(name).replicas.map(({ node }) => node);
   }
@@ -180,7 +283,11 @@ export class Registry {
       .list('')
       .entries.filter(({ key }) => records.definitions.local.get(key) === undefined);
     const expired = stopped.sort((a, b) => b.revision - a.revision).slice(LIMITS.stoppedMax - 1);
-    const keys = [KEYS.definitions + name, KEYS.placements + name, ...expired.map(({ key }) => KEYS.histories + key)];
+    const keys = [
+      KEYS.definitions + name,
+      KEYS.placements + name,
+      ...expired.flatMap(({ key }) => [KEYS.histories + key, KEYS.deployments + key]),
+    ];
     return {
       checks,
       writes: [
@@ -217,7 +324,10 @@ export class Registry {
         {
           kind: 'put',
           key: KEYS.histories + name,
-          value: withChange(earlier, { at: author.at, node: author.node, action, spec, author }),
+          value: withChange(earlier, { at: author.at, node: author.node, action, spec, author }).map((change) => ({
+            ...change,
+            spec: packSpec(change.spec),
+          })),
         },
       ],
     };
@@ -231,16 +341,12 @@ export class Registry {
   }
 
   #check(name: string, spec: ServiceSpec): void {
-    const bytesMax = spec.containers === undefined ? LIMITS.specBytesMax : LIMITS.containerSpecBytesMax;
     if (spec.command.length === 0 && spec.containers === undefined)
       throw refused('a service needs a command or an image', 'Give a command after --, or --image.');
     if (spec.health !== undefined && spec.port === undefined)
       throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
-    if (Buffer.byteLength(JSON.stringify(spec)) > bytesMax)
-      throw refused(
-        `the definition is larger than ${String(bytesMax)} bytes`,
-        'Copy long scripts to the nodes with `robonet file put`.',
-      );
+    const tooLarge = sizeProblemOf(spec);
+    if (tooLarge !== undefined) throw refused(tooLarge, 'Copy long scripts to the nodes with `robonet file put`.');
     if (this.#parts.records.all().filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
       throw refused(
         `a mesh has at most ${String(LIMITS.servicesMax)} services`,

@@ -1,17 +1,16 @@
 /** Assigns replicas to nodes. It acts on the leader of the log, and every write is a compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
-import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { packSpec } from '#agent/lib/services/stored-spec.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
+import { rankNodes } from './rank-nodes.ts';
 import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
-import { hasVolumes } from './volume-link.ts';
 
 export class Scheduler {
   readonly #parts: Parts;
@@ -92,12 +91,13 @@ export class Scheduler {
       dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
     };
     if (isDeepStrictEqual(next, before)) return;
+    const packed = Object.fromEntries(kept.map((each) => [each.version, packSpec(each.spec)]));
     const { succeeded } = await platform.store.transact({
       checks: [
         { kind: 'revision', key: KEYS.definitions + name, equals: revision },
         { kind: 'revision', key: KEYS.placements + name, equals: stored?.revision ?? 0 },
       ],
-      writes: [{ kind: 'put', key: KEYS.placements + name, value: next }],
+      writes: [{ kind: 'put', key: KEYS.placements + name, value: { ...next, versions: packed } }],
     });
     if (succeeded && this.#describe(next) !== this.#describe(before))
       platform.node.record({
@@ -156,26 +156,8 @@ export class Scheduler {
     return isUncertain || systemClock.mono() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
   }
 
-  /**
-   * Only the holder of its volumes, if it has any. Prefers nodes that have the service's data, then those that can replicate its
-   * volumes and never sleep, then those with fewer replicas and more memory.
-   */
   #fitting({ name, spec, author }: Assignment, count: ServiceSpec['replicas']): readonly string[] {
-    const { platform, records, nodes, permissions, volumes } = this.#parts;
-    const holder = volumes.holderOf(name, spec)?.node;
-    if (permissions.refusal(name, spec, author, Math.min(count, spec.replicas)) !== null) return [];
-    const placed = records.placements.local.list('').entries.flatMap(({ value }) => value.replicas);
-    const cost = ({ aid, capabilities }: NodeView): number =>
-      (4 * Number(!this.#hasData(aid, name)) +
-        Number(hasVolumes(spec) && capabilities?.skills.includes(REPLICATION_SKILL) !== true) +
-        2 * Number(capabilities?.sleeps === true)) *
-        LIMITS.servicesMax +
-      placed.filter(({ node }) => node === aid).length;
-    return platform.members
-      .online()
-      .filter((node) => (holder ?? node.aid) === node.aid && nodes.obstacles(node, name, spec).length === 0)
-      .map((node) => ({ aid: node.aid, cost: cost(node), memoryBytes: node.capabilities?.memoryBytes ?? 0 }))
-      .sort((a, b) => a.cost - b.cost || b.memoryBytes - a.memoryBytes)
-      .map(({ aid }) => aid);
+    const mayStart = this.#parts.permissions.refusal(name, spec, author, Math.min(count, spec.replicas)) === null;
+    return mayStart ? rankNodes(this.#parts, name, spec) : [];
   }
 }

@@ -7,6 +7,10 @@ import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { Changes } from './changes.ts';
 import type { DataFolder, NodeReport } from './contract.ts';
 import { errors } from '#agent/lib/services/errors.ts';
+import { compareHere } from './deliver-files.ts';
+import { Jobs } from './deployment/jobs.ts';
+import { deploymentMethods } from './deployment/methods.ts';
+import { recordOutcomes } from './deployment/outcomes.ts';
 import { Handover } from './handover.ts';
 import { dismiss, holdingsOn } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
@@ -22,6 +26,7 @@ import { Publisher } from './publisher.ts';
 import { Records } from './records.ts';
 import { Registry } from './registry.ts';
 import { Scheduler } from './scheduler.ts';
+import { sendPrivatePart } from './stored-source.ts';
 import { supervisorOf } from './supervisor.ts';
 import { listHistory, listServices } from './views.ts';
 import { VolumeLink } from './volume-link.ts';
@@ -46,6 +51,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   };
   const supervisor = supervisorOf(parts);
   const registry = new Registry(parts);
+  const jobs = new Jobs(parts);
   const changes = new Changes(parts, registry);
   const scheduler = new Scheduler(parts);
   const problems = new Problems(parts);
@@ -56,8 +62,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const scheduling = platform.loop('scheduling services', { every: LIMITS.scheduleMs, startNow: true }, () =>
     scheduler.round().catch(ignoreLostQuorum),
   );
+  const ending = platform.loop('ending deployments', { every: LIMITS.scheduleMs, leaderOnly: true }, () =>
+    recordOutcomes(parts, registry).catch(ignoreLostQuorum),
+  );
   const onChange = (): void => {
     scheduling.wake();
+    ending.wake();
     publisher.sync();
     handover.observe(local.report());
     local.sync();
@@ -119,11 +129,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         return null;
       },
       'services.apply': (input, { principal }) => registry.apply(input, principal),
-      'services.restart': ({ name }, { principal }) =>
-        registry.edit(name, principal, ({ value, revision }) => ({ ...value.spec, generation: revision })),
-      'services.scale': ({ name, replicas }, { principal }) =>
-        registry.edit(name, principal, ({ value }) => ({ ...value.spec, replicas: Number(replicas) })),
-      'services.rollback': ({ name }, { principal }) => registry.rollBack(name, principal),
+      ...deploymentMethods(parts, registry, jobs),
       'services.stop': async ({ name }, { principal, signal }) => ({
         unconfirmed: await registry.stop(name, principal, signal),
       }),
@@ -146,6 +152,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
     },
     rpc: {
+      'services.job': ({ name, id }) => jobs.find(name, id),
       'services.missing-here': ({ paths }, { from, principal }) => {
         if (from === members.self().aid || platform.authority.actsAsAdmin(principal)) return missingPaths(paths);
         throw new Fault('RN-MESH-131', 'only an admin may look for paths on another node', { next: USE_ADMIN_KEY });
@@ -155,6 +162,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.folders': async () => [...(await folders.list())],
     },
     streams: {
+      'services.private-source': ({ name, digest }, { principal }) =>
+        sendPrivatePart(platform, name, digest, principal),
+      async *'services.compare-files'(query, { principal, upload }) {
+        checkRights(query.name, principal, 'read its volumes');
+        for await (const hashes of upload) yield await compareHere(platform, query, new Map(hashes));
+      },
       'services.exec-here': (command, { principal, upload, signal }) =>
         execInContainer(parts, command, principal, upload, signal),
       async *'services.tail'({ name, lines, after, container }) {

@@ -666,7 +666,7 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'services.scale',
-      commands: ['service update'],
+      commands: ['service update', 'app stop', 'app start'],
       examples: ['scale {name} to {replicas} replicas'],
       verbs: 'scale, resize, rescale, scale out',
       also: `${REPLICAS}, up to, down to, out to, back to, only, node, machine, single, at, =, total, exactly, running, from now on`,

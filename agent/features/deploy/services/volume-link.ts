@@ -3,6 +3,7 @@ import type { Demand, Volumes } from '#agent/features/deploy/volumes/contract.ts
 import type { Platform } from '#agent/platform/feature.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { ServiceSpec } from './contract.ts';
+import { deliverFiles } from './deliver-files.ts';
 import type { Assignment, Records } from './records.ts';
 
 export const hasVolumes = ({ volumes = {} }: ServiceSpec): boolean => Object.keys(volumes).length > 0;
@@ -22,9 +23,9 @@ export class VolumeLink {
     this.#client = [demandOf, onChange];
   }
 
-  /** `holderOf` knows nothing until this has resolved. */
-  async connect(): Promise<void> {
-    if (this.#records.all().some(({ value }) => hasVolumes(value.spec))) await this.#use();
+  /** `holderOf` knows nothing until this has resolved. `planned` is a definition that is not stored yet. */
+  async connect(...planned: readonly ServiceSpec[]): Promise<void> {
+    if ([...planned, ...this.#records.all().map(({ value }) => value.spec)].some(hasVolumes)) await this.#use();
   }
 
   holderOf(name: string, spec: ServiceSpec): ReturnType<Volumes['holderOf']> {
@@ -32,9 +33,13 @@ export class VolumeLink {
   }
 
   /** A string says what the replica waits for. */
-  async attach({ name, spec }: Assignment): Promise<AttachedVolumes | string | undefined> {
+  async attach(assignment: Assignment): Promise<AttachedVolumes | string | undefined> {
+    const { name, spec } = assignment;
     const current = this.#withCurrentVolumes(name, spec);
-    return hasVolumes(current) ? (await this.#use()).attach(name, current.volumes ?? {}) : undefined;
+    if (!hasVolumes(current)) return undefined;
+    const attached = await (await this.#use()).attach(name, current.volumes ?? {});
+    if (typeof attached === 'object') await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
+    return attached;
   }
 
   /** An update may have turned a folder into a volume. The version that replaces a failed update still needs that data. */

@@ -178,6 +178,8 @@ export interface Volumes {
   holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
   /** Why no standby would take over if the holder failed now, or null. */
   whyNoFailover(service: string): Promise<string | null>;
+  /** Where a volume is on this node, which must be its holder. */
+  folderOf(service: string, name: string): Promise<string>;
   /** Call while the service is not running, and start it at once. A string says what it waits for. Throws if the data is not here. */
   attach(service: string, volumes: Demand['volumes']): Promise<AttachedVolumes | string>;
 }

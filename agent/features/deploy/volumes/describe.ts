@@ -1,19 +1,8 @@
 /** Wording and options that the agent, the commands and the web page share. */
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { formatDuration } from '#core/terminal/duration.ts';
 import type { VolumeView } from './contract.ts';
 import type { Loss, VolumeSet } from './records.ts';
 import type { Retention } from './snapshots.ts';
-
-export function describeCopies({ copies }: VolumeView): string {
-  const describe = ({ node, isOnline, ageMs, snapshotAt, isDamaged }: VolumeView['copies'][number]): string => {
-    if (isDamaged === true) return `${node} (damaged, being replaced)`;
-    const known =
-      snapshotAt === null ? (isOnline ? 'no copy yet' : 'age unknown') : `from ${formatTimestamp(snapshotAt)}`;
-    return `${node} (${ageMs === null ? known : `${formatDuration(Math.ceil(ageMs / 1_000) * 1_000)} old`}${isOnline ? '' : ', offline'})`;
-  };
-  return copies.map(describe).join(', ') || 'none';
-}
 
 export function describeDamage([first = '', ...others]: readonly string[]): string {
   return `${JSON.stringify(first.replace(/^\.\//, '').slice(0, 100))}${others.length === 0 ? '' : ' and other files'} cannot be read`;

@@ -134,6 +134,13 @@ export class Holder {
     }
   }
 
+  async folderOf(name: string): Promise<string> {
+    const kind = this.#set.record.volumes[name];
+    if (kind === undefined) throw refused(`${this.#set.service} has no volume ${name}`);
+    if (kind === 'replicated') await this.#set.disk.run(() => openLive(this.#set));
+    return pathOf(this.#set, name, kind);
+  }
+
   async attach(volumes: Demand['volumes']): Promise<AttachedVolumes | string> {
     if (!this.#set.lease.hasWritten(this.#set.entry.revision) && !this.#set.lease.isPinned)
       await this.askQuorum().catch(() => undefined); // reported below

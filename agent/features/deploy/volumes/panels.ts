@@ -1,6 +1,7 @@
 /** Volumes on the web page. */
+import { describeCopies } from '#agent/lib/volumes/describe-copies.ts';
 import type { Cell, Panel } from '#agent/platform/contract/panel.ts';
-import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
+import { describeLoss, describeState, lossesOf } from './describe.ts';
 
 const TONES = { ready: 'good', moving: 'active', waiting: 'critical', damaged: 'critical' } as const;
 

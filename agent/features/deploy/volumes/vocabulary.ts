@@ -1,4 +1,5 @@
 /** Sentences about volumes. */
+import { describeCopies } from '#agent/lib/volumes/describe-copies.ts';
 import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/contract/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
@@ -11,7 +12,7 @@ import {
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import type { VolumeView } from './contract.ts';
-import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
+import { describeLoss, describeState, lossesOf } from './describe.ts';
 
 /** A service's name stands for all its volumes. */
 const VOLUME: NameType = {

@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
+import { describeCopies } from '#agent/lib/volumes/describe-copies.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -13,7 +14,7 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { SnapshotView } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { describeCopies, describeLoss, describeRetention, describeState, lossesOf } from './describe.ts';
+import { describeLoss, describeRetention, describeState, lossesOf } from './describe.ts';
 import type { Output } from './requests.ts';
 
 type Exit = Promise<number | undefined>;

@@ -1,15 +1,15 @@
 /** Checks the whole file and shows the difference, then applies the settings, packages, files, services, apps, workflows and removals, in this order. */
 import { dirname, resolve } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { type Deployment, planApp } from '#agent/features/deploy/apps/deployment.ts';
-import { deployable, readApp } from '#agent/lib/compose/load.ts';
+import { composeRequest } from '#agent/lib/compose/load.ts';
 import { invalid, loadCatalog } from '#agent/lib/config/catalog.ts';
 import { previewChange, resultLines, submitChange } from '#agent/lib/config/submit-change.ts';
-import { pullImages } from '#agent/lib/images/pull-progress.ts';
+import { describePrivileges } from '#agent/lib/services/containers.ts';
+import { applyPlan, type CommandRequest, planDeployment, remarksOf, textsOf } from '#agent/lib/services/deploy.ts';
+import type { DeploymentPlan } from '#agent/lib/services/deployment.ts';
 import { readEnvFiles } from '#agent/lib/services/env-file.ts';
-import { awaitRollout, reportRollout, viewOf } from '#agent/lib/services/rollout-progress.ts';
+import { reportRollout, viewOf } from '#agent/lib/services/rollout-progress.ts';
 import { stopAndWait } from '#agent/lib/services/stop-service.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -40,14 +40,13 @@ export async function apply(
   const file = await load(path, features);
   const folder = resolve(dirname(path));
   const reason = invocation.text('reason');
-  const apps = [...file.apps].map(([name, { file: files, profiles, env_file: envFiles }]) =>
-    deployable(
-      readApp({ workingDirectory: folder, files, environment: context.env, name, profiles, envFiles }),
-      context,
-    ),
-  );
-  const workflowFiles = readWorkflows(file.workflows?.map((each) => resolve(folder, each)) ?? [], context);
   const client = clientFor(invocation);
+  const apps: CommandRequest[] = [];
+  for (const [name, { file: files, profiles, env_file: envFiles }] of file.apps) {
+    const options = { workingDirectory: folder, files, environment: context.env, name, profiles, envFiles };
+    apps.push({ ...(await composeRequest(client, options, context)), reason });
+  }
+  const workflowFiles = readWorkflows(file.workflows?.map((each) => resolve(folder, each)) ?? [], context);
   const prune = invocation.flag('prune');
   // First, because an offline node may also fail the later checks.
   const machines = await planMachines(client, file, folder, context);
@@ -63,36 +62,21 @@ export async function apply(
   const deployments = [];
   const unchanged: string[] = [];
   for (const [name, { spec, envFiles }] of file.services) {
-    const containers =
-      spec.containers && (await pullImages(client, spec.containers, context, { dryRun: invocation.flag('dryRun') }));
-    const wanted = {
-      ...spec,
-      containers,
-      env: { ...readEnvFiles(envFiles.map((each) => resolve(folder, each))), ...spec.env },
-    };
-    const current = running.find((service) => service.name === name);
-    const request = {
-      name,
-      spec: { ...wanted, generation: current?.spec.generation },
-      ifRevision: current?.revision ?? 0,
-      reason,
-    };
+    const env = { ...readEnvFiles(envFiles.map((each) => resolve(folder, each))), ...spec.env };
+    const generation = running.find((service) => service.name === name)?.spec.generation;
+    const request = { name, target: { kind: 'spec', spec: { ...spec, env, generation } }, reason } as const;
     // A removal may free its port.
     const displaced = removed
       .filter((other) => spec.port !== undefined && other.spec.port === spec.port)
       .map((other) => other.name);
     const skipPlacement = changesNodes || displaced.length > 0;
-    const { change, diff } = await client.call(
-      'services.apply',
-      { ...request, dryRun: true, skipPlacement },
-      { signal },
-    );
-    if (change === 'unchanged') unchanged.push(name);
-    else deployments.push({ request, change, diff, displaced });
+    const plan = await planDeployment(client, { ...request, skipPlacement }, context);
+    if (plan.change === 'unchanged') unchanged.push(name);
+    else deployments.push({ request, plan, displaced });
   }
-  const appPlans = new Map<string, Deployment | undefined>();
+  const appPlans = new Map<string, DeploymentPlan | undefined>();
   for (const app of apps) {
-    const plan = await planApp(client, app, { reason }, context).catch((error: unknown) => {
+    const plan = await planDeployment(client, app, context).catch((error: unknown) => {
       if (!changesNodes || !isFault(error, 'RN-TASK-001')) throw error;
       return undefined;
     });
@@ -105,7 +89,9 @@ export async function apply(
   const changes = [
     ...settings.lines,
     ...machines.plans.flatMap(({ node, lines }) => lines.map((line) => printable(`node ${node.name}: ${line}`))),
-    ...deployments.flatMap(({ request, diff }) => diff.map((line) => printable(`service ${request.name}: ${line}`))),
+    ...deployments.flatMap(({ plan }) =>
+      [...plan.lines, ...remarksOf(plan)].map((line) => printable(`service ${plan.name}: ${line}`)),
+    ),
     ...[...appPlans].flatMap(([name, plan]) =>
       plan === undefined ? [`app ${name}: deploy if a node can run it after these changes`] : linesOf(plan),
     ),
@@ -141,28 +127,27 @@ export async function apply(
       ),
     );
   };
-  for (const { request, displaced } of deployments) {
+  const deploy = async (request: CommandRequest, plan: DeploymentPlan): Promise<void> => {
+    const view = await applyPlan(client, request, plan, context);
+    exit = Math.max(exit, reportRollout(view, view.version, context));
+  };
+  for (const { request, plan, displaced } of deployments) {
     for (const name of displaced) await remove(name);
-    const { request: approval, version } = await patiently(`service ${request.name}`, () =>
-      client.call('services.apply', request, { signal }),
-    );
-    await approved(client, { request: approval, value: null }, context);
-    exit = Math.max(exit, reportRollout(await awaitRollout(client, request.name, version, context), version, context));
+    await patiently(`service ${request.name}`, () => deploy(request, plan));
   }
   const deployedApps: string[] = [];
   for (const app of apps) {
     // A node that got Podman must also get the app's private values.
     const plan =
       (installs ? undefined : appPlans.get(app.name)) ??
-      (await patiently(`app ${app.name}`, () => planApp(client, app, { reason }, context)));
+      (await patiently(`app ${app.name}`, () => planDeployment(client, app, context)));
     const unseen = linesOf(plan).filter((line) => !changes.includes(line));
     changes.push(...unseen);
     if (unseen.length > 0) output.line(...unseen);
     if (unseen.length > 0 && !invocation.flag('yes')) await confirm(signal);
     (linesOf(plan).length === 0 ? unchanged : deployedApps).push(app.name);
-    if (linesOf(plan).length === 0) continue;
-    const version = await plan.submit();
-    exit = Math.max(exit, reportRollout(await awaitRollout(client, app.name, version, context), version, context));
+    // An unchanged app may still have a new source to store.
+    await (linesOf(plan).length === 0 ? applyPlan(client, app, plan, context, true) : deploy(app, plan));
   }
   for (const { name, submit } of workflows) await patiently(`workflow ${name}`, submit);
   for (const name of unchanged) {
@@ -174,7 +159,7 @@ export async function apply(
     changes,
     configVersion: settings.version ?? null,
     services: [
-      ...deployments.map(({ request, change }) => ({ name: request.name, change })),
+      ...deployments.map(({ plan: { name, change } }) => ({ name, change })),
       ...deployedApps.map((name) => ({
         name,
         change: running.some((each) => each.name === name) ? 'updated' : 'created',
@@ -210,10 +195,11 @@ async function load(path: string, features: readonly Feature[]): Promise<MeshFil
   return file;
 }
 
-function linesOf({ name, changes, privileges }: Deployment): readonly string[] {
-  return [...changes, ...(privileges === null ? [] : [printable(`approve ${privileges}`)])].map(
-    (line) => `app ${name}: ${line}`,
-  );
+function linesOf(plan: DeploymentPlan): readonly string[] {
+  const { name, spec, lines, needsApproval } = plan;
+  if (lines.length + textsOf(plan, 'confirm').length === 0) return [];
+  const approval = needsApproval ? [`approve ${describePrivileges(spec, name)}`] : [];
+  return [...lines, ...remarksOf(plan), ...approval].map((line) => printable(`app ${name}: ${line}`));
 }
 
 async function untilNodesFit<Result>(

@@ -3,15 +3,21 @@ import * as z from 'zod';
 import type { Setting } from '#agent/lib/config/catalog.ts';
 import type { ChangeRequest } from '#agent/features/cluster/config/contract.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/contract.ts';
+import {
+  fileKeyOf,
+  readFields,
+  SERVICE_FIELDS,
+  type ServiceField,
+  shellWords,
+  VALUE_KINDS,
+} from '#agent/lib/services/fields.ts';
 import { isMap } from '#agent/platform/config/values.ts';
 import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { imageReference } from '#agent/platform/workloads/container-spec.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
-import { parseDuration } from '#core/terminal/duration.ts';
 import type { Parsed } from '#core/terminal/parsed.ts';
-import { parseBytes } from '#core/terminal/size.ts';
 import { filesSection, type MachineSections, packagesSection } from './machine-sections.ts';
 
 type Edit = ChangeRequest['edits'][number];
@@ -30,35 +36,31 @@ const quantity = (parse: (text: string) => Parsed<number>): z.ZodType<number, st
     if (result.kind === 'problem') context.addIssue({ code: 'custom', message: result.problem });
     return result.kind === 'value' ? result.value : z.NEVER;
   });
-const wordsOf = (given: string | readonly string[]): readonly string[] =>
-  typeof given === 'string' ? ['sh', '-c', given] : given;
 
 const command = serviceSpec.shape.command.unwrap().unwrap().min(1);
-const { replicas, needs, on, env, secrets, port, health, memoryBytes, startPeriodMs, stopTimeoutMs } =
-  serviceSpec.shape;
+const commandOrScript = z.union([z.string().min(1), command]);
+
+function fieldSchema({ field, kind, expected }: ServiceField): z.ZodType {
+  const stored = serviceSpec.shape[field].unwrap() as z.ZodType<unknown, number>;
+  const { parse } = VALUE_KINDS[kind];
+  // YAML has numbers, but no durations or sizes.
+  const typed = parse === undefined || kind === 'number' ? stored : quantity(parse).pipe(stored);
+  return (kind === 'command' ? commandOrScript.transform(shellWords) : typed).optional().describe(expected);
+}
+
+const { needs, on, env, secrets, port } = serviceSpec.shape;
 const service = z
   .strictObject({
     image: imageReference.optional().describe('a container image, such as nginx:1.27'),
     container_port: port.describe('the port inside the container, if it differs from `port`'),
-    command: z
-      .union([z.string().min(1), command])
-      .optional()
-      .describe('a shell command, or a list of the program and its arguments'),
-    replicas: replicas.describe('a whole number'),
+    command: commandOrScript.optional().describe('a shell command, or a list of the program and its arguments'),
     needs: z.union([needs.unwrap(), z.array(z.string())]).default(''),
     on,
     env,
     secrets,
     port: port.describe('a port from 1 to 65535'),
-    health: health.describe('an HTTP path such as /healthz'),
-    health_cmd: z
-      .union([z.string().min(1), command])
-      .optional()
-      .describe('a shell command, or a list of the program and its arguments'),
-    start_period: quantity(parseDuration).pipe(startPeriodMs.unwrap()).optional().describe('a duration from 1s to 1h'),
-    stop_timeout: quantity(parseDuration).pipe(stopTimeoutMs.unwrap()).optional().describe('a duration from 1s to 10m'),
+    ...(Object.fromEntries(SERVICE_FIELDS.map((each) => [fileKeyOf(each), fieldSchema(each)])) as object),
     env_file: z.array(z.string().min(1)).default([]).describe('paths of environment files, relative to this file'),
-    memory: quantity(parseBytes).pipe(memoryBytes.unwrap()).optional().describe('a size of at least 4M, such as 256M'),
     publish: serviceSpec.shape.publish.describe('a map such as {name: wiki}, or {} for the defaults'),
     ...grantSchema.shape,
   })
@@ -70,41 +72,28 @@ const service = z
     path: ['container_port'],
     error: 'needs `image` and `port`',
   })
-  .transform(
-    ({
-      image,
-      container_port: inner,
-      command: words = [],
-      needs: terms,
-      memory,
-      user,
-      devices,
-      write,
-      workdir,
-      health_cmd,
-      start_period,
-      stop_timeout,
-      env_file,
-      ...rest
-    }) => {
-      const grant = Object.entries({ user, devices, write, workdir }).filter(([, value]) => value !== undefined);
-      const ports = inner === undefined ? undefined : [{ host: rest.port, container: inner }];
-      const spec: ServiceSpec = {
-        ...rest,
-        command: image === undefined ? wordsOf(words) : [],
-        ...(image !== undefined && {
-          containers: { [MAIN_CONTAINER]: { image, command: words.length === 0 ? undefined : wordsOf(words), ports } },
-        }),
-        healthCommand: health_cmd === undefined ? undefined : wordsOf(health_cmd),
-        startPeriodMs: start_period,
-        stopTimeoutMs: stop_timeout,
-        needs: [terms].flat().join(','),
-        memoryBytes: memory,
-        grant: grant.length === 0 ? undefined : Object.fromEntries(grant),
-      };
-      return { spec, envFiles: env_file };
-    },
-  );
+  .transform((given) => {
+    const { image, container_port: inner, command: words = [] } = given;
+    const values = new Map<string, unknown>(Object.entries(given));
+    const grant = [...values].filter(([key, value]) => key in grantSchema.shape && value !== undefined);
+    const ports = inner === undefined ? undefined : [{ host: given.port, container: inner }];
+    const spec: ServiceSpec = {
+      command: image === undefined ? shellWords(words) : [],
+      ...(image !== undefined && {
+        containers: { [MAIN_CONTAINER]: { image, command: words.length === 0 ? undefined : shellWords(words), ports } },
+      }),
+      replicas: 1,
+      needs: [given.needs].flat().join(','),
+      on: given.on,
+      env: given.env,
+      secrets: given.secrets,
+      port: given.port,
+      publish: given.publish,
+      grant: grant.length === 0 ? undefined : Object.fromEntries(grant),
+      ...readFields((field) => values.get(fileKeyOf(field))),
+    };
+    return { spec, envFiles: given.env_file };
+  });
 
 const paths = z.array(z.string().min(1));
 const app = z.strictObject({

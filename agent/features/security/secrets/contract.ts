@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { type Envelope, key, reader, envelope } from '#agent/lib/secrets/schemas.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { key, reader, envelope } from '#agent/lib/secrets/schemas.ts';
 import { errors } from './errors.ts';
 import { READERS_MAX } from '#agent/lib/secrets/limits.ts';
 
@@ -81,6 +81,8 @@ export interface Secrets {
    * It needs a quorum to rule out a revocation, unless `allowStale` is set.
    */
   read(name: string, dependant: string, options?: { readonly allowStale?: boolean }): Promise<string>;
+  /** Decrypts what was sealed with the keys from `secrets.readers`. Undefined if this node is not among them. */
+  open(label: string, sealed: Envelope): string | undefined;
   /** Identities of the nodes that can read it; empty if it does not exist. */
   readers(name: string): readonly string[];
   /** Lets another node read the present value. Call it on a reader, and only from an approved operation. */

@@ -78,7 +78,7 @@ export function start(platform: Platform): Service<'secrets'> {
   };
 
   return {
-    provides: { read, share, readers },
+    provides: { open: (label, sealed) => unseal(label, sealed, nodeKey(platform.state)), read, share, readers },
     stop: unsubscribe,
     problems: () =>
       secrets.local.list('').entries.flatMap(({ key }): Problem[] => {

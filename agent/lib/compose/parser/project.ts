@@ -29,6 +29,9 @@ export interface Project {
   readonly lookup: Context['lookup'];
   /** `.env` and every `env_file` that was read. */
   readonly environmentFiles: ReadonlySet<string>;
+  readonly composeFiles: readonly string[];
+  /** The names that `lookup` has been asked for. */
+  readonly variables: ReadonlySet<string>;
 }
 
 /** Undefined if `findings` has errors. */
@@ -48,11 +51,16 @@ function load(
   const [first = workingDirectory] = given;
   const folder = isFolder(first) ? first : dirname(first);
   const variables = new Map(Object.entries({ PWD: workingDirectory, ...environment }));
+  const asked = new Set<string>();
   const shell: Context = {
     host,
     findings,
     environmentFiles: new Set(),
-    lookup: (variable) => variables.get(variable),
+    readings: [],
+    lookup: (variable) => {
+      asked.add(variable);
+      return variables.get(variable);
+    },
   };
   const base = withVariables(shell, folder, envFiles.map(absolute));
   const paths = given.flatMap((path) => (isFolder(path) ? discover(base, path) : [path]));
@@ -64,7 +72,7 @@ function load(
       'this override is not applied, because a file was named; name both, or their folder',
     );
 
-  const roots = paths.map((path) => parseFile(host, path));
+  const roots = paths.map((path) => parseFile(base, path));
   const declared = roots.map((root) => child(root, 'name')).findLast((field) => field !== undefined);
   const typed =
     chosen ||
@@ -84,7 +92,14 @@ function load(
       : (context.lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   // References to what could not be read would only add misleading errors.
   const model = findings.errors.length > 0 ? merged : resolve(context, merged, { name, directory, profiles: enabled });
-  return { model, directory, lookup: context.lookup, environmentFiles: context.environmentFiles };
+  return {
+    model,
+    directory,
+    lookup: context.lookup,
+    environmentFiles: context.environmentFiles,
+    composeFiles: context.readings.map(({ file }) => file),
+    variables: asked,
+  };
 }
 
 function discover({ host, lookup }: Context, folder: string): readonly string[] {

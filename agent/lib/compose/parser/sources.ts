@@ -2,6 +2,8 @@
 import { dirname, join } from 'node:path';
 import type { TextFile } from '#core/node/read-text-file.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { APP_LIMITS as LIMITS } from '../limits.ts';
 import { readDotenv } from './dotenv.ts';
 import {
   child,
@@ -36,6 +38,8 @@ export interface Context {
   readonly lookup: Lookup;
   /** Collects the paths of the environment files that are read. */
   readonly environmentFiles: Set<string>;
+  /** Collects each reading of a Compose file. */
+  readonly readings: { readonly file: string; readonly length: number }[];
 }
 
 export const startOf = (file: string): Position => ({ file, line: 1, column: 1 });
@@ -61,8 +65,17 @@ export function withVariables(context: Context, directory: string, files: readon
   };
 }
 
-export function parseFile(host: Host, file: string, at = startOf(file)): Field {
-  const root = parseFields(readText(host, file, at), file);
+export function parseFile({ host, readings }: Context, file: string, at = startOf(file)): Field {
+  const text = readText(host, file, at);
+  readings.push({ file, length: text.length });
+  // Files that include each other twice double the work at each level.
+  const total = readings.reduce((sum, { length }) => sum + length, 0);
+  if (readings.length > LIMITS.composeFilesMax || total > LIMITS.composeBytesMax)
+    throw new FieldError(
+      at,
+      `include and extends read more than ${String(LIMITS.composeFilesMax)} files or ${formatBytes(LIMITS.composeBytesMax)}; remove repeated references`,
+    );
+  const root = parseFields(text, file);
   if (!isMapping(root.value)) throw new FieldError(root.at, 'expected a Compose file, which has a `services:` section');
   return root;
 }
@@ -104,7 +117,7 @@ function extend(context: Context, root: Field, service: Field, chain: readonly s
   if (reference === undefined) return service;
   const name = textOf(child(reference, 'service'));
   const file = textOf(child(reference, 'file'));
-  const source = file === '' ? root : decode(context, parseFile(context.host, file, reference.at), dirname(file));
+  const source = file === '' ? root : decode(context, parseFile(context, file, reference.at), dirname(file));
   const base = child(source, 'services', name);
   const id = `${source.at.file ?? ''} ${name}`;
   if (base === undefined)
@@ -129,7 +142,7 @@ function include(context: Context, root: Field, chain: readonly string[]): Field
       throw new FieldError(entry.at, 'include: the file includes itself; remove this line');
     const directory = textOf(child(entry, 'project_directory')) || dirname(paths[0]);
     const inner = withVariables(context, directory, itemsOf(child(entry, 'env_file')).map(textOf));
-    const files = paths.map((file) => parseFile(context.host, file, entry.at));
+    const files = paths.map((file) => parseFile(context, file, entry.at));
     const imported = mapEntries(loadFiles(inner, files, directory, visited), (section, key) => {
       if (key === 'x-robonet')
         context.findings.error(section.at, 'x-robonet applies to the whole app; move it to the including file');

@@ -24,12 +24,17 @@ export interface App {
   readonly alwaysPulled: readonly string[];
 }
 
-/** Undefined if `findings` has errors. */
-export function appOf(project: Project, host: Host, findings: Findings): App | undefined {
+/** Undefined if `findings` has errors. `existing` are the volumes that the app already has. */
+export function appOf(
+  project: Project,
+  host: Host,
+  findings: Findings,
+  existing: readonly string[] = [],
+): App | undefined {
   const { model } = project;
   const draft = new Draft(project, host, findings);
   const settings = readSettings(model, findings);
-  const mounts = new Mounts(draft, settings);
+  const mounts = new Mounts(draft, settings, existing);
   const services = entriesOf(child(model, 'services')).filter(([, service]) => runs(draft, service));
   const running = new Set(services.map(([name]) => name));
   const containers = Object.fromEntries(
@@ -59,7 +64,7 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
       findings.error(field.at, `the app has no volume ${volume}; choose from: ${[...mounts.volumes].join(', ')}`);
   if (services.length === 0)
     findings.error(model.at, 'no service is enabled; add one under `services:`, or choose a profile with --profile');
-  if (settings.replicas > 1 && mounts.volumes.size > 0)
+  if ((settings.fields.replicas ?? 1) > 1 && mounts.volumes.size > 0)
     findings.error(settings.field.at, 'an app with volumes has one replica; remove `replicas`');
 
   const name = appName(textOf(child(model, 'name')));
@@ -68,15 +73,14 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
   const volumes = [...mounts.volumes].map(
     (volume) => [volume, { copies: settings.volumes.get(volume)?.copies ?? settings.copies }] as const,
   );
-  const { on, needs, replicas, startPeriodMs } = settings;
+  const { on, needs, fields } = settings;
   const publish = child(settings.field, 'publish');
   const published = publishApp(name, publish && toJson(publish), containers);
   const given = {
     ...published,
     on,
     needs,
-    replicas,
-    startPeriodMs,
+    ...fields,
     secrets: Object.fromEntries(draft.secrets),
     volumes: volumes.length > 0 ? Object.fromEntries(volumes) : undefined,
   };

@@ -1,11 +1,9 @@
 /** What a translation collects besides the containers, and which keys of the model it has used. */
+import { PRIVATE_VALUES } from '#agent/lib/services/containers.ts';
 import type { ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, isOmitted, itemsOf, textOf } from '../parser/field.ts';
 import type { Project } from '../parser/project.ts';
 import type { Host } from '../parser/sources.ts';
-
-/** The variable of the service's `secrets` that holds the app's private values. */
-export const PRIVATE_VALUES = 'APP_VALUES';
 
 export class Draft {
   readonly project: Project;

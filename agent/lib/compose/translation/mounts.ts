@@ -28,8 +28,10 @@ export class Mounts {
   readonly #settings: Settings;
   /** Paths beside the file that some container may write. */
   readonly #written = new Set<string>();
+  /** By service. Without it, each level of `volumes_from` would multiply the work. */
+  readonly #resolved = new Map<string, (readonly [Field, ContainerMount])[]>();
 
-  constructor(draft: Draft, settings: Settings) {
+  constructor(draft: Draft, settings: Settings, _existing: readonly string[]) {
     this.#draft = draft;
     this.#settings = settings;
     for (const mount of entriesOf(child(draft.project.model, 'services')).flatMap(([, service]) =>
@@ -55,11 +57,13 @@ export class Mounts {
       ...each(itemsOf(child(service, 'configs')), (item) => this.#fileObject('configs', item)),
       ...each(itemsOf(child(service, 'secrets')), (item) => this.#fileObject('secrets', item)),
     ];
-    return [...new Map(mounts.map((entry) => [entry[1].target, entry])).values()];
+    return lastByTarget(mounts);
   }
 
   #volumesOf(name: string, service: Field | undefined): (readonly [Field, ContainerMount])[] {
     const draft = this.#draft;
+    const known = this.#resolved.get(name);
+    if (known !== undefined) return known;
     const inherited = itemsOf(draft.take(service, 'volumes_from')).flatMap((item) => {
       const [other, mode] = splitOnce(textOf(item));
       if (other === 'container')
@@ -72,12 +76,14 @@ export class Mounts {
           ] as const,
       );
     });
-    return [
+    const mounts = lastByTarget([
       ...inherited,
       ...itemsOf(child(service, 'volumes')).flatMap(
         (item) => draft.findings.attempt(() => [[item, this.#mount(name, item)] as const]) ?? [],
       ),
-    ];
+    ]);
+    this.#resolved.set(name, mounts);
+    return mounts;
   }
 
   #mount(service: string, item: Field): ContainerMount {
@@ -253,6 +259,10 @@ export class Mounts {
     this.volumes.add(name);
     return name;
   }
+}
+
+function lastByTarget(mounts: readonly (readonly [Field, ContainerMount])[]): (readonly [Field, ContainerMount])[] {
+  return [...new Map(mounts.map((entry) => [entry[1].target, entry])).values()];
 }
 
 function splitOnce(text: string, separator = ':'): [string, string] {

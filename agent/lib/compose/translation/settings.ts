@@ -1,13 +1,36 @@
 /** The `x-robonet` section, which Docker ignores. */
+import { fileKeyOf, readFields, SERVICE_FIELDS, type ServiceField, shellWords } from '#agent/lib/services/fields.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { child, entriesOf, type Field, type Findings, itemsOf, textOf } from '../parser/field.ts';
-import { anything, dictionary, duration, flag, integer, oneOrMore, record, text } from '../parser/forms.ts';
+import {
+  bytes,
+  type Form,
+  anything,
+  dictionary,
+  duration,
+  flag,
+  integer,
+  oneOrMore,
+  record,
+  text,
+} from '../parser/forms.ts';
 import { nanosecondsOf } from '../parser/short-forms.ts';
+
+const APP_FIELDS = SERVICE_FIELDS.filter(({ isForApps }) => isForApps);
+
+/** Values are written as elsewhere in a Compose file. */
+const KINDS: Readonly<Record<ServiceField['kind'], { form: Form; read: (field: Field) => unknown }>> = {
+  number: { form: integer, read: (field) => numberOf(field) },
+  duration: { form: duration, read: (field) => millisecondsOf(field) },
+  size: { form: bytes, read: (field) => numberOf(field) },
+  path: { form: text, read: textOf },
+  command: { form: text, read: (field) => shellWords(textOf(field)) },
+};
 
 const form = record({
   on: oneOrMore(text),
   needs: oneOrMore(text),
-  replicas: integer,
-  start_period: duration,
+  ...Object.fromEntries(APP_FIELDS.map((each) => [fileKeyOf(each), KINDS[each.kind].form])),
   copies: integer,
   publish: anything,
   volumes: dictionary(record({ copies: integer, empty: flag })),
@@ -24,8 +47,7 @@ export interface Settings {
   readonly field: Field;
   readonly on: readonly string[];
   readonly needs: string;
-  readonly replicas: number;
-  readonly startPeriodMs: number | undefined;
+  readonly fields: Partial<ServiceSpec>;
   readonly copies: number | undefined;
   readonly volumes: ReadonlyMap<string, VolumeSettings>;
 }
@@ -50,8 +72,10 @@ export function readSettings(model: Field, findings: Findings): Settings {
     field,
     on: itemsOf(child(field, 'on')).map(textOf),
     needs: itemsOf(child(field, 'needs')).map(textOf).join(','),
-    replicas: numberOf(child(field, 'replicas')) ?? 1,
-    startPeriodMs: millisecondsOf(child(field, 'start_period')),
+    fields: readFields((each) => {
+      const given = APP_FIELDS.includes(each) ? child(field, fileKeyOf(each)) : undefined;
+      return given && KINDS[each.kind].read(given);
+    }),
     copies: numberOf(child(field, 'copies')),
     volumes: new Map(entriesOf(child(field, 'volumes')).map(([name, entry]) => [name, volume(entry)])),
   };

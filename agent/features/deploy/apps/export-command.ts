@@ -1,0 +1,101 @@
+/** `robonet app export`. */
+import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { clientFor } from '#agent/cli/connection.ts';
+import { editDotenv } from '#agent/lib/compose/edit-source.ts';
+import { errors } from '#agent/lib/compose/errors.ts';
+import { bytesOf, isWithin, SourceTree } from '#agent/lib/compose/source-tree.ts';
+import { appName } from '#agent/lib/compose/translation/app.ts';
+import type { AppSource, SourceFile } from '#agent/lib/services/source.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { fileTrouble } from '#core/node/read-text-file.ts';
+import { printable } from '#core/terminal/table.ts';
+
+export async function exportApp(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const name = appName(invocation.argument(0) ?? '');
+  const folder = invocation.argument(1) || '.';
+  const withPrivate = !invocation.flag('public');
+  if (inFolder(folder, () => existsSync(folder) && readdirSync(folder).length > 0))
+    throw unusable(`${folder} is not empty`);
+  const view = await clientFor(invocation)
+    .call('services.source', { name, withPrivate }, { signal, timeoutMs: 0 })
+    .catch((error: unknown) => {
+      if (!isFault(error, 'RN-MESH-131') && !isFault(error, 'RN-SERVICE-002')) throw error;
+      throw new Fault(error, error.message, { next: `${error.next} --public leaves the private files out.` });
+    });
+  if (view === null)
+    throw new Fault(errors['RN-APP-002'], `the mesh has no files of an app called ${name}`, {
+      next: 'See `robonet app list`. An app from release 0.2 gets them with its next `robonet app up`.',
+    });
+
+  const source = withShellFile(view.source);
+  const place = placeIn(folder, source);
+  const files = Object.entries(source.files).map(([path, file]) => [place(path), file] as const);
+  const names = files.filter(([, file]) => bytesOf(file) !== null).map(([path]) => path);
+  if (invocation.flag('dryRun')) return sayWould(context, ...names.map((path) => printable(`write ${path}`)));
+  inFolder(folder, () => writeFiles(files));
+
+  const { composeFiles = [], envFiles = [], profiles = [], on = [], project = '' } = source;
+  const command = [
+    ...['robonet', 'app', 'up', ...(composeFiles.length > 0 ? composeFiles : ['.']).map(place)],
+    ...['--name', appName(project) === name ? project : name],
+    ...envFiles.flatMap((path) => ['--env-file', place(path)]),
+    ...profiles.flatMap((profile) => ['--profile', profile]),
+    ...on.flatMap((node) => ['--on', node]),
+  ];
+  output.document('app-export', { name, files: names, withheld: view.withheld, command });
+  output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${command.map(shellWord).join(' ')}`));
+  if (view.withheld.length > 0)
+    output.complain(printable(`Left out, because they are private: ${listOf(view.withheld)}.`));
+  for (const [path, file] of files)
+    if (typeof file === 'object' && file.isPartial === true)
+      output.complain(printable(`${path} has only some of its files; \`robonet volume export\` gives all.`));
+  return undefined;
+}
+
+const shellWord = (word: string): string => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
+
+const unusable = (text: string): Fault =>
+  new Fault(errors['RN-APP-003'], text, { next: 'Name a new or empty folder that you can write.' });
+
+function inFolder<Result>(folder: string, work: () => Result): Result {
+  try {
+    return work();
+  } catch (error) {
+    throw unusable(`cannot use ${folder}: ${fileTrouble(error)}`);
+  }
+}
+
+/** Variables from the owner's shell become a further environment file. */
+function withShellFile(source: AppSource): AppSource {
+  const { PWD: _folder, ...variables } = source.variables ?? {};
+  if (Object.keys(variables).length === 0) return source;
+  const named = source.envFiles ?? [];
+  const used = named.length === 0 && '.env' in source.files ? ['.env'] : named;
+  let path = '.env';
+  while (path in source.files) path = `.shell${path}`;
+  return { ...source, envFiles: [...used, path], files: { ...source.files, [path]: editDotenv('', variables) } };
+}
+
+/** A source may have files above its project, so `folder` stands for the closest folder that holds them all. */
+function placeIn(folder: string, source: AppSource): (path: string) => string {
+  const tree = new SourceTree(source);
+  let root = tree.directory;
+  for (const path of Object.keys(source.files)) while (!isWithin(root, tree.absolute(path))) root = dirname(root);
+  return (path) => join(folder, relative(root, tree.absolute(path)));
+}
+
+/** Modes are part of a mount's version, so they are set whatever the umask. Only the user can read the other files. */
+function writeFiles(files: readonly (readonly [string, SourceFile])[]): void {
+  for (const [path, file] of files) {
+    const bytes = bytesOf(file);
+    mkdirSync(bytes === null ? path : dirname(path), { recursive: true });
+    if (bytes !== null) writeFileSync(path, bytes, { mode: 0o600 });
+  }
+  for (const [path, file] of files) if (typeof file === 'object' && file.mode !== undefined) chmodSync(path, file.mode);
+}

@@ -1,0 +1,53 @@
+/** The node's side of edits in writable folders: comparing them for a plan, and merging them before a start. */
+import { SourceTree } from '#agent/lib/compose/source-tree.ts';
+import { ownerFilesOf } from '#agent/lib/services/containers.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { FileComparison } from './contract.ts';
+import { compareFiles, type Hashes, mergeFiles, readManifest, writeManifest } from './owner-files.ts';
+import type { Assignment, Records } from './records.ts';
+import { loadSource, privatePart, publicSource, unsealHere } from './stored-source.ts';
+
+export async function compareHere(
+  platform: Platform,
+  { name, volume, adopt }: { readonly name: string; readonly volume: string; readonly adopt: boolean },
+  hashes: Hashes,
+): Promise<FileComparison> {
+  const path = await (await platform.use('volumes')).folderOf(name, volume);
+  if (adopt && (await readManifest(path)) === undefined) await writeManifest(path, '', hashes);
+  return compareFiles(path, hashes);
+}
+
+/** `paths` are those of the attached volumes. */
+export async function deliverFiles(
+  platform: Platform,
+  records: Records,
+  { name, version, spec }: Assignment,
+  paths: Readonly<Record<string, string>>,
+): Promise<void> {
+  for (const [volume, digest] of ownerFilesOf(spec)) {
+    const path = paths[volume];
+    const reference = records.sourceOf(name, version);
+    if (path === undefined || reference === undefined || (await readManifest(path))?.digest === digest) continue;
+    const stored = await loadSource(platform, reference.digest);
+    const folder = stored.folders[volume];
+    if (folder === undefined) continue;
+    const warn = (why: string): void =>
+      platform.node.record({
+        code: 'SERVICE_FILES_KEPT',
+        severity: 'warning',
+        text: `${name} starts without edits in ${folder}: ${why}`,
+      });
+    const text = await unsealHere(platform, name, stored);
+    if (text === undefined) {
+      warn('this node cannot decrypt them; run `robonet app up` again');
+      continue;
+    }
+    const { source } = await publicSource(platform, stored);
+    const tree = new SourceTree({
+      ...source,
+      files: { ...source.files, ...privatePart.parse(JSON.parse(text)).files },
+    });
+    const kept = await mergeFiles(path, digest, tree.bundle(folder));
+    if (kept.length > 0) warn(`the app has also changed ${kept.slice(0, 5).join(', ')}`);
+  }
+}

@@ -1,0 +1,72 @@
+/** The definition that a Compose source asks for. */
+import { errors } from '#agent/lib/compose/errors.ts';
+import { locate, privateText, readSource, refusal } from '#agent/lib/compose/read-source.ts';
+import { pendingDigest } from '#agent/lib/compose/translation/mounts.ts';
+import { PRIVATE_VALUES } from '#agent/lib/services/containers.ts';
+import type { AppSource } from '#agent/lib/services/source.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Draft } from './draft.ts';
+import { type ExistingVolumes, planFolders } from './folders.ts';
+import { planImages } from './images.ts';
+import { hostsFor, nodesFor } from './placement.ts';
+import { planPrivateValues } from './private-values.ts';
+import { planSource, type Translation } from './store-source.ts';
+
+async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
+  const { volumes } = await acting.api.call('volumes.inventory', {});
+  const names = volumes.filter(({ service }) => service === name).map((volume) => volume.name);
+  return { names, holder: (await acting.use('volumes')).holderOf(name)?.node };
+}
+
+function translate(name: string, source: AppSource, volumes: ExistingVolumes): Translation {
+  const { tree, project, app, findings } = readSource(name, source, volumes.names);
+  if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
+  return { source, tree, project, app };
+}
+
+export async function checkSource(draft: Draft, source: AppSource): Promise<OutputOf<Api['services.check']>> {
+  const { tree, findings } = readSource(draft.name, source, (await volumesOf(draft)).names);
+  return { errors: locate(findings.errors, tree.directory), warnings: locate(findings.warnings, tree.directory) };
+}
+
+/** Stores a source with a definition that was made from it earlier. */
+export async function attachSource(draft: Draft, source: AppSource, { on }: ServiceSpec): Promise<void> {
+  await planSource(draft, translate(draft.name, source, await volumesOf(draft)), hostsFor(draft, on));
+}
+
+export async function composeSpec(draft: Draft, source: AppSource, pull: boolean): Promise<ServiceSpec> {
+  const { name, current } = draft;
+  if (current !== undefined && current.containers === undefined)
+    throw new Fault(errors['RN-APP-001'], `${name} is the name of a service that is not an app`, {
+      next: 'Choose another name with --name.',
+    });
+  const volumes = await volumesOf(draft);
+  const translation = translate(name, source, volumes);
+  const { app } = translation;
+  const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
+  const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
+  const hosts = hostsFor(draft, on);
+
+  const pinned = await planImages(
+    draft,
+    app.spec.containers,
+    pull ? Object.keys(app.spec.containers) : app.alwaysPulled,
+  );
+  const { bundles, isSealed } = await planSource(draft, translation, hosts);
+  const secrets = { ...app.spec.secrets };
+  if (app.privateValues.size > 0) secrets[PRIVATE_VALUES] = await planPrivateValues(draft, privateText(app), hosts);
+  const ownerFiles = await planFolders(draft, translation, volumes, isSealed);
+
+  const digests = new Map(bundles.map((digest, index) => [pendingDigest(index), digest]));
+  const complete = (mount: ContainerMount): ContainerMount => {
+    if (mount.type === 'files') return { ...mount, source: digests.get(mount.source) ?? mount.source };
+    return mount.type === 'volume' ? { ...mount, ownerFiles: ownerFiles.get(mount.source) } : mount;
+  };
+  const containers = Object.entries(pinned).map(
+    ([key, each]) => [key, { ...each, mounts: each.mounts?.map(complete) }] as const,
+  );
+  return { ...app.spec, on, secrets, containers: Object.fromEntries(containers), generation: current?.generation };
+}

@@ -1,0 +1,299 @@
+/** Deployments on real agents. The apps have no replicas, so that no container starts. */
+import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { connect } from '#agent/client/index.ts';
+import { Library } from '#agent/features/deploy/images/library.ts';
+import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+import { Records } from '../records.ts';
+import { loadSource } from '../stored-source.ts';
+
+// Volumes are then plain folders.
+vi.mock('#agent/lib/volumes/support.ts', async (original) => ({
+  ...(await original()),
+  missingSupport: () => 'no btrfs',
+}));
+
+/** `a` is the only voter, and so acts as an admin. `b` is a member without a key. */
+let mesh, a, b, client;
+beforeAll(async () => {
+  mesh = await startAgents(['a', 'b']);
+  [a, b] = mesh.agents;
+  a.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
+  client = connect({ socket: a.client.path, env: { HOME: mesh.folder } });
+  await push('localhost/web:1', 'first');
+  await eventually(() => expect(b.platform('apps').members.find('a').capabilities.skills).toContain(CONTAINERS_SKILL));
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+afterAll(() => mesh.stop());
+
+async function push(image, content) {
+  const put = async (text) => {
+    const bytes = Buffer.from(text);
+    await client.call('images.put-blob', { digest: digestOf(bytes) }, { body: bytes });
+    return { digest: digestOf(bytes), size: bytes.length, mediaType: '' };
+  };
+  const config = await put(JSON.stringify({ os: 'linux', architecture: process.arch }));
+  const { digest } = await put(plainManifest({ config, layers: [await put(content)] }));
+  return client.call('images.tag', { image, digest });
+}
+
+const composeFile = (web = {}) =>
+  JSON.stringify({ services: { web: { image: 'localhost/web:1', ...web } }, 'x-robonet': { replicas: 0 } });
+const compose = (web?, files?) => ({
+  kind: 'compose',
+  source: { files: { 'compose.yaml': composeFile(web), ...files } },
+});
+const viewOf = async (name) => (await client.call('services.list', { name }))[0];
+const filesOf = async (name) => (await client.call('services.source', { name, withPrivate: true })).source.files;
+const reaches = ({ name, id }, ...phases) =>
+  eventually(async () => {
+    const state = await client.call('services.deployment', { name, id });
+    expect(phases, state.error?.message).toContain(state.phase);
+    return state;
+  });
+const deploy = async (name, target) => reaches(await client.call('services.deploy', { name, target }), 'done');
+
+function project(name, files) {
+  const folder = join(mesh.folder, 'projects', name);
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
+  }
+  return folder;
+}
+
+async function run(...words) {
+  const { code, out, err } = await a.robonet(words);
+  expect(code, out + err).toBe(0);
+  return out + err;
+}
+
+/** Pulls wait until the returned function is called. */
+function holdPulls() {
+  const { promise, resolve } = Promise.withResolvers();
+  const original = Reflect.get(Library.prototype, 'pull');
+  vi.spyOn(Library.prototype, 'pull').mockImplementation(async function* (...input) {
+    await promise;
+    yield* original.apply(this, input);
+  });
+  return resolve;
+}
+
+test('a plan is data and stores nothing; an edit and a rollback change definition and source together', async () => {
+  const target = compose({ environment: { KEY: '$KEY' } }, { '.env': '# mine\nKEY=hunter1\n' });
+  const plan = await client.call('services.plan', { name: 'wiki', target });
+  expect(plan.fields).toContainEqual({
+    container: 'web',
+    field: 'environment',
+    key: 'KEY',
+    before: null,
+    after: '(private)',
+  });
+  expect(JSON.stringify(plan)).not.toContain('hunter');
+  expect([await client.call('services.list'), await client.call('secrets.list')]).toEqual([[], []]);
+  expect((await deploy('wiki', target)).version).toBe(plan.version);
+  expect((await client.call('services.plan', { name: 'wiki', target })).lines).toEqual([]);
+
+  await deploy('wiki', { kind: 'edit', variables: { KEY: 'hunter2' } });
+  expect((await filesOf('wiki'))['.env']).toBe('# mine\nKEY=hunter2\n');
+  expect((await deploy('wiki', { kind: 'rollback' })).version).toBe(plan.version);
+  expect(await filesOf('wiki')).toEqual(target.source.files);
+});
+
+test('private files are stored encrypted, and a member without a key gets them in no way', async () => {
+  const name = 'vault';
+  const target = compose({ env_file: 'web.env' }, { '.env': 'UNUSED=hunter1', 'web.env': 'KEY=hunter2' });
+  await deploy(name, { ...target, source: { ...target.source, variables: { OTHER: 'hunter3' } } });
+  const platform = b.platform('services');
+  const records = new Records(platform.store);
+  const { digest } = (await records.deployments.get(name)).value.sources[0];
+  const stored = await eventually(() => loadSource(platform, digest));
+  expect(Object.keys(stored.source.files)).toEqual(['compose.yaml']);
+  expect(JSON.stringify([stored, await b.client.call('services.source', { name })])).not.toContain('hunter');
+
+  await expect(b.client.call('services.source', { name, withPrivate: true })).rejects.toThrow('only an admin');
+  await expect(b.client.call('services.plan', { name, target: { kind: 'edit' } })).rejects.toThrow('only an admin');
+  await expect(
+    Array.fromAsync(platform.streams.open('a', 'services.private-source', { name, digest })),
+  ).rejects.toThrow('only an admin');
+  const query = { name, volume: 'dir.config', adopt: false };
+  await expect(
+    Array.fromAsync(platform.streams.open('a', 'services.compare-files', query, { upload: [[]] })),
+  ).rejects.toThrow('is protected');
+
+  const { spec } = await viewOf(name);
+  await reaches(
+    await b.client.call('services.deploy', {
+      name,
+      target: { kind: 'spec', spec, source: compose({ privileged: true }).source },
+    }),
+    'done',
+  );
+  expect(await filesOf(name)).toEqual(target.source.files);
+});
+
+test("the agent's parser reads neither its node's files nor its environment", async () => {
+  const directory = project('node', { 'node.env': 'A=1', '.env': 'NAME=file' });
+  vi.stubEnv('NAME', 'environment');
+  const source = { ...compose({ env_file: join(directory, 'node.env'), hostname: 'a$NAME' }).source, directory };
+  expect(await client.call('services.check', { name: 'nosy', target: { kind: 'compose', source } })).toMatchObject({
+    errors: [{ file: 'compose.yaml', line: 1, text: expect.stringContaining('there is no such file') }],
+    warnings: [{ text: expect.stringContaining('NAME is not set') }],
+  });
+});
+
+test('a dry run refuses what the deployment refuses', async () => {
+  const spec = { command: ['httpd'], health: '/' };
+  for (const method of ['services.plan', 'services.deploy'])
+    await expect(client.call(method, { name: 'bad', target: { kind: 'spec', spec } })).rejects.toThrow('needs a port');
+});
+
+test('a definition of 60 KiB is deployed, changed with approval and rolled back', async () => {
+  const environment = Object.fromEntries(
+    Array.from({ length: 1_200 }, (_, index) => [`SETTING_NUMBER_${index}`, `https://example.test/path/${index}`]),
+  );
+  const first = await deploy('large', compose({ environment, cap_add: ['NET_ADMIN'] }));
+  await deploy('large', compose({ environment, cap_add: ['NET_ADMIN'], hostname: 'second' }));
+  expect((await deploy('large', { kind: 'rollback' })).version).toBe(first.version);
+  expect((await viewOf('large')).spec.containers.web.environment).toEqual(environment);
+});
+
+test('the leader undoes a failed update; `update` does not retry it, and a rollback goes no further back', async () => {
+  const name = 'notes';
+  const web = { image: 'localhost/notes:1' };
+  await push(web.image, 'good');
+  await deploy(name, compose({ ...web, hostname: 'oldest' }));
+  await deploy(name, compose(web));
+  const good = await viewOf(name);
+  await push(web.image, 'bad');
+  const bad = await deploy(name, { kind: 'update' });
+  const records = new Records(a.platform('services').store);
+  await records.placements.put(name, {
+    ...records.placementOf(name),
+    versions: { [good.version]: good.spec },
+    proven: [good.version],
+    failed: [bad.version],
+  });
+  await reaches(bad, 'undone');
+  const problems = () => JSON.stringify(a.platform('services').problems('services'));
+  expect(problems()).toContain('was undone');
+  await expect(deploy(name, { kind: 'update' })).rejects.toThrow('no newer images');
+  await deploy(name, { kind: 'rollback' });
+  expect((await viewOf(name)).version).toBe(good.version);
+  expect(problems()).not.toContain('was undone');
+});
+
+describe('`app up`', () => {
+  test('deploys an export without a change', async () => {
+    const files = {
+      'compose.yaml': composeFile({ volumes: ['./site:/www:ro'], environment: ['KEY'] }),
+      '.env': 'KEY=hunter1',
+      'site/a/b': 'page',
+    };
+    await run('app', 'up', project('blog', files), '--yes');
+    const copy = join(mesh.folder, 'copy');
+    const { command } = JSON.parse(await run('app', 'export', 'blog', copy, '--json'));
+    for (const [path, text] of Object.entries(files)) expect(readFileSync(join(copy, path), 'utf8')).toBe(text);
+    expect(statSync(join(copy, '.env')).mode & 0o777).toBe(0o600);
+    expect(await run(...command.slice(1), '--dry-run')).toContain('would leave blog unchanged');
+    expect((await a.robonet(['app', 'export', 'blog', copy])).err).toContain('is not empty');
+    expect(await run('app', 'list', 'blog')).toMatch(/blog +stopped/);
+  });
+
+  test.each([
+    ['a link', { volumes: ['./site:/www:ro'] }],
+    ['a writable folder', { volumes: ['../private:/data'] }],
+    ['a label file', { label_file: '../private/key' }],
+  ])('asks before it copies a file from outside the project through %s', async (how, web) => {
+    const name = how.replaceAll(' ', '-');
+    const key = join(project('private', { key: 'A=1' }), 'key');
+    const folder = project(name, { 'compose.yaml': composeFile(web), 'site/index.html': '' });
+    symlinkSync(key, join(folder, 'site/logo.png'));
+    const { err } = await a.robonet(['app', 'up', folder]);
+    expect(err).toContain(`${key} is outside the project`);
+    expect(err).toContain('needs confirmation');
+    expect(await client.call('services.source', { name })).toBeNull();
+  });
+
+  test('fills only new volumes, and changes nothing if the owner and the app have edited one file', async () => {
+    const up = (files) => a.robonet(['app', 'up', project('home', files), '--yes']);
+    const inVolume = async (volume, file) =>
+      join(await (await a.platform('services').use('volumes')).folderOf('home', volume), file);
+    expect(
+      await up({ 'compose.yaml': composeFile({ volumes: ['./config:/c'] }), 'config/settings': 'first' }),
+    ).toMatchObject({ code: 0 });
+    const settings = await inVolume('dir.config', 'settings');
+    expect(readFileSync(settings, 'utf8')).toBe('first');
+    writeFileSync(settings, 'by the app');
+    expect(
+      await up({ 'compose.yaml': composeFile({ volumes: ['./config:/c', './more:/m'] }), 'more/file': 'more' }),
+    ).toMatchObject({ code: 0 });
+    expect(readFileSync(await inVolume('dir.more', 'file'), 'utf8')).toBe('more');
+
+    const { revision } = await viewOf('home');
+    expect((await up({ 'config/settings': 'second' })).err).toMatch(/yours: second\s+the app's: by the app/);
+    expect((await viewOf('home')).revision).toBe(revision);
+    expect(readFileSync(settings, 'utf8')).toBe('by the app');
+  });
+
+  test("refuses, also in a dry run, to fill a protected app's volume for a member without a key", async () => {
+    await deploy('guarded', compose({ cap_add: ['NET_ADMIN'] }));
+    const target = compose({ volumes: ['./data:/d'] }, { 'data/file': '' });
+    await expect(b.client.call('services.plan', { name: 'guarded', target })).rejects.toThrow('guarded is protected');
+  });
+});
+
+describe('a deployment', () => {
+  test('finishes after its client has disconnected, unless it is cancelled', async () => {
+    const release = holdPulls();
+    const connection = new AbortController();
+    await client.call('services.deploy', { name: 'left', target: compose() }, { signal: connection.signal });
+    connection.abort();
+    const cancelled = await client.call('services.deploy', { name: 'cancelled', target: compose() });
+    expect(await client.call('services.cancel', { id: cancelled.id })).toBe(true);
+    const seen = await b.client.call('services.deployment', { name: 'left' });
+    expect(seen.phase).toBe('preparing');
+    release();
+    await reaches(seen, 'done');
+    await reaches(cancelled, 'failed');
+    await expect(viewOf('cancelled')).rejects.toThrow('there is no service');
+  });
+
+  test.each([
+    ['plain', {}],
+    ['approved', { cap_add: ['NET_ADMIN'] }],
+  ])('does not mix with a simultaneous one (%s)', async (name, grant) => {
+    await deploy(name, compose());
+    const release = holdPulls();
+    const targets = ['one', 'two'].map((hostname) => compose({ hostname, ...grant }));
+    const started = await Promise.all(targets.map((target) => client.call('services.deploy', { name, target })));
+    release();
+    const ended = await Promise.all(started.map((each) => reaches(each, 'done', 'failed')));
+    const winner = ended.findIndex(({ phase }) => phase === 'done');
+    expect(ended[1 - winner].phase).toBe('failed');
+    expect((await viewOf(name)).version).toBe(ended[winner].version);
+    expect(await filesOf(name)).toEqual(targets[winner].source.files);
+    expect(await client.call('services.history', { name })).toHaveLength(2);
+  });
+
+  test('changes nothing if its agent ends before the commit, and is completed by the leader after it', async () => {
+    const before = await deploy('early', compose());
+    await eventually(() => b.client.call('services.source', { name: 'early' }));
+    const late = await b.client.call('services.deploy', { name: 'late', target: compose() });
+    await eventually(() => viewOf('late'));
+    holdPulls();
+    const early = await b.client.call('services.deploy', { name: 'early', target: compose({ hostname: 'new' }) });
+    await b.stop();
+    await reaches(late, 'done');
+    await reaches(early, 'failed');
+    expect((await viewOf('early')).version).toBe(before.version);
+    expect(await filesOf('early')).toEqual(compose().source.files);
+    await b.start();
+  });
+});

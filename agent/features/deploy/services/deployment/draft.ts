@@ -1,0 +1,34 @@
+/** What the parts of a plan share while it is made. */
+import type { DeploymentPlan, Effect } from '#agent/lib/services/deployment.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Parts } from '../parts.ts';
+import type { SourceReference } from '../records.ts';
+
+export interface StepContext {
+  readonly signal: AbortSignal;
+  readonly report: (text: string) => void;
+  /** Throws unless the request is approved. */
+  readonly awaitApproval: (request: string) => Promise<void>;
+}
+
+/** Runs before the commit. It can be repeated, and changes nothing that runs. */
+export type Step = (context: StepContext) => Promise<void>;
+
+export interface Draft {
+  readonly parts: Parts;
+  readonly name: string;
+  readonly by: Principal;
+  /** The platform with the rights of `by`. */
+  readonly acting: Platform;
+  readonly signal: AbortSignal;
+  readonly current: ServiceSpec | undefined;
+  readonly effects: Effect[];
+  readonly imports: (DeploymentPlan['imports'][number] & { readonly isRequired: boolean })[];
+  readonly steps: Step[];
+  /** A secret that a step stores, so that no node has it yet. */
+  pendingSecret?: string;
+  /** Undefined keeps the present source, and null is none. A step may set it. */
+  source?: SourceReference | null | undefined;
+}

@@ -1,0 +1,53 @@
+/** What a person must know about a change, besides its fields. */
+import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
+import type { Effect } from '#agent/lib/services/deployment.ts';
+import type { AppSource } from '#agent/lib/services/source.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import { isPrivileged, withdraws } from '#agent/lib/services/versions.ts';
+import type { Draft } from './draft.ts';
+
+export interface PlannedChange {
+  readonly spec: ServiceSpec;
+  readonly isUnchanged: boolean;
+  readonly needsApproval: boolean;
+  /** If the request brings one. */
+  readonly source: AppSource | undefined;
+  /** The public part of the one that it replaces. */
+  readonly earlierSource: AppSource | undefined;
+}
+
+export function effectsOf(draft: Draft, change: PlannedChange): readonly Effect[] {
+  return [...ports(draft, change), ...fallback(draft, change), ...outsideFiles(change), ...grants(draft, change)];
+}
+
+function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {
+  const clauses = isUnchanged ? [] : parts.publisher.effectsOf(name, spec);
+  return clauses.map((text) => ({ kind: 'port', level: 'notice', subject: name, text }));
+}
+
+function fallback({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {
+  if (current === undefined || !isPrivileged(current) || !withdraws(spec, current)) return [];
+  const text =
+    'This takes a grant, a secret or a node away, so the present version cannot return without a new approval.';
+  return [{ kind: 'no-fallback', level: 'notice', subject: name, text }];
+}
+
+/** Asks again for every change, since the project may now do something else with the file. */
+function outsideFiles({ source, earlierSource, isUnchanged }: PlannedChange): readonly Effect[] {
+  return (source?.outside ?? []).map((path) => ({
+    kind: 'outside-file',
+    level: isUnchanged && earlierSource?.outside?.includes(path) !== false ? 'notice' : 'confirm',
+    subject: path,
+    text: `${path} is outside the project, and is copied into the mesh.`,
+  }));
+}
+
+function grants({ name }: Draft, { spec, needsApproval }: PlannedChange): readonly Effect[] {
+  if (!needsApproval) return [];
+  const what = spec.containers === undefined ? `\`${describeProgram(spec)}\` as service ${name}` : name;
+  const text =
+    spec.replicas === 0
+      ? `About to stop ${name}, which is protected.`
+      : `About to run ${what} with ${describePrivileges(spec, name)}.`;
+  return [{ kind: 'grant', level: 'confirm', subject: name, text }];
+}

@@ -1,0 +1,125 @@
+/** Plans what happens to the writable folders beside a Compose file: the first copy, and later edits. */
+import { errors } from '#agent/lib/compose/errors.ts';
+import { ownerFilesOf } from '#agent/lib/services/containers.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import { assert } from '#core/errors/assert.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { FileComparison } from '../contract.ts';
+import { type Hashes, hashesOf } from '../owner-files.ts';
+import type { Draft } from './draft.ts';
+import { slowHash } from './slow-hash.ts';
+import type { Translation } from './store-source.ts';
+
+const LINES_SHOWN = 5;
+const CHARACTERS_SHOWN = 200;
+
+export interface ExistingVolumes {
+  readonly names: readonly string[];
+  readonly holder: string | undefined;
+}
+
+interface Folder {
+  readonly volume: string;
+  /** Such as ./config. */
+  readonly path: string;
+  readonly hashes: Hashes;
+}
+
+/** Returns `ownerFiles` by volume. A volume whose folder is now missing or empty keeps its value. */
+export async function planFolders(
+  draft: Draft,
+  translation: Translation,
+  { names, holder }: ExistingVolumes,
+  canSend: boolean,
+): Promise<ReadonlyMap<string, string>> {
+  const { name, current, effects, acting, parts, by } = draft;
+  const { app, tree } = translation;
+  const digests = new Map(current && ownerFilesOf(current));
+  for (const [volume, seed] of app.seeds) {
+    const path = tree.relative(seed.path).replace(/^(?!\.\.?(?:\/|$))/, './');
+    const hashes = hashesOf(tree.bundle(path));
+    const isPartial = tree.isPartial(path);
+    const exists = holder !== undefined && names.includes(volume);
+    if (!exists) {
+      await acting.api.call('volumes.import', { volume: `${name}/${volume}`, dryRun: true });
+      draft.imports.push({ volume, path, isRequired: isPartial || (!canSend && hashes.size > 0) });
+      effects.push({
+        kind: 'volume-filled',
+        level: 'change',
+        subject: volume,
+        text: `volume ${volume}: fill from ${path}`,
+      });
+    } else if (isPartial) {
+      const text = `Only the small, readable files at the top of ${path} are compared. Send others with \`robonet app cp\`, or replace all with \`robonet volume import ${name}/${volume} ${path}\`.`;
+      effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
+    }
+    if (!canSend || hashes.size === 0) continue;
+
+    const digest = await slowHash(JSON.stringify([...hashes]), `${name}/${volume}`);
+    const isOpen = !parts.permissions.isClosedTo(name, by);
+    const isCompared = exists && isOpen && digest !== digests.get(volume);
+    const isEdited = isCompared ? await planEdits(draft, translation, { volume, path, hashes }, holder) : true;
+    // A running app is not restarted for a folder that brings nothing new.
+    if (isEdited || current?.volumes?.[volume] === undefined) digests.set(volume, digest);
+  }
+  return digests;
+}
+
+/** Returns whether the owner has changed a file. */
+async function planEdits(draft: Draft, translation: Translation, folder: Folder, holder: string): Promise<boolean> {
+  const { name, acting, effects, parts } = draft;
+  const { volume, path, hashes } = folder;
+  const compare = async (adopt: boolean, signal: AbortSignal): Promise<FileComparison> => {
+    const [result] = await Array.fromAsync(
+      acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [[...hashes]] }),
+    );
+    assert(result !== undefined, 'each upload is answered');
+    return result;
+  };
+  const notice = (files: readonly string[], why: string): void => {
+    if (files.length > 0)
+      effects.push({ kind: 'file-kept', level: 'notice', subject: path, text: `In ${path}, ${listOf(files)}: ${why}` });
+  };
+  const { hasManifest, isEdited, sent, conflicts, removed } = await compare(false, draft.signal);
+
+  const isBaseUnknown = !hasManifest && parts.records.deploymentsOf(name).sources.length === 0;
+  if (isBaseUnknown) {
+    notice(
+      [...sent, ...conflicts.map((each) => each.path)],
+      "the app's copy differs and stays, because it is unknown who changed it. Send yours with `robonet app cp`.",
+    );
+    draft.steps.push(async ({ signal }) => {
+      await compare(true, signal);
+    });
+    return false;
+  }
+  if (conflicts.length > 0) throw conflictFault(name, translation, folder, conflicts);
+  for (const file of sent)
+    effects.push({ kind: 'file-sent', level: 'change', subject: `${path}/${file}`, text: `send ${path}/${file}` });
+  notice(removed, "removed here, but the app's copy is not deleted. Delete it with `robonet app exec`.");
+  return isEdited;
+}
+
+function conflictFault(
+  name: string,
+  { tree }: Translation,
+  folder: Folder,
+  conflicts: FileComparison['conflicts'],
+): Fault {
+  const lines = conflicts.flatMap(({ path, text }) => {
+    const own = tree.read(`${folder.path}/${path}`);
+    const isShown = text !== undefined && own.kind === 'text' && !`${text}${own.text}`.includes('\0');
+    const both = isShown ? [...linesOnlyIn('yours', own.text, text), ...linesOnlyIn("the app's", text, own.text)] : [];
+    return [`both you and ${name} have changed ${folder.path}/${path}`, ...both];
+  });
+  return new Fault(errors['RN-APP-001'], lines.join('\n'), {
+    next: `Make both the same with \`robonet app cp ${name} CONTAINER:PATH FILE\`, or the reverse. Then run \`robonet app up\`.`,
+  });
+}
+
+function linesOnlyIn(label: string, text: string, other: string): readonly string[] {
+  const shared = new Set(other.split('\n'));
+  const own = text.split('\n').filter((line) => line !== '' && !shared.has(line));
+  if (own.length === 0) return [`  ${label}: (${text === '' ? 'empty or deleted' : 'no further lines'})`];
+  return own.slice(0, LINES_SHOWN).map((line) => `  ${label}: ${line.slice(0, CHARACTERS_SHOWN)}`);
+}

@@ -1,0 +1,42 @@
+/** Pins images to digests for a plan, and fetches them when it is applied. */
+import { errors } from '#agent/lib/services/errors.ts';
+import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Draft, Step } from './draft.ts';
+
+/** Pins the containers that have no pin. For those in `refreshed`, it asks the registry even if the mesh has the tag. */
+export async function planImages(
+  draft: Draft,
+  containers: Containers,
+  refreshed: readonly string[] = [],
+): Promise<Containers> {
+  const { acting, signal } = draft;
+  const pins = new Map<string, ImagePin>();
+  const pinned: Record<string, ContainerSpec> = { ...containers };
+  for (const [name, container] of Object.entries(containers)) {
+    const { image } = container;
+    if (container.pin !== undefined && !refreshed.includes(name)) continue;
+    if (!pins.has(image)) {
+      const query = { image, refresh: refreshed.some((other) => containers[other]?.image === image) };
+      const pin = await acting.api.call('images.resolve', query, { signal });
+      pins.set(image, pin);
+      draft.steps.push(pull(draft, query, pin));
+    }
+    pinned[name] = { ...container, pin: pins.get(image) };
+  }
+  return pinned;
+}
+
+function pull({ acting }: Draft, query: { image: string; refresh: boolean }, planned: ImagePin): Step {
+  return async ({ signal, report }) => {
+    for await (const { text, pin } of acting.api.stream('images.pull', query, { signal })) {
+      if (pin === undefined) report(text);
+      else if (pin.digest !== planned.digest) throw movedTag(query.image);
+    }
+  };
+}
+
+export const movedTag = (image: string): Fault =>
+  new Fault(errors['RN-SERVICE-002'], `${image} now stands for another image than the planned one`, {
+    next: 'Try again.',
+  });

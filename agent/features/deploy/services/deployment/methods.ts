@@ -1,0 +1,49 @@
+/** The API of deployments. */
+import type { Target } from '#agent/lib/services/deployment.ts';
+import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { ApiContext, ApiHandlers } from '#agent/platform/contract/contract.ts';
+import type { Applied } from '../contract.ts';
+import type { Parts } from '../parts.ts';
+import type { Registry } from '../registry.ts';
+import { loadSource, publicSource, wholeSource } from '../stored-source.ts';
+import type { Jobs } from './jobs.ts';
+import { checkFiles, makePlan } from './planner.ts';
+import { deploymentOf } from './status.ts';
+
+type Method = 'plan' | 'deploy' | 'deployment' | 'cancel' | 'check' | 'source' | 'restart' | 'rollback' | 'scale';
+
+export function deploymentMethods(
+  parts: Parts,
+  registry: Registry,
+  jobs: Jobs,
+): Pick<ApiHandlers, `services.${Method}`> {
+  const { platform, records } = parts;
+  /** For a target that has nothing to prepare. */
+  const commitNow = async (name: string, target: Target, context: ApiContext): Promise<Applied> =>
+    (await makePlan(parts, registry, { name, target }, context)).commit();
+
+  return {
+    'services.plan': async (input, context) => (await makePlan(parts, registry, input, context)).plan,
+    'services.deploy': async (input, context) => jobs.start(await makePlan(parts, registry, input, context)),
+    'services.deployment': ({ name, id }) => deploymentOf(parts, name, id),
+    'services.cancel': ({ id }, { principal }) => jobs.cancel(id, principal),
+    'services.check': (input, context) => checkFiles(parts, input, context),
+    'services.restart': ({ name }, context) => commitNow(name, { kind: 'restart' }, context),
+    'services.rollback': ({ name }, context) => commitNow(name, { kind: 'rollback' }, context),
+    'services.scale': async ({ name, replicas }, { principal }) => {
+      const { value, revision } = (await records.definitions.get(name)) ?? records.find(name);
+      const spec = validate(serviceSpec, { ...value.spec, replicas: Number(replicas) });
+      return registry.apply({ name, spec, ifRevision: revision }, principal);
+    },
+    'services.source': async ({ name, version, withPrivate }, { principal }) => {
+      const reference = records.sourceOf(name, version);
+      if (reference === undefined) return null;
+      if (!withPrivate) return publicSource(platform, await loadSource(platform, reference.digest));
+      const view = await wholeSource(platform, name, reference.digest, principal);
+      const text = `the private files of ${name} were read`;
+      platform.authority.record(principal, { code: 'SERVICE_SOURCE_READ', severity: 'info', text });
+      return view;
+    },
+  };
+}

@@ -1,0 +1,42 @@
+/** Ends committed deployments. It runs on the leader and uses only replicated state, so it survives any node. */
+import { versionOf } from '#agent/lib/services/versions.ts';
+import type { Parts } from '../parts.ts';
+import type { Assignment } from '../records.ts';
+import type { Registry } from '../registry.ts';
+import { listServices } from '../views.ts';
+
+/** The version that an app returns to if its last deployment fails. */
+export function fallbackOf({ records, permissions }: Parts, name: string): Assignment | undefined {
+  const definition = records.definitions.local.get(name)?.value;
+  const { last } = records.deploymentsOf(name);
+  if (definition?.spec.containers === undefined || last?.version !== versionOf(definition.spec)) return undefined;
+  const { proven, versions, authors } = records.placementOf(name);
+  const [version = ''] = proven;
+  const spec = versions[version];
+  if (spec === undefined || version === last.version) return undefined;
+  const fallback = { name, version, spec, author: authors[version] };
+  const mayRun = [fallback, definition].every((each) => permissions.refusal(name, each.spec, each.author, 1) === null);
+  return mayRun ? fallback : undefined;
+}
+
+export async function recordOutcomes(parts: Parts, registry: Registry): Promise<void> {
+  const results = await Promise.allSettled(parts.records.all().map(({ key }) => recordOutcome(parts, registry, key)));
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+}
+
+async function recordOutcome(parts: Parts, registry: Registry, name: string): Promise<void> {
+  const { records } = parts;
+  const entry = records.deployments.local.get(name);
+  const last = entry?.value.last;
+  if (entry === undefined || last === undefined) return;
+  const { failed } = records.placementOf(name);
+  const fallback = failed.includes(last.version) ? fallbackOf(parts, name) : undefined;
+  if (fallback !== undefined) return registry.undo(fallback, last, 'it kept failing');
+  if (last.isComplete) return;
+  const [view] = await listServices(parts, name);
+  if (view?.state !== 'healthy') return;
+  await records.deployments.transact({
+    checks: [{ kind: 'revision', key: name, equals: entry.revision }],
+    writes: [{ kind: 'put', key: name, value: { ...entry.value, last: { ...last, isComplete: true } } }],
+  });
+}

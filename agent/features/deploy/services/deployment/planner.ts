@@ -1,0 +1,124 @@
+/** Makes the plan of a deployment. A dry run and the real command both come through here. */
+import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
+import { type DeploymentPlan, type DeployRequest, deployTarget } from '#agent/lib/services/deployment.ts';
+import { describeFields, fieldDiffs } from '#agent/lib/services/difference.ts';
+import type { AppSource } from '#agent/lib/services/source.ts';
+import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { Applied } from '../contract.ts';
+import type { Parts } from '../parts.ts';
+import { preferredNodes, withoutSecret } from '../rank-nodes.ts';
+import type { Registry } from '../registry.ts';
+import { loadSource } from '../stored-source.ts';
+import type { Draft } from './draft.ts';
+import { effectsOf } from './effects.ts';
+import { sourceOf, wantedSpec } from './targets.ts';
+
+type Input = ParsedInputOf<Api['services.plan']>;
+
+export interface Planned {
+  readonly plan: DeploymentPlan;
+  readonly draft: Draft;
+  /** After the draft's steps. One compare-and-swap, or the request to approve it. */
+  readonly commit: (id?: string) => Promise<Applied>;
+}
+
+export async function makePlan(parts: Parts, registry: Registry, input: Input, context: ApiContext): Promise<Planned> {
+  const { records, nodes } = parts;
+  const { target, ...options } = await requestOf(input, context);
+  const { name } = options;
+  const existing = await records.definitions.get(name);
+  const revision = existing?.revision ?? 0;
+  const draft = { ...emptyDraft(parts, name, context), current: existing?.value.spec };
+  // Through JSON, because older agents refuse a field that they do not know, even an undefined one.
+  const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(await wantedSpec(draft, target))));
+  await parts.volumes.connect(wanted);
+  const { by, current, pendingSecret } = draft;
+  const request = { ...options, kind: target.kind, ifRevision: options.ifRevision ?? revision };
+  const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
+
+  const { spec, change, version } = preview;
+  const needsApproval = preview.needsApproval || pendingSecret !== undefined;
+  const source = target.kind === 'compose' ? target.source : undefined;
+  const earlierSource = source && (await earlierSourceOf(draft));
+  const effects = [
+    ...draft.effects,
+    ...preview.effects,
+    ...effectsOf(draft, { spec, isUnchanged: change === 'unchanged', needsApproval, source, earlierSource }),
+  ];
+  const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec));
+  const lines = [
+    ...describeFields(fields),
+    ...effects.filter(({ level }) => level === 'change').map(({ text }) => text),
+  ];
+  const [on] = preferredNodes(parts, name, withoutSecret(spec, pendingSecret));
+  const plan = {
+    name,
+    change,
+    revision,
+    version,
+    spec: nodes.withNames(spec),
+    fields,
+    effects,
+    lines: lines.length > 0 ? lines : preview.diff,
+    imports: draft.imports.map(({ volume, path }) => ({ volume, path, on })),
+    needsApproval,
+  };
+  return { plan, draft, commit: (id) => registry.apply({ ...request, spec, id, source: draft.source }, by) };
+}
+
+export async function checkFiles(
+  parts: Parts,
+  input: Input,
+  context: ApiContext,
+): Promise<OutputOf<Api['services.check']>> {
+  const { name, target } = await requestOf(input, context);
+  const draft = emptyDraft(parts, name, context);
+  return (await import('./compose.ts')).checkSource(draft, await sourceOf(draft, target));
+}
+
+function emptyDraft(parts: Parts, name: string, { principal: by, signal }: ApiContext): Draft {
+  return {
+    parts,
+    name,
+    by,
+    signal,
+    acting: parts.platform.as(by),
+    current: undefined,
+    effects: [],
+    imports: [],
+    steps: [],
+  };
+}
+
+async function earlierSourceOf({ parts, name }: Draft): Promise<AppSource | undefined> {
+  const reference = parts.records.sourceOf(name);
+  try {
+    return reference && (await loadSource(parts.platform, reference.digest)).source;
+  } catch (error) {
+    // A lost source must not keep the owner from deploying another.
+    if (isFault(error)) return undefined;
+    throw error;
+  }
+}
+
+async function requestOf({ target, ...input }: Input, { body }: ApiContext): Promise<DeployRequest> {
+  if (target !== undefined) return { ...input, target };
+  const pieces: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const piece of body) {
+    bytes += piece.length;
+    if (bytes > APP_LIMITS.sourceBytesMax)
+      throw new Fault('RN-AGENT-008', `the target is larger than ${formatBytes(APP_LIMITS.sourceBytesMax)}`);
+    pieces.push(piece);
+  }
+  try {
+    return { ...input, target: validate(deployTarget, JSON.parse(Buffer.concat(pieces).toString())) };
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new Fault('RN-AGENT-008', 'expected `target`, or a request body with it as JSON');
+  }
+}

@@ -1,0 +1,74 @@
+/** How far a committed deployment has come, judged from its service. Pure. */
+import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
+import type { DeploymentView } from '#agent/lib/services/deployment.ts';
+import { errors } from '#agent/lib/services/errors.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errorReport } from '#core/node/command-line/report.ts';
+import type { ServiceView } from '../contract.ts';
+import type { LastDeployment } from '../records.ts';
+
+export type Rollout = Pick<DeploymentView, 'phase' | 'progress' | 'error' | 'unplaced' | 'failedOn'>;
+type Deployment = Pick<LastDeployment, 'version' | 'undo'> & Partial<LastDeployment>;
+
+export const failed = (fault: Fault): Rollout => ({ phase: 'failed', progress: [], error: errorReport(fault) });
+
+export const superseded = (name: string): Rollout =>
+  failed(
+    new Fault(errors['RN-SERVICE-002'], `another command changed ${name}`, {
+      effect: 'Its definition applies.',
+      next: `Run \`robonet service list ${name}\`.`,
+    }),
+  );
+
+/** `canUndo`: if this version fails, the last healthy one will take its place. */
+export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo: boolean): Rollout {
+  const { version, undo, isComplete } = deployment;
+  const { name, state, stalled, unplaced } = view;
+  if (view.version !== (undo?.version ?? version)) return superseded(name);
+  const updated = view.replicas.filter(
+    (replica) => replica.version === view.version && replica.state !== 'unreachable',
+  );
+  const progress = updated.map(
+    (each) => `${each.node}: ${each.state}${each.detail === null ? '' : `, ${each.detail}`}`,
+  );
+  const failing = updated.find((replica) => replica.state === 'failing');
+  const isHealthy = isComplete === true || state === 'healthy';
+  const unhealthy = (text: string, effect: string = errors['RN-SERVICE-003'].effect): Fault =>
+    new Fault(errors['RN-SERVICE-003'], text, { effect, next: adviceFor(deployment, view, failing?.detail ?? '') });
+
+  if (undo !== undefined) {
+    const cause = `version ${version.slice(0, 7)} of ${name} failed: ${undo.reason}`;
+    const earlier = `Version ${undo.version.slice(0, 7)}`;
+    const failedOn = updated[0]?.node;
+    if (isHealthy)
+      return {
+        ...failed(unhealthy(cause, `The update was undone. ${earlier} runs again.`)),
+        phase: 'undone',
+        failedOn,
+      };
+    if (failing !== undefined)
+      return { ...failed(unhealthy(cause, `${earlier} returned, but fails too: ${failing.detail ?? ''}.`)), failedOn };
+    return { phase: 'undoing', progress: [`Undoing the update: ${undo.reason}`, ...progress], error: null };
+  }
+  if (isHealthy) return { phase: 'done', progress, error: null };
+  if (!canUndo && stalled != null) return failed(unhealthy(`${name} is stalled: ${stalled}`));
+  if (!canUndo && failing !== undefined)
+    return {
+      ...failed(unhealthy(`${name} is failing on ${failing.node}: ${failing.detail ?? ''}`)),
+      failedOn: failing.node,
+    };
+  const waitsForNode = unplaced !== null && updated.every((replica) => replica.state === 'healthy');
+  return { phase: 'rolling-out', progress, error: null, ...(waitsForNode && { unplaced }) };
+}
+
+function adviceFor({ kind, undo }: Deployment, { name, spec, previous }: ServiceView, detail: string): string {
+  const isApp = spec.containers !== undefined && !(MAIN_CONTAINER in spec.containers);
+  const canRollBack = previous !== null && kind !== 'rollback';
+  const otherwise = (command: string): string => (undo === undefined ? `, or run \`robonet ${command}\`.` : '.');
+  if (isApp)
+    return `Read \`robonet app logs ${name}\`. Then correct the file and run \`robonet app up\`${otherwise(`app ${canRollBack ? 'rollback' : 'down'} ${name}`)}`;
+  const hint = detail.endsWith('exited with code 0')
+    ? 'A service must stay in the foreground; for a command that ends, use `robonet run`.'
+    : `Read \`robonet service logs ${name}\`.`;
+  return `${hint} Correct it with \`robonet service update ${name}\`${otherwise(canRollBack ? `service update ${name} --rollback` : `service stop ${name}`)}`;
+}

@@ -1,0 +1,108 @@
+/** The definition that each kind of target asks for. The Compose parser loads only for a source. */
+import { editSource } from '#agent/lib/compose/edit-source.ts';
+import { bundlesOf, imagesOf } from '#agent/lib/services/containers.ts';
+import type { Target } from '#agent/lib/services/deployment.ts';
+import { errors } from '#agent/lib/services/errors.ts';
+import type { AppSource } from '#agent/lib/services/source.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import { rolledBack, versionOf } from '#agent/lib/services/versions.ts';
+import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { wholeSource } from '../stored-source.ts';
+import type { Draft } from './draft.ts';
+import { movedTag, planImages } from './images.ts';
+
+const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
+
+export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceSpec> {
+  const { name, parts } = draft;
+  const present = (): ServiceSpec => draft.current ?? parts.records.find(name).value.spec;
+  switch (target.kind) {
+    case 'compose':
+    case 'edit': {
+      const { composeSpec } = await import('./compose.ts');
+      return composeSpec(draft, await sourceOf(draft, target), target.kind === 'compose' && target.pull === true);
+    }
+    case 'spec': {
+      const { spec, source } = target;
+      if (source !== undefined) await (await import('./compose.ts')).attachSource(draft, source, spec);
+      return { ...spec, containers: spec.containers && (await planImages(draft, spec.containers)) };
+    }
+    case 'update':
+      return updated(draft, present(), target.pins);
+    case 'rollback':
+      return rolledBack(present(), await earlierSpec(draft, target.version));
+    case 'restart':
+      return { ...present(), generation: parts.records.find(name).revision };
+    case 'stop':
+      return { ...present(), replicas: 0 };
+    case 'start': {
+      const specs = [...parts.records.historyOf(name).map(({ spec }) => spec), present()];
+      return { ...present(), replicas: specs.findLast((spec) => spec !== null && spec.replicas > 0)?.replicas ?? 1 };
+    }
+  }
+}
+
+export async function sourceOf({ parts, name, by }: Draft, target: Target): Promise<AppSource> {
+  if (target.kind === 'compose') return target.source;
+  if (target.kind !== 'edit') throw refused(`the target ${target.kind} has no files`, 'Use the kind compose or edit.');
+  const reference = parts.records.sourceOf(name);
+  if (reference === undefined)
+    throw refused(`the mesh has no Compose file of ${name}`, 'Run `robonet app up` in its folder.');
+  const { source } = await wholeSource(parts.platform, name, reference.digest, by);
+  return editSource(source, target.files, target.variables);
+}
+
+async function updated(
+  draft: Draft,
+  spec: ServiceSpec,
+  pins?: Readonly<Record<string, ImagePin>>,
+): Promise<ServiceSpec> {
+  const { name, parts, acting, effects } = draft;
+  if (spec.containers === undefined) throw refused(`${name} has no images`, `Use \`robonet service update ${name}\`.`);
+  const containers = await planImages(draft, spec.containers, Object.keys(pins ?? spec.containers));
+  for (const [container, { digest }] of Object.entries(pins ?? {}))
+    if (containers[container]?.pin?.digest !== digest) throw movedTag(containers[container]?.image ?? container);
+
+  const wanted = { ...spec, containers };
+  // A retry would stop the healthy version at every scheduled update.
+  if (parts.records.placementOf(name).failed.includes(versionOf(wanted)))
+    throw new Fault(errors['RN-SERVICE-003'], `${name} has no newer images than those of the version that failed`, {
+      effect: 'Nothing was changed.',
+      changedNothing: true,
+      next: `Read \`robonet app logs ${name}\`. Then run \`robonet app up\` to correct or retry it.`,
+    });
+  const pushed = (await acting.api.call('images.list', {})).filter(({ isPushed, tags }) => isPushed && tags.length > 0);
+  for (const [image, pin] of new Map(Object.values(spec.containers).map((each) => [each.image, each.pin]))) {
+    if (!pushed.some(({ digest }) => digest === pin?.digest)) continue;
+    const text = `${image} was pushed, so no registry is asked. Push a newer one, or run \`robonet image pull ${image}\`.`;
+    effects.push({ kind: 'pushed-image', level: 'notice', subject: image, text });
+  }
+  return wanted;
+}
+
+async function earlierSpec(draft: Draft, version: string | undefined): Promise<ServiceSpec> {
+  const { name, acting } = draft;
+  const { records } = draft.parts;
+  const entry = records.find(name);
+  const next = `See \`robonet service history ${name}\`.`;
+  const known = [
+    entry.value.spec,
+    entry.value.previous,
+    ...Object.values(records.placementOf(name).versions),
+    ...records.historyOf(name).map(({ spec }) => spec),
+  ];
+  const earlier =
+    version === undefined
+      ? records.rollbackOf(entry)
+      : known.find((spec) => spec !== null && versionOf(spec).startsWith(version));
+  if (earlier == null)
+    throw refused(`${name} has no ${version === undefined ? 'earlier healthy version' : `version ${version}`}`, next);
+  // Images are kept only for the last healthy version.
+  if (version !== undefined && earlier.containers !== undefined) {
+    const missing = await acting.api.call('images.missing', { digests: [...imagesOf(earlier), ...bundlesOf(earlier)] });
+    if (missing.length > 0) throw refused(`the mesh no longer has the images or files of version ${version}`, next);
+  }
+  draft.source = records.sourceOf(name, versionOf(earlier)) ?? null;
+  return earlier;
+}

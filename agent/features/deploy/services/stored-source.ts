@@ -1,0 +1,99 @@
+/** Reads the source that the mesh keeps for a version. Only Compose files and read-only mounts are in plain text. */
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import * as z from 'zod';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
+import { errors } from '#agent/lib/services/errors.ts';
+import { appSource, sourceView, type SourceView } from '#agent/lib/services/source.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+
+const storedSource = sourceView.extend({
+  source: z.object(appSource.shape),
+  /** By path, the read-only mounts. The definition refers to the same bundles. */
+  bundles: z.record(z.string(), digestSchema),
+  /** By volume, the path of its folder. */
+  folders: z.record(z.string(), z.string()),
+  /** `privatePart` as JSON. Null if it is empty, or no node was trusted with it. */
+  sealed: envelope.extend({ ciphertext: z.string() }).nullable(),
+});
+export type StoredSource = z.infer<typeof storedSource>;
+
+export const privatePart = appSource.pick({ files: true, variables: true });
+
+/** No secret has a space in its name, so a forged source cannot make a node decrypt one. */
+export const sealLabel = (name: string): string => `source of ${name}`;
+
+export async function loadSource(platform: Platform, digest: string): Promise<StoredSource> {
+  const [file] = await (await platform.use('images')).files(digest);
+  return validate(storedSource, JSON.parse(Buffer.from(file?.content ?? '', 'base64').toString()));
+}
+
+/** Undefined if this node is not among the readers. */
+export async function unsealHere(
+  platform: Platform,
+  name: string,
+  { sealed }: StoredSource,
+): Promise<string | undefined> {
+  return sealed === null ? undefined : (await platform.use('secrets')).open(sealLabel(name), sealed);
+}
+
+function checkReader(platform: Platform, name: string, by: Principal): void {
+  if (by.kind === 'agent' || platform.authority.actsAsAdmin(by)) return;
+  throw new Fault('RN-MESH-131', `only an admin may use the private files of ${name}`, { next: USE_ADMIN_KEY });
+}
+
+const unreadable = (name: string): Fault =>
+  new Fault(errors['RN-SERVICE-002'], `no reachable node can decrypt the private files of ${name}`, {
+    next: 'Start a node that could run the app when it was deployed, or run `robonet app up` in its folder.',
+  });
+
+/** The private part as JSON. */
+export async function* sendPrivatePart(
+  platform: Platform,
+  name: string,
+  digest: string,
+  by: Principal,
+): AsyncGenerator<Uint8Array> {
+  checkReader(platform, name, by);
+  const text = await unsealHere(platform, name, await loadSource(platform, digest));
+  if (text === undefined) throw unreadable(name);
+  yield Buffer.from(text);
+}
+
+/** With the files of its read-only mounts. */
+export async function publicSource(
+  platform: Platform,
+  { source, withheld, variables, bundles }: StoredSource,
+): Promise<SourceView> {
+  const images = await platform.use('images');
+  const files = { ...source.files };
+  for (const [root, bundle] of Object.entries(bundles))
+    for (const { path, ...file } of await images.files(bundle)) files[join(root, path)] = file;
+  return { source: { ...source, files }, withheld, variables };
+}
+
+export async function wholeSource(
+  platform: Platform,
+  name: string,
+  digest: string,
+  by: Principal,
+): Promise<SourceView> {
+  const stored = await loadSource(platform, digest);
+  const view = await publicSource(platform, stored);
+  const { sealed, withheld } = stored;
+  if (sealed === null && withheld.length === 0) return view;
+  checkReader(platform, name, by);
+  const readers = platform.members.online().filter(({ aid }) => sealed?.readers.some((reader) => reader.aid === aid));
+  const reader = readers.find(({ self }) => self) ?? readers[0];
+  if (reader === undefined) throw unreadable(name);
+  const bytes = reader.self
+    ? sendPrivatePart(platform, name, digest, by)
+    : platform.as(by).streams.open(reader.aid, 'services.private-source', { name, digest });
+  const { files, variables } = validate(privatePart, await json(bytes));
+  return { ...view, withheld: [], source: { ...view.source, variables, files: { ...view.source.files, ...files } } };
+}

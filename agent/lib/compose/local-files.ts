@@ -1,0 +1,107 @@
+/** This computer's files as the parser's host. It keeps what is read, which becomes the app's source. */
+import { existsSync, lstatSync, opendirSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { IMAGE_LIMITS } from '#agent/lib/images/limits.ts';
+import type { SourceFile } from '#agent/lib/services/source.ts';
+import { fileTrouble, readTextFile, type TextFile } from '#core/node/read-text-file.ts';
+import { APP_LIMITS as LIMITS } from './limits.ts';
+import { FieldError } from './parser/field.ts';
+import type { Host } from './parser/sources.ts';
+import { tooLargeToCopy } from './read-source.ts';
+import { isWithin } from './source-tree.ts';
+import type { LocalPath } from './translation/mounts.ts';
+
+/** JSON around a path and its content. */
+const ENTRY_BYTES = 48;
+
+export class LocalFiles implements Host {
+  readonly home: string;
+  /** By absolute path. */
+  readonly files = new Map<string, SourceFile>();
+
+  constructor(home: string) {
+    this.home = home;
+  }
+
+  read(path: string): TextFile {
+    const file = readTextFile(path, LIMITS.fileBytesMax);
+    if (file.kind === 'text') this.files.set(path, file.text);
+    return file;
+  }
+
+  kindOf(path: string): ReturnType<Host['kindOf']> {
+    try {
+      if (!statSync(path).isDirectory()) return 'file';
+      this.files.set(path, { content: null });
+      const folder = opendirSync(path);
+      const isEmpty = folder.readSync() === null;
+      folder.closeSync();
+      return isEmpty ? 'empty folder' : 'folder';
+    } catch (error) {
+      // A folder that this user may not read, such as a database's, must not pass for an empty one.
+      return (error as NodeJS.ErrnoException).code === 'EACCES' ? 'folder' : 'missing';
+    }
+  }
+
+  /** Adds all of a read-only mount. Follows symbolic links, whose targets would be missing on the node. */
+  addCopy({ path: root, at }: LocalPath): void {
+    const pending = [root];
+    let bytes = 0;
+    for (const path of pending) {
+      try {
+        const status = statSync(path);
+        if (!status.isFile() && !status.isDirectory())
+          throw new FieldError(
+            at,
+            `${path} is a socket, pipe or device, and cannot be copied; mount an absolute path on a node`,
+          );
+        bytes += ENTRY_BYTES + path.length - root.length + (status.isFile() ? Math.ceil(status.size / 3) * 4 : 0);
+        if (bytes > IMAGE_LIMITS.bundleBytesMax) throw new FieldError(at, tooLargeToCopy(root));
+        this.files.set(path, {
+          mode: status.mode & 0o777,
+          content: status.isFile() ? readFileSync(path, 'base64') : null,
+        });
+        if (status.isDirectory()) for (const name of readdirSync(path).sort()) pending.push(join(path, name));
+      } catch (error) {
+        throw error instanceof FieldError ? error : new FieldError(at, `cannot read ${path}: ${fileTrouble(error)}`);
+      }
+    }
+  }
+
+  /** Adds the small files of a writable folder, from the top down, where configuration usually is. Follows no link. */
+  addOwnerFiles(root: string, bytesMax: number): void {
+    const pending = [root];
+    let bytesLeft = bytesMax;
+    let isPartial = false;
+    for (const path of pending) {
+      try {
+        const status = path === root ? statSync(path) : lstatSync(path);
+        const mode = status.mode & 0o777;
+        if (status.isDirectory()) {
+          const names = readdirSync(path).filter((name) => name !== '.git');
+          const listed = names.sort().slice(0, LIMITS.ownerFilesMax - pending.length);
+          isPartial ||= listed.length < names.length;
+          pending.push(...listed.map((name) => join(path, name)));
+          this.files.set(path, { mode, content: null });
+        } else if (status.isFile() && status.size <= Math.min(bytesLeft, LIMITS.fileBytesMax)) {
+          bytesLeft -= status.size;
+          this.files.set(path, { mode, content: readFileSync(path, 'base64') });
+        } else isPartial = true;
+      } catch {
+        // The plan says that the folder is partial.
+        isPartial = true;
+      }
+    }
+    this.files.set(root, { content: null, isPartial: isPartial || pending.length === 1 });
+  }
+
+  /** The real paths of what was read outside these files and folders. A partial folder stands for its contents. */
+  outside(named: readonly string[]): readonly string[] {
+    const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);
+    const roots = named.map(real);
+    const read = [...this.files]
+      .filter(([, file]) => typeof file === 'string' || file.content !== null || file.isPartial === true)
+      .map(([path]) => real(path));
+    return [...new Set(read)].filter((path) => !roots.some((root) => isWithin(root, path))).sort();
+  }
+}

@@ -1,0 +1,113 @@
+/** A deployment from a command: shows the plan, asks, uploads folders, and follows the agent. */
+import { resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
+import { confirm } from '#agent/lib/approvals/run-operation.ts';
+import { archiveOf, withProgress } from '#agent/lib/volumes/archive.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { describePrivileges } from './containers.ts';
+import type { DeploymentPlan, DeployRequest, Effect } from './deployment.ts';
+import { followDeployment, reportRollout, viewOf } from './rollout-progress.ts';
+import type { ServiceView } from './view.ts';
+import { reportVolumes } from './volume-options.ts';
+
+export interface CommandRequest extends DeployRequest {
+  /** The project's folder, if the source was read on this computer. */
+  readonly folder?: string | undefined;
+}
+
+/** A source may be larger than an input. */
+function callOf(
+  { target, folder: _folder, ...input }: CommandRequest,
+  signal: AbortSignal,
+): [Omit<DeployRequest, 'target'> | DeployRequest, ClientOptions] {
+  return 'source' in target
+    ? [input, { signal, body: Readable.from([Buffer.from(JSON.stringify(target))]) }]
+    : [
+        { ...input, target },
+        { signal, timeoutMs: 0 },
+      ];
+}
+
+export function planDeployment(
+  client: AgentClient,
+  request: CommandRequest,
+  { signal }: VerbContext,
+): Promise<DeploymentPlan> {
+  return client.call('services.plan', ...callOf(request, signal));
+}
+
+export const textsOf = ({ effects }: DeploymentPlan, level: Effect['level']): string[] =>
+  effects.filter((effect) => effect.level === level).map(({ text }) => printable(text));
+
+export async function applyPlan(
+  client: AgentClient,
+  request: CommandRequest,
+  plan: DeploymentPlan,
+  context: VerbContext,
+  isDetached = false,
+): Promise<ServiceView> {
+  const { output, signal } = context;
+  const { name, folder } = request;
+  if (folder !== undefined) {
+    for (const { volume, path, on } of plan.imports) {
+      output.note(printable(`Copying ${path} into the volume ${volume}.`));
+      const body = withProgress(archiveOf(resolve(folder, path)), context, { bytes: 0 });
+      await client.call('volumes.import', { volume: `${name}/${volume}`, on }, { signal, body });
+    }
+  }
+  const started = await client.call('services.deploy', ...callOf({ ...request, ifRevision: plan.revision }, signal));
+  await followDeployment(client, started, context, isDetached);
+  return viewOf(client, name, context);
+}
+
+/** Asks if the plan needs it, applies it and reports. The command has `--yes` and `--detach`. */
+export async function confirmAndApply(
+  client: AgentClient,
+  request: CommandRequest,
+  plan: DeploymentPlan,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<{ readonly view: ServiceView; readonly exit: number }> {
+  const questions = textsOf(plan, 'confirm');
+  for (const text of textsOf(plan, 'notice')) context.output.note(text);
+  for (const text of questions) context.output.complain(text);
+  if (questions.length > 0 && !invocation.flag('yes')) await confirm(context.signal);
+  const isDetached = invocation.flag('detach');
+  const view = await applyPlan(client, request, plan, context, isDetached);
+  if (view.spec.volumes !== undefined && view.spec.replicas > 0) await reportVolumes(client, view.name, context);
+  return { view, exit: reportRollout(view, view.version, context, isDetached && plan.lines.length > 0) };
+}
+
+/** What a dry run says besides the changes. */
+export const remarksOf = ({ effects }: DeploymentPlan): string[] =>
+  effects.filter(({ level, kind }) => level !== 'change' && kind !== 'grant').map(({ text }) => printable(text));
+
+/** The whole of a command that changes an app. It also has `--dry-run` and `--reason`. */
+export async function runDeployment(
+  client: AgentClient,
+  given: CommandRequest,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number | undefined> {
+  const { output } = context;
+  const request = { reason: invocation.text('reason'), ...given };
+  const plan = await planDeployment(client, request, context);
+  const { name, needsApproval, spec } = plan;
+  const lines = plan.lines.map(printable);
+  output.line(...lines);
+  if (invocation.flag('dryRun')) {
+    const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
+    const verb = ['stop', 'start'].includes(given.target.kind) ? given.target.kind : 'deploy';
+    const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : `${verb} ${name}${condition}`;
+    output.line(...remarksOf(plan), printable(`would ${what}`));
+    output.document('dry-run', { would: [what, ...lines, ...(lines.length === 0 ? [] : remarksOf(plan))] });
+    return undefined;
+  }
+  if (lines.length === 0) output.line(`${name} is up to date.`);
+  const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);
+  output.document('app-status', view);
+  return exit;
+}

@@ -1,0 +1,130 @@
+/** The input, plan and progress of a deployment (docs/internals/deployments.md). */
+import * as z from 'zod';
+import type { Immutable } from '#agent/platform/contract/contract.ts';
+import { approvalReason } from '#agent/platform/contract/inputs.ts';
+import { containerName, imagePin } from '#agent/platform/workloads/container-spec.ts';
+import { appSource } from './source.ts';
+import { serviceName, serviceSpec, text } from './spec.ts';
+
+export const versionPrefix = z.string().regex(/^[\da-f]{4,32}$/, { error: 'expected a version such as 1c91ab0' });
+
+export const deployTarget = z.discriminatedUnion('kind', [
+  z.strictObject({
+    kind: z.literal('compose'),
+    source: appSource,
+    pull: z.boolean().optional().describe('ask the registries for newer images'),
+  }),
+  z
+    .strictObject({
+      kind: z.literal('edit'),
+      files: z.record(text.min(1), z.string().nullable()).optional(),
+      variables: z.record(z.string().regex(/^[\w.-]+$/), text.nullable()).optional(),
+    })
+    .describe('the stored source with these changes; null removes an entry'),
+  z.strictObject({
+    kind: z.literal('spec'),
+    spec: serviceSpec,
+    source: appSource.optional().describe('stored with it'),
+  }),
+  z.strictObject({
+    kind: z.literal('update'),
+    pins: z
+      .record(containerName, imagePin)
+      .optional()
+      .describe('only these containers; default: what all tags mean now'),
+  }),
+  z.strictObject({
+    kind: z.literal('rollback'),
+    version: versionPrefix.optional().describe('default: the last healthy one'),
+  }),
+  z.strictObject({ kind: z.enum(['restart', 'stop', 'start']) }),
+]);
+export type Target = Immutable<z.infer<typeof deployTarget>>;
+
+export const deployRequest = z.strictObject({
+  name: serviceName,
+  target: deployTarget.optional().describe('required; above 1 MiB, send it as JSON in the request body'),
+  ifRevision: z.int().min(0).optional().describe("the plan's `revision`; refuses if the service has changed since"),
+  restore: z.string().max(100).optional().describe('a snapshot that the volumes return to'),
+  reason: approvalReason.optional(),
+  skipPlacement: z.boolean().optional().describe('accept it even if no node can run it now'),
+  adopt: z.boolean().optional().describe('become its author, even if nothing else changes'),
+});
+export type DeployRequest = Readonly<Omit<z.infer<typeof deployRequest>, 'target'>> & { readonly target: Target };
+
+const fieldDiff = z.object({
+  container: z.string().optional(),
+  field: z.string().describe('of the definition, or of that container'),
+  key: z.string().optional().describe("a variable's name or a mount's target"),
+  before: z.string().nullable().describe('as shown to a person; null if absent'),
+  after: z.string().nullable(),
+});
+export type FieldDiff = z.infer<typeof fieldDiff>;
+
+const effect = z.object({
+  kind: z.enum([
+    'author',
+    'file-kept',
+    'file-sent',
+    'grant',
+    'host-path',
+    'no-fallback',
+    'outside-file',
+    'port',
+    'private-values',
+    'pushed-image',
+    'restart',
+    'restore',
+    'retry',
+    'source',
+    'volume-filled',
+  ]),
+  level: z
+    .enum(['change', 'notice', 'confirm'])
+    .describe('a `change` is also in `lines`; ask the user before deploying with `confirm`'),
+  subject: z.string(),
+  text: z.string(),
+});
+export type Effect = z.infer<typeof effect>;
+
+export const deploymentPlan = z.object({
+  name: serviceName,
+  change: z.enum(['created', 'updated', 'unchanged']).describe('of the definition'),
+  revision: z.int().describe('of the present definition, or 0'),
+  version: z.string(),
+  spec: serviceSpec,
+  fields: z.array(fieldDiff),
+  effects: z.array(effect),
+  lines: z.array(z.string()).describe('the changes as text; empty if there are none'),
+  imports: z
+    .array(z.object({ volume: z.string(), path: z.string(), on: z.string().optional() }))
+    .describe('folders that fill new volumes; `volumes.import` keeps their owners, and a partial one needs it'),
+  needsApproval: z.boolean(),
+});
+export type DeploymentPlan = Immutable<z.infer<typeof deploymentPlan>>;
+
+export const deploymentView = z.object({
+  id: z.string(),
+  name: serviceName,
+  version: z.string(),
+  startedAt: z.number(),
+  phase: z
+    .enum(['preparing', 'approval', 'rolling-out', 'undoing', 'done', 'failed', 'undone'])
+    .describe('the service is unchanged during the first two; the last three end the deployment'),
+  progress: z.array(z.string()).describe('what is happening now'),
+  request: z.string().nullable().describe('the approval that it waits for'),
+  unplaced: z.string().optional().describe('why it waits for a node'),
+  failedOn: z.string().optional().describe('the node whose log may show the cause'),
+  error: z
+    .object({
+      code: z.string(),
+      message: z.string(),
+      effect: z.string(),
+      changedNothing: z.boolean(),
+      next: z.string(),
+      retry: z.string(),
+      exit: z.int(),
+    })
+    .nullable(),
+});
+export type DeploymentView = z.infer<typeof deploymentView>;

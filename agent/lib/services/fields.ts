@@ -1,0 +1,103 @@
+/**
+ * The options of a service that each set one field of its definition. The flag, `--unset`, the keys of apply files and
+ * of x-robonet, and the label in a plan all derive from this table. Every command loads it, so it imports no schema.
+ */
+import type { OptionSpec } from '#core/node/command-line/verb.ts';
+import { formatLimit, parseDuration } from '#core/terminal/duration.ts';
+import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
+import { formatBytes, parseBytes } from '#core/terminal/size.ts';
+import type { ServiceSpec } from './spec.ts';
+
+interface ValueKind {
+  /** Absent for text. */
+  readonly parse?: (text: string) => Parsed<number>;
+  readonly format?: (value: number) => string;
+}
+
+const parseWhole = (text: string): Parsed<number> =>
+  /^\d{1,9}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a whole number`);
+
+type KindName = 'number' | 'duration' | 'size' | 'path' | 'command';
+
+export const VALUE_KINDS: Readonly<Record<KindName, ValueKind>> = {
+  number: { parse: parseWhole },
+  duration: { parse: parseDuration, format: formatLimit },
+  size: { parse: parseBytes, format: formatBytes },
+  path: {},
+  command: {},
+};
+
+export interface ServiceField {
+  readonly field: keyof ServiceSpec;
+  /** The flag without its dashes. */
+  readonly name: string;
+  readonly kind: KindName;
+  readonly help: string;
+  /** Completes "expected …" for a file. */
+  readonly expected: string;
+  /** x-robonet has it too, since Compose has no key for it. */
+  readonly isForApps?: true;
+}
+
+export const SERVICE_FIELDS: readonly ServiceField[] = [
+  {
+    field: 'replicas',
+    name: 'replicas',
+    kind: 'number',
+    help: 'how many nodes run it (a new service: 1)',
+    expected: 'a whole number',
+    isForApps: true,
+  },
+  {
+    field: 'health',
+    name: 'health',
+    kind: 'path',
+    help: 'check that this HTTP path on --port returns 2xx or 3xx',
+    expected: 'an HTTP path such as /healthz',
+  },
+  {
+    field: 'healthCommand',
+    name: 'health-cmd',
+    kind: 'command',
+    help: "check that this shell command exits with 0, as the service's user",
+    expected: 'a shell command, or a list of the program and its arguments',
+  },
+  {
+    field: 'startPeriodMs',
+    name: 'start-period',
+    kind: 'duration',
+    help: 'time to pass the first health check (a new service: 2m)',
+    expected: 'a duration from 1s to 1h',
+    isForApps: true,
+  },
+  {
+    field: 'stopTimeoutMs',
+    name: 'stop-timeout',
+    kind: 'duration',
+    help: 'time between SIGTERM and SIGKILL (a new service: 10s)',
+    expected: 'a duration from 1s to 10m',
+  },
+  {
+    field: 'memoryBytes',
+    name: 'memory',
+    kind: 'size',
+    help: "memory limit (default: half of the node's memory for a program, none for a container)",
+    expected: 'a size of at least 4M, such as 256M',
+  },
+];
+
+export const fileKeyOf = ({ name }: ServiceField): string => name.replaceAll('-', '_');
+
+export const shellWords = (given: string | readonly string[]): readonly string[] =>
+  typeof given === 'string' ? ['sh', '-c', given] : given;
+
+export const fieldOptions: readonly OptionSpec[] = SERVICE_FIELDS.map(({ name, kind, help }) => {
+  const { parse } = VALUE_KINDS[kind];
+  return { flags: `--${name} <${kind}>`, text: help, ...(parse && { parse }) };
+});
+
+/** The fields for which `read` has a value. The definition's schema checks them later. */
+export function readFields(read: (field: ServiceField) => unknown): Partial<ServiceSpec> {
+  const entries = SERVICE_FIELDS.map((each) => [each.field, read(each)] as const);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+}

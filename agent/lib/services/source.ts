@@ -1,0 +1,43 @@
+/** The source of an app: everything that the Compose parser may read. */
+import * as z from 'zod';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { text } from './spec.ts';
+
+const path = text.min(1).max(4_096);
+const paths = z.array(path).readonly();
+
+export const sourceFile = z.union([
+  z.string().describe('a text file'),
+  z.strictObject({
+    content: z.base64().nullable().describe('null for a folder'),
+    mode: z.int().min(0).max(0o777).optional(),
+    isPartial: z.boolean().optional().describe('the folder holds more than the source lists'),
+  }),
+]);
+export type SourceFile = Readonly<z.infer<typeof sourceFile>>;
+
+export const appSource = z.strictObject({
+  files: z.record(path, sourceFile).describe('by path relative to `directory`, such as compose.yaml and .env'),
+  variables: z.record(z.string(), text).optional().describe("as from the user's shell; they override .env"),
+  composeFiles: paths.optional().describe('default: compose.yaml and its override file'),
+  envFiles: paths.optional().describe('default: .env'),
+  profiles: z.array(z.string()).readonly().optional(),
+  project: z.string().max(100).optional().describe("Compose's spelling of the app's name"),
+  on: z.array(nodeReference).readonly().optional().describe('replaces `on` under x-robonet'),
+  host: z.string().max(255).optional().describe('the computer that the files come from'),
+  directory: path.startsWith('/').optional().describe('their folder there'),
+  home: path.optional().describe('what ~ stands for'),
+  outside: paths.optional().describe('what was read from outside the project'),
+});
+export type AppSource = Readonly<z.infer<typeof appSource>>;
+
+export const sourceView = z.object({
+  source: appSource,
+  withheld: paths.describe('the private files, and variables as $NAME, that `source` lacks'),
+  variables: z.array(z.string()).readonly().describe('the names of those that the Compose files use'),
+});
+export type SourceView = z.infer<typeof sourceView>;
+
+export const fileProblems = z
+  .array(z.object({ file: z.string(), line: z.int(), column: z.int(), text: z.string() }))
+  .readonly();
