@@ -42,7 +42,7 @@ const lan = useLan(
   async () => {
     const client = lan.host('client');
     acme = acmeServers({ address: client.address, lifetimeSeconds: LIFETIME_SECONDS });
-    servers = acme.commands.map((argv) => client.startOnNetwork(argv));
+    servers = acme.commands.map((argv) => client.startOnNetwork(argv, { timeoutMs: 3_600_000 }));
     for (const host of ['a', 'client']) await lan.host(host).writeFile('/root/acme.pem', acme.ca);
     await found(lan.host('a'));
     await join('b');
@@ -153,6 +153,7 @@ test(
         `renewal ${round}`,
       ).toEqual([]);
       await victim?.powerOn();
+      process.stderr.write(`renewal ${round + 1}: ${victim?.name ?? 'no node'} lost power\n`);
     }
     await waitForMembers(lan.host('c'), ['a', 'b', 'c']);
   },

@@ -19,6 +19,8 @@ export function viewHttps(platform: Platform, directory: Directory, gateway: Gat
   const [address] = directory.addressesWith('local');
   const held = keys.get('domain');
   const records = currentRecords(directory, gateway);
+  const onlineCount = keys.renewers().filter(({ node }) => directory.isOnline(node)).length;
+  const waiting = records.length < Math.max(1, onlineCount) ? 'waiting for a renewing node' : null;
   const eligible = platform.members.online().filter(({ access }) => access?.rights.work === true && access.rights.host);
   const awake = eligible.filter(({ capabilities }) => capabilities?.sleeps !== true);
   return {
@@ -39,8 +41,7 @@ export function viewHttps(platform: Platform, directory: Directory, gateway: Gat
             isIssued: held?.order === orderOf(domain.value),
             expiresAt: held?.certificate.validToDate.getTime() ?? null,
             renewers: keys.renewers().map(({ node }) => networks.nameOf(node)),
-            step:
-              records.length === 0 ? 'waiting for a renewing node' : (records.find(({ step }) => step)?.step ?? null),
+            step: records.find(({ step }) => step)?.step ?? waiting,
             failure: records.find(({ failure }) => failure)?.failure?.text ?? null,
             addresses: directory.addressesWith('domain'),
             recordFailure: records.find(({ recordFailure }) => recordFailure)?.recordFailure ?? null,

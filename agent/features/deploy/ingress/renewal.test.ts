@@ -5,12 +5,13 @@ import { json } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
+import { freePort } from '#test/kit/sshd.ts';
 import { listen } from '#test/kit/web-server.ts';
 import { audienceOf, orderOf } from './https-records.ts';
 import { backoffMs, chooseRenewer, lifetimeOf } from './renewal-policy.ts';
 import { Renewal } from './renewal.ts';
 
-async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience } = {}) {
+async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience, areSettingsNew = false } = {}) {
   const root = constrainedAuthority(['localhost']);
   const pair = issueCertificate(root.cert + root.key, ['localhost'], Date.now());
   const certificate = new X509Certificate(pair.cert);
@@ -39,10 +40,12 @@ async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience } = 
   const settings = {
     domain: 'home.test',
     provider: 'script',
+    resolver: `127.0.0.1:${await freePort()}`,
     directory: base,
     directoryCa: root.cert,
     record: 'manual',
   };
+  const held = { certificate, order: orderOf(settings) };
   const renewal = new Renewal(
     {
       clock: { mono: () => state.now - 1e12, wall: () => state.now + skewMs },
@@ -53,10 +56,10 @@ async function renewalAt(share, { skewMs = 0, suggestsNow = false, audience } = 
     },
     { domain: { revision: 1, value: settings }, isOnline: () => true, addressesWith: () => [] },
     {
-      renewals: { local: new Map() },
+      renewals: { local: new Map([['a/renewal', { value: { revision: areSettingsNew ? 0 : 1 } }]]) },
       renewers: () => [{ node: 'a' }],
       fetch: () => undefined,
-      get: () => ({ certificate, order: orderOf(settings) }),
+      get: () => held,
     },
     { read: () => JSON.stringify({ audience: audience ?? audienceOf(settings), token: '', accountKey: root.key }) },
   );
@@ -70,6 +73,8 @@ test.each([
   [0.1, { suggestsNow: true }, 1],
   [0.1, { skewMs: 3_000 * DAY }, 0],
   [0.61, { skewMs: -400 * DAY }, 1],
+  // The DNS server is off, so the trial of the token fails.
+  [0.1, { areSettingsNew: true }, 1],
   [0.61, { audience: 'cloudflare ' }, 0],
 ])('after %d of the lifetime and with %j, it orders %d certificates', async (share, options, count) => {
   expect((await renewalAt(share, options)).state.orders).toHaveLength(count);

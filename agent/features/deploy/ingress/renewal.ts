@@ -13,7 +13,7 @@ import { cloudflare, duckdns, porkbun } from './acme/web-providers.ts';
 import { awaitText, findZone, targetsOf, type Zone } from './acme/zone.ts';
 import type { Directory } from './directory.ts';
 import { audienceOf, dnsSecret, type DomainSettings, orderOf, type RenewalRecord } from './https-records.ts';
-import type { MeshKeys } from './mesh-keys.ts';
+import type { HeldKey, MeshKeys } from './mesh-keys.ts';
 import { backoffMs, chooseRenewer, isBackingOff, isDue, lifetimeOf } from './renewal-policy.ts';
 
 const PROVIDERS = { cloudflare, porkbun, duckdns, rfc2136, script } as const;
@@ -37,6 +37,10 @@ export class Renewal {
   #check: { readonly fingerprint: string; nextAt: number; suggestedAt?: number | undefined } | undefined;
   /** What this node has written since it was chosen. `nextAt` is monotonic. */
   #written: { readonly addresses?: string; readonly nextAt: number } = { nextAt: 0 };
+  /** New settings are tried at once, so that a wrong token does not show only at the next renewal. */
+  #isTokenTried = true;
+  /** The certificate that was in use when that trial failed. It is renewed, which reports the cause and retries. */
+  #heldAtRefusal: HeldKey | undefined;
 
   constructor(platform: Platform, directory: Directory, keys: MeshKeys, secrets: Secrets) {
     this.#platform = platform;
@@ -64,6 +68,8 @@ export class Renewal {
     if (revision !== this.#record.revision) {
       this.#record = { revision, step: 'starting', addresses: this.#record.addresses };
       this.#current = new AbortController();
+      this.#isTokenTried = this.#keys.get('domain')?.order !== orderOf(settings);
+      this.#heldAtRefusal = undefined;
       this.#written = { nextAt: 0 };
     }
     const self = this.#platform.members.self().aid;
@@ -74,6 +80,7 @@ export class Renewal {
     const isChosen = chooseRenewer(renewers.filter(({ node }) => this.#directory.isOnline(node))) === self;
     const failures = renewers.flatMap(({ failure }) => failure ?? []);
     try {
+      if (isChosen && !this.#isTokenTried) await this.#tryToken(settings);
       if (!(await this.#needsCertificate(settings))) this.#record.failure = undefined;
       else if (isChosen && !failures.some((failure) => isBackingOff(failure, this.#now())))
         await this.#renew(
@@ -103,11 +110,23 @@ export class Renewal {
     return this.#clockOffset === undefined ? clock.wall() : clock.mono() + this.#clockOffset;
   }
 
+  async #tryToken(settings: DomainSettings): Promise<void> {
+    const name = `_acme-challenge.${settings.domain}`;
+    this.#isTokenTried = true;
+    try {
+      const { provider } = await this.#dns(settings);
+      await provider.addText(name, 'robonet-check');
+      await provider.removeText(name, 'robonet-check');
+    } catch {
+      this.#heldAtRefusal = this.#keys.get('domain');
+    }
+  }
+
   async #needsCertificate(settings: DomainSettings): Promise<boolean> {
     // Another node may have renewed it.
     await this.#keys.fetch();
     const held = this.#keys.get('domain');
-    if (held?.order !== orderOf(settings)) return true;
+    if (held?.order !== orderOf(settings) || held === this.#heldAtRefusal) return true;
     const suggestedAt = await this.#suggestionFor(held.certificate, settings);
     // With such a clock the expiry is unknown. The attempt fails as the check did, and reports it.
     const isClockBehind =

@@ -22,7 +22,7 @@ function cloudflareMock(zone, { method, url, headers }, body) {
   if (headers.authorization !== 'Bearer right')
     return { success: false, errors: [{ code: 9109, message: 'Invalid key' }] };
   if (url === '/zones?name=example.test') return { success: true, result: [{ id: 'z' }] };
-  const [, id, name] = /^\/zones\/z\/dns_records(?:\/(\w+)|\?name=(.+))?$/.exec(url);
+  const [, id, name] = /^\/zones\/z\/dns_records(?:\/(\w+)|\?name\.exact=(.+))?$/.exec(url);
   if (method === 'GET') return { success: true, result: zone.records.filter((each) => each.name === name) };
   return { success: method === 'POST' ? body.proxied === false && zone.add(body) : zone.remove(id) };
 }

@@ -62,7 +62,7 @@ export async function cloudflare({
     throw new Error(`Cloudflare shows this token no zone ${zone}; give it Zone Read and DNS Edit for that zone`);
   const path = `/zones/${found.id}/dns_records`;
   return providerOf({
-    list: async (name) => records.parse(await call('GET', `${path}?name=${name}`)),
+    list: async (name) => records.parse(await call('GET', `${path}?name.exact=${name}`)),
     create: (name, type, content) =>
       call('POST', path, {
         name,
