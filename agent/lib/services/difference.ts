@@ -135,6 +135,7 @@ function mountText(mount: ContainerMount): string {
       ? `copied files (${shortDigest(mount.source)})`
       : `${mount.type === 'host' ? 'host path' : 'volume'} ${mount.source}`;
   const details = [
+    mount.type === 'volume' && mount.subpath !== undefined && `folder ${mount.subpath}`,
     mount.type === 'volume' && mount.ownerFiles !== undefined && `your files (${mount.ownerFiles})`,
     mount.type === 'host' && mount.propagation,
     mount.readOnly === true && 'read-only',

@@ -195,7 +195,7 @@ export class ContainerDriver
   ): Spawned {
     const name = this.#find(service, container);
     if (options.oneOff === true) return this.#runOnce(service, name, command, options);
-    if (command.length === 0) throw new Error('give a command');
+    if (command.length === 0 && options.archive === undefined) throw new Error('give a command');
     return spawnConfined(execInContainer(podmanName(service, name), command, options), true);
   }
 

@@ -12,12 +12,17 @@ export const file = (path: string, content: string, mode = 0o600): BundledFile =
   mode,
   content: Buffer.from(content).toString('base64'),
 });
+/** Holds bind mounts of volumes' folders, so nothing may delete it recursively. */
+const SUBPATHS = '/run/robonet-subpaths';
+
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 
 /**
  * `fill VOLUME IMAGE FOLDER` fills an empty volume with the image's folder, as Docker does. An image's links lead nowhere outside it.
  * `give VOLUME IMAGE USER` hands a new volume to the container's user, who under Docker would have been given a folder with mkdir and chown.
  * `host_path PATH` creates a missing folder, as Docker does, but not in the place of a disk that is not mounted.
+ * `hold_folder MOUNTPOINT VOLUME NAME…` binds a folder of a volume. Another container could replace it with a link
+ * before Podman resolves its path, so this binds the working directory after checking where that is.
  */
 export const MOUNT_FUNCTIONS = `is_empty() { [ -z "$(ls -A "$1")" ]; }
 is_new() { is_empty "$1" && [ "$(stat -c %u "$1")" = 0 ]; }
@@ -41,6 +46,17 @@ give() {
   esac
   [ -z "$user" ] || chown -hR -- "$user" "$1"
 }
+release_folder() { umount -l "$1" 2>/dev/null || true; rmdir "$1" 2>/dev/null || true; }
+hold_folder() (
+  point=$1; release_folder "$point"; install -d -m 700 ${SUBPATHS} "$point"
+  cd -P "$2"; shift 2
+  for part; do
+    expected=$PWD/$part
+    [ -e "./$part" ] || [ -L "./$part" ] || { mkdir -m 755 "./$part"; chown -h --reference=. "./$part"; }
+    cd -P "./$part" && [ "$PWD" = "$expected" ] || refuse "$part in its volume is not a plain folder"
+  done
+  mount --no-canonicalize --bind /proc/self/cwd "$point"
+)
 host_path() {
   ls -d "$1/." >/dev/null 2>&1 || true
   part=$(realpath -m "$1")
@@ -68,6 +84,8 @@ interface Mounted {
   readonly option: string;
   /** Shell commands that prepare the source. */
   readonly steps: readonly string[];
+  /** Runs when the container has exited. */
+  readonly cleanUp?: string;
   readonly files?: readonly BundledFile[];
 }
 
@@ -91,10 +109,13 @@ export function mountsOf(
     switch (mount.type) {
       case 'volume': {
         const given = new Map(Object.entries(service.volumes?.paths ?? {})).get(mount.source);
-        const source = given ?? join(CONTAINER_DATA, service.name, mount.source);
+        const volume = given ?? join(CONTAINER_DATA, service.name, mount.source);
+        const { subpath } = mount;
+        const source = subpath === undefined ? volume : join(SUBPATHS, `${service.name}.${name}.${String(index)}`);
         const path = quoted([source]);
         const steps = [
-          ...(given === undefined ? [`mkdir -p ${path}`] : []),
+          ...(given === undefined ? [`mkdir -p ${quoted([volume])}`] : []),
+          ...(subpath === undefined ? [] : [`hold_folder ${quoted([source, volume, ...subpath.split('/')])}`]),
           `if is_new ${path}; then was_new=true; else was_new=false; fi`,
           ...(mount.files === undefined
             ? []
@@ -104,7 +125,11 @@ export function mountsOf(
             ? []
             : [`if $was_new; then give ${quoted([source, localImage(image.digest), user])}; fi`]),
         ];
-        return { option: bind(source, 'nosuid', 'nodev'), steps };
+        return {
+          option: bind(source, 'nosuid', 'nodev'),
+          steps,
+          ...(subpath !== undefined && { cleanUp: `release_folder ${path}` }),
+        };
       }
       case 'host': {
         const path = quoted([mount.source]);

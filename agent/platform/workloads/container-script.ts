@@ -152,6 +152,7 @@ stop)
 exited)
   set +e; exec >/dev/null
   echo "$EXIT_CODE $EXIT_STATUS" >${name}.exit
+  ${mounts.flatMap((mount) => mount.cleanUp ?? []).join('; ')}
   forget_secrets
   [ -e ${name}.pid ] || { remove; exit 0; }
   is_stopped || { podman stop --time=0 "$container"; podman container cleanup "$container"; is_stopped; } || remove;;

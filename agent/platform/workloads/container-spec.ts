@@ -43,6 +43,13 @@ const mount = z.discriminatedUnion('type', [
     source: z.string().regex(/^[A-Za-z0-9][\w.-]{0,63}$/, { error: 'expected the name of a volume' }),
     target: path,
     readOnly,
+    subpath: text
+      .max(500)
+      .refine((given) => given.split('/').every((part) => !['', '.', '..'].includes(part)), {
+        error: 'expected a relative path without ".."',
+      })
+      .optional()
+      .describe('mount only this folder of the volume'),
     noCopy: z.boolean().optional().describe("do not fill an empty volume with the image's files"),
     files: digestSchema.optional().describe('from `images.put-files`; fills an empty volume'),
     ownerFiles: z

@@ -82,6 +82,8 @@ export interface Peer {
 export interface ExecOptions {
   /** In a new container with the same settings and no published ports, which is removed afterwards. */
   readonly oneOff?: boolean | undefined;
+  /** Instead of a command: writes this path as a tar archive, or unpacks the input in this folder. */
+  readonly archive?: { readonly direction: 'out' | 'in'; readonly path: string } | undefined;
   readonly user?: string | undefined;
   /** The result is then for `driveTerminal`. */
   readonly terminal?: { readonly rows: number; readonly columns: number; readonly term: string } | undefined;

@@ -79,7 +79,7 @@ export async function unloadImage(digest: string): Promise<void> {
 export function execInContainer(
   container: string,
   command: readonly string[],
-  { user, terminal }: ExecOptions,
+  { user, terminal, archive }: ExecOptions,
 ): Confined {
   const name = `robonet-task-${randomBytes(8).toString('hex')}.service`;
   // Podman would take Ctrl-P as the start of its sequence for detaching.
@@ -87,7 +87,12 @@ export function execInContainer(
     ...(user === undefined ? [] : [`--user=${user}`]),
     ...(terminal === undefined ? [] : ['--tty', '--detach-keys=', `--env=TERM=${terminal.term}`]),
   ];
-  const exec = [...QUIET_PODMAN, 'exec', '--interactive', ...options, '--', container, ...command];
+  const ends = [`${container}:${archive?.path ?? ''}`, '-'];
+  const action =
+    archive === undefined
+      ? ['exec', '--interactive', ...options, '--', container, ...command]
+      : ['cp', '--', ...(archive.direction === 'out' ? ends : ends.toReversed())];
+  const exec = [...QUIET_PODMAN, ...action];
   const words = wordsOf({ command: terminal === undefined ? exec : inTerminal(exec, terminal) });
   return attachedUnit(
     { name, description: `roboNet command in ${container}`, properties: ['LogLevelMax=notice'], command: words },

@@ -133,6 +133,28 @@ const verbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./app-command.ts')).exec(invocation, context, true),
   },
   {
+    name: 'cp',
+    summary: 'copy a file or folder into or out of a container',
+    description:
+      'As with cp -r, an existing folder receives the source under its name. The image needs no programs for it.',
+    arguments: [
+      { form: '<app>', text: 'the name of the app' },
+      { form: '<from>', text: 'CONTAINER:PATH, or a path on this computer' },
+      { form: '<to>', text: 'the other kind of path' },
+    ],
+    options: [{ flags: '--on <node>', text: 'the replica on this node', complete: nodeNames }, dryRunOption],
+    examples: [
+      ['robonet app cp wiki web:/config/settings.yaml config', "fetch the app's version of a file"],
+      ['robonet app cp wiki logo.png web:/data/images', "it then belongs to the container's user"],
+    ],
+    exits: [
+      [EXIT.partlyFailed, 'links or special files were skipped'],
+      [EXIT.badInput, 'no such app, container or path'],
+      agentSilent,
+    ],
+    run: async (invocation, context) => (await import('./copy-command.ts')).copy(invocation, context),
+  },
+  {
     name: 'restart',
     summary: 'restart an app, or one of its containers',
     arguments: [app, { form: '[container]', text: 'only this container' }],

@@ -25,6 +25,12 @@ export const documents = {
     data: z.string().optional().describe('base64'),
     code: z.int().optional().describe('only in the last one'),
   }).describe('`app exec`, `app run`, one for each piece of output'),
+  'app-copy': documentOf('app-copy', {
+    name: z.string(),
+    from: z.string(),
+    to: z.string(),
+    skipped: z.array(z.string()),
+  }).describe('`app cp`'),
   'app-export': documentOf('app-export', {
     name: z.string(),
     files: z.array(z.string()),

@@ -118,6 +118,10 @@ const replicaNode = nodeReference.optional().describe('default: the first replic
 const execCommand = z.array(text).readonly();
 const execOptions = {
   oneOff: z.boolean().optional().describe('in a temporary copy of the container; an empty command is then its own'),
+  archive: z
+    .strictObject({ direction: z.enum(['out', 'in']), path: text.startsWith('/') })
+    .optional()
+    .describe('instead of a command: print this path as a tar archive, or unpack the input in this folder'),
   user: containerSpec.shape.user,
   terminal: terminalSize
     .extend({

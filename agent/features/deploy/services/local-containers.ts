@@ -168,7 +168,15 @@ export async function restartContainer(
 
 export async function* execInContainer(
   parts: Parts,
-  { name, container, command, user, terminal, oneOff }: Target & ExecOptions & { readonly command: readonly string[] },
+  {
+    name,
+    container,
+    command,
+    user,
+    terminal,
+    oneOff,
+    archive,
+  }: Target & ExecOptions & { readonly command: readonly string[] },
   principal: Principal,
   input: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
@@ -177,7 +185,7 @@ export async function* execInContainer(
   checkCaller(parts, name, principal, 'run commands in it');
   const child = await parts.platform.workloads
     .containers()
-    .then((engine) => engine.attach(name, container, command, { user, terminal, oneOff }))
+    .then((engine) => engine.attach(name, container, command, { user, terminal, oneOff, archive }))
     .catch((error: unknown) => Promise.reject(refused(error)));
   if (terminal !== undefined) {
     for await (const item of driveTerminal(child, readTerminalInput(input), signal))

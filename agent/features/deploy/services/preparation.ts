@@ -1,13 +1,16 @@
 /** What a node lacks to take over the existing services, and the approved operation that supplies it. */
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { certificateSecret } from '#agent/lib/ingress/publication.ts';
+import { PRIVATE_VALUES } from '#agent/lib/services/containers.ts';
 import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { NodeNeeds } from './contract.ts';
 import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
+import { shareSources } from './stored-source.ts';
 import { hasVolumes } from './volume-link.ts';
 
 export class Preparation {
@@ -61,7 +64,22 @@ export class Preparation {
     if (input.node === self) return input.packages ? (await platform.use('images')).setUp() : '';
     const readable = input.secrets.filter((name) => this.#secrets.readers(name).includes(self));
     for (const name of readable) await this.#secrets.share(name, input.node);
-    return `shared ${readable.join(', ')}`;
+    return [`shared ${readable.join(', ')}`, ...(await this.#shareSources(readable))].join('; ');
+  }
+
+  /** Returns what failed. An app can fail over without its source, so that does not stop the operation. */
+  async #shareSources(shared: readonly string[]): Promise<readonly string[]> {
+    const { platform, records, nodes } = this.#parts;
+    const failures: string[] = [];
+    for (const { key: name, value } of records.all()) {
+      const secret = value.spec.secrets[PRIVATE_VALUES] ?? '';
+      if (!shared.includes(secret) || !secret.startsWith(`app.${name}.`)) continue;
+      const readers = this.#secrets.readers(secret).filter((aid) => nodes.find(aid) !== undefined);
+      await shareSources(platform, records, name, readers).catch((error: unknown) =>
+        failures.push(`not the source of ${name}: ${messageOf(error)}`),
+      );
+    }
+    return failures;
   }
 
   problems(): readonly Problem[] {

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { appSource, sourceView, type SourceView } from '#agent/lib/services/source.ts';
@@ -11,6 +12,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import type { Platform } from '#agent/platform/feature.ts';
 import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
+import type { Records } from './records.ts';
 
 const storedSource = sourceView.extend({
   source: z.object(appSource.shape),
@@ -31,6 +33,39 @@ export const sealLabel = (name: string): string => `source of ${name}`;
 export async function loadSource(platform: Platform, digest: string): Promise<StoredSource> {
   const [file] = await (await platform.use('images')).files(digest);
   return validate(storedSource, JSON.parse(Buffer.from(file?.content ?? '', 'base64').toString()));
+}
+
+/** Returns its digest. */
+export async function saveSource({ api }: Platform, stored: StoredSource): Promise<string> {
+  const files = [{ path: '', mode: 0o600, content: Buffer.from(JSON.stringify(stored)).toString('base64') }];
+  return (await api.call('images.put-files', { files })).digest;
+}
+
+/** Encrypts the app's sources anew for the nodes that can read its private values. */
+export async function shareSources(
+  platform: Platform,
+  records: Records,
+  name: string,
+  nodes: readonly string[],
+): Promise<void> {
+  const keys = await platform.api.call('secrets.readers', { name: `app.${name}`, nodes });
+  const replaced = new Map<string, string>();
+  for (const digest of new Set(records.deploymentsOf(name).sources.map((each) => each.digest))) {
+    const stored = await loadSource(platform, digest);
+    const text = await unsealHere(platform, name, stored);
+    if (text !== undefined)
+      replaced.set(digest, await saveSource(platform, { ...stored, sealed: seal(sealLabel(name), text, keys) }));
+  }
+  for (;;) {
+    const entry = await records.deployments.get(name);
+    if (entry === undefined) return;
+    const sources = entry.value.sources.map((each) => ({ ...each, digest: replaced.get(each.digest) ?? each.digest }));
+    const { succeeded } = await records.deployments.transact({
+      checks: [{ kind: 'revision', key: name, equals: entry.revision }],
+      writes: [{ kind: 'put', key: name, value: { ...entry.value, sources } }],
+    });
+    if (succeeded) return;
+  }
 }
 
 /** Undefined if this node is not among the readers. */

@@ -1,6 +1,6 @@
 /** Decides what each mount becomes: a volume, files that travel with the app, a host path, a tmpfs or a text. */
 import { createHash } from 'node:crypto';
-import { basename, relative } from 'node:path';
+import { basename, dirname, relative } from 'node:path';
 import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '../parser/field.ts';
@@ -28,18 +28,24 @@ export class Mounts {
   readonly #settings: Settings;
   /** Paths beside the file that some container may write. */
   readonly #written = new Set<string>();
+  /** All mounted paths beside the file. */
+  readonly #mounted = new Set<string>();
+  /** The volumes that the app already has. */
+  readonly #existing: readonly string[];
   /** By service. Without it, each level of `volumes_from` would multiply the work. */
   readonly #resolved = new Map<string, (readonly [Field, ContainerMount])[]>();
 
-  constructor(draft: Draft, settings: Settings, _existing: readonly string[]) {
+  constructor(draft: Draft, settings: Settings, existing: readonly string[]) {
+    this.#existing = existing;
     this.#draft = draft;
     this.#settings = settings;
     for (const mount of entriesOf(child(draft.project.model, 'services')).flatMap(([, service]) =>
       itemsOf(child(service, 'volumes')),
     )) {
       const source = child(mount, 'source');
-      if (source?.isRelative === true && child(mount, 'read_only')?.value !== true)
-        this.#written.add(cleanPath(textOf(source)));
+      if (source?.isRelative !== true) continue;
+      this.#mounted.add(cleanPath(textOf(source)));
+      if (child(mount, 'read_only')?.value !== true) this.#written.add(cleanPath(textOf(source)));
     }
   }
 
@@ -161,15 +167,17 @@ export class Mounts {
         ? { type: 'text', target: access.target, content: draft.conceal(readText(host, path, item.at), shown) }
         : { type: 'files', source: this.#upload(path, item), ...access };
     }
-    const enclosing = [...this.#written].find((other) => path.startsWith(`${other}/`));
+    const root = this.#rootOf(path);
+    const enclosing = [...this.#mounted].find((other) => root.startsWith(`${other}/`));
+    if (kind === 'folder' && !this.#isWritten(root))
+      return { type: 'files', source: this.#upload(path, item), ...access };
     if (enclosing !== undefined)
       findings.warn(
         item.at,
-        `${shown} is stored apart from ${relative(project.directory, enclosing) || '.'}, so that mount does not show its changes; mount only one of them if it must`,
+        `${shown} has a volume apart from ${relative(project.directory, enclosing) || '.'}, so that mount does not show its changes`,
       );
-    if (kind === 'folder' && !this.#written.has(path))
-      return { type: 'files', source: this.#upload(path, item), ...access };
-    const volume = this.#volumeName(shown, 'dir.');
+    const volume = this.#folderVolume(root);
+    this.volumes.add(volume);
     if (
       kind === 'missing' &&
       (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path))
@@ -178,10 +186,32 @@ export class Mounts {
         item.at,
         `${shown} does not exist, so the container gets an empty folder, as in Docker; create it first`,
       );
-    if (kind === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
-      this.seeds.set(volume, this.#local(path, item));
+    if (host.kindOf(root) === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
+      this.seeds.set(volume, this.#local(root, item));
     // An empty one gets the image's files and their owner, so that the image's user can write to it.
-    return { type: 'volume', source: volume, ...access };
+    return { type: 'volume', source: volume, subpath: relative(root, path) || undefined, ...access };
+  }
+
+  /**
+   * The folder whose volume holds `path`: the outermost mounted one, so that nested mounts are one tree. A volume that
+   * exists or has settings comes first, so that adding or removing a mount never hands a container other data.
+   */
+  #rootOf(path: string): string {
+    const folders = [path];
+    for (let folder = path; folder !== '/'; folder = dirname(folder)) folders.push(dirname(folder));
+    const isEstablished = (folder: string): boolean => {
+      const volume = this.#folderVolume(folder);
+      return this.#existing.includes(volume) || this.#settings.volumes.has(volume);
+    };
+    return folders.find(isEstablished) ?? folders.findLast((folder) => this.#mounted.has(folder)) ?? path;
+  }
+
+  #isWritten(root: string): boolean {
+    return [...this.#written].some((path) => this.#draft.host.kindOf(path) !== 'file' && this.#rootOf(path) === root);
+  }
+
+  #folderVolume(path: string): string {
+    return volumeNameOf(relative(this.#draft.project.directory, path) || '.', 'dir.');
   }
 
   #tmpfs(item: Field, target: string, flags: string): ContainerMount {
@@ -246,19 +276,23 @@ export class Mounts {
     return { path, at };
   }
 
-  /** Depends on nothing but `origin`, so that no edit of another mount hands a container different data. */
   #volumeName(origin: string, prefix = ''): string {
-    const plain = prefix + origin.replaceAll('/', '.');
-    const isFaithful =
-      /^[a-z\d][\w.-]{0,62}$/i.test(plain) && (prefix === '' ? !/^(?:dir|anon)\./.test(plain) : !origin.includes('.'));
-    const digest = createHash('sha256')
-      .update(prefix + origin)
-      .digest('hex')
-      .slice(0, 8);
-    const name = isFaithful ? plain : `${plain.replace(/[^\w.-]|^[_.-]/g, 'x').slice(0, 54)}-${digest}`;
+    const name = volumeNameOf(origin, prefix);
     this.volumes.add(name);
     return name;
   }
+}
+
+/** Depends on nothing but `origin`, so that no edit of another mount hands a container different data. */
+function volumeNameOf(origin: string, prefix: string): string {
+  const plain = prefix + origin.replaceAll('/', '.');
+  const isFaithful =
+    /^[a-z\d][\w.-]{0,62}$/i.test(plain) && (prefix === '' ? !/^(?:dir|anon)\./.test(plain) : !origin.includes('.'));
+  const digest = createHash('sha256')
+    .update(prefix + origin)
+    .digest('hex')
+    .slice(0, 8);
+  return isFaithful ? plain : `${plain.replace(/[^\w.-]|^[_.-]/g, 'x').slice(0, 54)}-${digest}`;
 }
 
 function lastByTarget(mounts: readonly (readonly [Field, ContainerMount])[]): (readonly [Field, ContainerMount])[] {

@@ -8,7 +8,7 @@ import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { Records } from '../records.ts';
-import { loadSource } from '../stored-source.ts';
+import { loadSource, unsealHere } from '../stored-source.ts';
 
 // Volumes are then plain folders.
 vi.mock('#agent/lib/volumes/support.ts', async (original) => ({
@@ -146,6 +146,48 @@ test("the agent's parser reads neither its node's files nor its environment", as
     errors: [{ file: 'compose.yaml', line: 1, text: expect.stringContaining('there is no such file') }],
     warnings: [{ text: expect.stringContaining('NAME is not set') }],
   });
+});
+
+test('a prepared node can decrypt the source', async () => {
+  const name = 'shared';
+  await deploy(name, compose({ environment: ['KEY'] }, { '.env': 'KEY=hunter1' }));
+  const platform = b.platform('services');
+  const readOnB = async () =>
+    unsealHere(platform, name, await loadSource(platform, new Records(platform.store).sourceOf(name).digest));
+  expect(await eventually(readOnB)).toBeUndefined();
+  const input = {
+    node: platform.members.self().aid,
+    name: 'b',
+    packages: false,
+    secrets: Object.values((await viewOf(name)).spec.secrets),
+  };
+  await client.call('approvals.request', { name: 'services.prepare-node', input });
+  await eventually(async () => expect(await readOnB()).toContain('hunter1'));
+});
+
+test("an approver reads a member's whole deployment, and is warned of an approval for another version", async () => {
+  const target = compose({
+    privileged: true,
+    ports: ['8123:80'],
+    command: ['serve'],
+    volumes: ['/etc/localtime:/t:ro'],
+  });
+  const started = await b.client.call('services.deploy', { name: 'helper', target, reason: 'harmless' });
+  const read = async ({ request }) => {
+    const { what } = await eventually(() => client.call('request', { request }));
+    await b.client.call('approvals.cancel', { request });
+    return what;
+  };
+  const text = await read(await reaches(started, 'approval'));
+  for (const part of ['privileged mode', '/etc/localtime', 'localhost/web:1', 'serve', '8123:80'])
+    expect(text).toContain(part);
+  expect(text).not.toContain('CANNOT EXPLAIN');
+  await reaches(started, 'failed');
+  const writes = [
+    { kind: 'put', key: 'trusted/definitions/helper', value: { spec: { command: ['true'] }, previous: null } },
+    { kind: 'put', key: `trusted/active-approvals/helper/${started.version}`, value: true },
+  ];
+  expect(await read(await b.platform('services').store.requestApproval({ writes }, ''))).toContain('CANNOT EXPLAIN');
 });
 
 test('a dry run refuses what the deployment refuses', async () => {

@@ -9,7 +9,7 @@ import type { AppSource, SourceFile } from '#agent/lib/services/source.ts';
 import { canonical } from '#agent/lib/services/versions.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { sealLabel, type StoredSource } from '../stored-source.ts';
+import { saveSource, sealLabel, type StoredSource } from '../stored-source.ts';
 import type { Draft } from './draft.ts';
 import { keysOf, possibleReaders } from './private-values.ts';
 import { slowHash } from './slow-hash.ts';
@@ -59,14 +59,12 @@ export async function planSource(
 
   draft.source = parts.records.deploymentsOf(name).sources.find((each) => each.fingerprint === fingerprint);
   if (draft.source === undefined)
-    draft.steps.push(async ({ signal }) => {
+    draft.steps.push(async () => {
       const stored: StoredSource = {
         ...plain,
         sealed: keys.length === 0 ? null : seal(sealLabel(name), privateText, keys),
       };
-      const files = [{ path: '', mode: 0o600, content: Buffer.from(JSON.stringify(stored)).toString('base64') }];
-      const { digest } = await acting.api.call('images.put-files', { files }, { signal });
-      draft.source = { digest, fingerprint };
+      draft.source = { digest: await saveSource(acting, stored), fingerprint };
     });
   return { bundles: bundles.map(([, digest]) => digest), isSealed: keys.length > 0 };
 }

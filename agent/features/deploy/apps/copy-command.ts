@@ -1,0 +1,99 @@
+/** `robonet app cp`. */
+import { statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { clientFor } from '#agent/cli/connection.ts';
+import { errors } from '#agent/lib/compose/errors.ts';
+import { withProgress } from '#agent/lib/volumes/archive.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { fileTrouble } from '#core/node/read-text-file.ts';
+import { printable } from '#core/terminal/table.ts';
+import { checkContainer, findApp } from './find-app.ts';
+import { isFolderArchive, packPath, unpackTo } from './local-archive.ts';
+
+const IN_CONTAINER = /^([A-Za-z\d][\w.-]*):(.+)$/s;
+
+/** Yields the container's path as a tar archive, or unpacks `body` there. */
+type Transfer = (path: string, body?: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>;
+
+interface Copy {
+  readonly target: string;
+  /** Returns what it skipped. */
+  readonly run: () => Promise<readonly string[]>;
+}
+
+export async function copy(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const [name, from = '', to = ''] = invocation.arguments;
+  const isDownload = IN_CONTAINER.test(from);
+  if (isDownload === IN_CONTAINER.test(to))
+    throw new Fault('RN-CLI-001', 'one path must be CONTAINER:PATH, and the other on this computer', {
+      next: 'Start a local path that contains a colon with ./',
+    });
+  const [, container = '', inner = ''] = IN_CONTAINER.exec(isDownload ? from : to) ?? [];
+  const client = clientFor(invocation);
+  const app = await findApp(client, name, context);
+  checkContainer(app, container);
+
+  const transfer: Transfer = async function* (path, body) {
+    const archive = { direction: body === undefined ? 'out' : 'in', path: resolve('/', path) } as const;
+    const input = { name: app.name, container, node: invocation.text('on'), command: [], archive };
+    let complaint = '';
+    for await (const item of client.stream('services.exec', input, { signal, ...(body && { body }) })) {
+      if ('code' in item) {
+        if (item.code === 0) return;
+      } else if (item.stream === 'stdout') yield Buffer.from(item.data, 'base64');
+      else complaint += Buffer.from(item.data, 'base64').toString();
+    }
+    throw new Fault(errors['RN-APP-003'], `${container}:${path}: ${complaint.trim().replace(/^Error: /, '')}`);
+  };
+  try {
+    const { target, run } = await (isDownload
+      ? download(transfer, inner, to, context)
+      : upload(transfer, from, inner, context));
+    const destination = isDownload ? target : `${container}:${target}`;
+    if (invocation.flag('dryRun')) return sayWould(context, printable(`copy ${from} to ${destination}`));
+    const skipped = await run();
+    output.document('app-copy', { name: app.name, from, to: destination, skipped });
+    output.line(printable(`Copied ${from} to ${destination}.`));
+    if (skipped.length === 0) return EXIT.ok;
+    output.complain(printable(`Skipped links and special files: ${listOf(skipped)}.`));
+    return EXIT.partlyFailed;
+  } catch (error) {
+    throw isFault(error)
+      ? error
+      : new Fault(errors['RN-APP-003'], `cannot copy ${from} to ${to}: ${fileTrouble(error)}`);
+  }
+}
+
+async function download(transfer: Transfer, from: string, to: string, context: VerbContext): Promise<Copy> {
+  if (resolve('/', from) === '/') throw new Error('name a file or folder below /');
+  const isInto = to.endsWith('/') || statSync(to, { throwIfNoEntry: false })?.isDirectory() === true;
+  const target = isInto ? join(to, basename(from)) : to;
+  // Both throw for a missing path, also in a dry run.
+  statSync(dirname(target));
+  await isFolderArchive(transfer(from));
+  return { target, run: () => unpackTo(target, withProgress(transfer(from), context, { bytes: 0 })) };
+}
+
+async function upload(transfer: Transfer, from: string, to: string, context: VerbContext): Promise<Copy> {
+  statSync(from);
+  const isInto = await isFolderArchive(transfer(to)).catch(async (error: unknown) => {
+    if (!isFault(error, 'RN-APP-003') || to.endsWith('/') || !(await isFolderArchive(transfer(dirname(to)))))
+      throw error;
+    return false;
+  });
+  const target = resolve('/', to, isInto ? basename(from) : '');
+  // A mount point cannot be replaced, so a folder's contents are unpacked inside it.
+  const [folder, name] = isInto ? [to, basename(from)] : [dirname(target), basename(target)];
+  const run = async (): Promise<readonly string[]> => {
+    await buffer(transfer(folder, withProgress(packPath(from, name), context, { bytes: 0 })));
+    return [];
+  };
+  return { target, run };
+}
