@@ -24,12 +24,10 @@ const lan = useLan(
       [images.postgres, 'library/postgres:17-alpine'],
       [images.miniflux, 'miniflux/miniflux:latest'],
     ])
-      await lan
-        .host('a')
-        .check(['robonet', 'image', 'push', '-', '--name', `localhost/${image}`], {
-          stdin: readFileSync(archive),
-          timeoutMs: 180_000,
-        });
+      await lan.host('a').check(['robonet', 'image', 'push', '-', `localhost/${image}`], {
+        stdin: readFileSync(archive),
+        timeoutMs: 180_000,
+      });
   },
 );
 

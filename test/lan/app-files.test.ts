@@ -12,12 +12,10 @@ const COMPOSE = `services:
 `;
 const sh = async (script, stdin?) =>
   (
-    await lan
-      .host('a')
-      .check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /root/home; cd /root/home; ${script}`], {
-        timeoutMs: 180_000,
-        stdin,
-      })
+    await lan.host('a').check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /root/home; cd /root/home; ${script}`], {
+      timeoutMs: 180_000,
+      stdin,
+    })
   ).trim();
 const inApp = (script) => sh(`robonet app exec home web -- sh -c '${script}' | xargs`);
 

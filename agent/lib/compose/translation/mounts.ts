@@ -106,6 +106,7 @@ export class Mounts {
         target,
         sizeBytes: numberOf(draft.take(item, 'tmpfs', 'size')),
         mode: numberOf(draft.take(item, 'tmpfs', 'mode')),
+        noExec: true,
       };
     if (type === 'bind' && source !== undefined) return this.#bind(item, source, access);
     if (type !== 'volume')
@@ -219,14 +220,22 @@ export class Mounts {
     const sizeBytes = bytesOf(options.get('size') ?? '');
     const mode = options.get('mode');
     const others = [...options.keys()].filter(
-      (key) => !['', 'rw', 'mode', 'nosuid', 'nodev'].includes(key) && (key !== 'size' || sizeBytes === undefined),
+      (key) =>
+        !['', 'rw', 'mode', 'nosuid', 'nodev', 'exec', 'noexec'].includes(key) &&
+        (key !== 'size' || sizeBytes === undefined),
     );
     if (others.length > 0)
       this.#draft.findings.warn(
         item.at,
         `the tmpfs options ${others.join(', ')} are not applied; use only size in bytes and mode`,
       );
-    return { type: 'tmpfs', target, sizeBytes, mode: mode === undefined ? undefined : Number.parseInt(mode, 8) };
+    return {
+      type: 'tmpfs',
+      target,
+      sizeBytes,
+      mode: mode === undefined ? undefined : Number.parseInt(mode, 8),
+      noExec: !options.has('exec') || undefined,
+    };
   }
 
   #fileObject(kind: 'configs' | 'secrets', item: Field): ContainerMount {
