@@ -61,3 +61,10 @@ test('no link that the app made is read or written through', async () => {
   );
   expect([readdirSync(outside), ...read('file')]).toEqual([['key'], 'private']);
 });
+
+test('a restored volume does not get back what the app had deleted, but gets later edits', async () => {
+  writeFileSync(join(volume, 'settings'), '1');
+  await merge({ settings: '1', journal: 'old' });
+  await merge({ settings: '2', journal: 'old' });
+  expect([readdirSync(volume), ...read('settings')]).toEqual([['settings'], '2']);
+});

@@ -76,17 +76,20 @@ export async function compareFiles(volume: string, wanted: Hashes): Promise<File
   const delivered = await readManifest(volume);
   const base = new Map(delivered?.hashes);
   const edited = [...wanted.keys()].filter((path) => wanted.get(path) !== base.get(path));
+  const dropped = [...base.keys()].filter((path) => !wanted.has(path));
   const result: FileComparison = {
     hasManifest: delivered !== undefined,
     isEdited: edited.length > 0,
     sent: [],
     conflicts: [],
-    removed: [...base.keys()].filter((path) => !wanted.has(path)),
+    removed: [],
   };
-  for (const paths of batchesOf(edited, PATHS_PER_SCRIPT)) {
+  for (const paths of batchesOf([...edited, ...dropped], PATHS_PER_SCRIPT)) {
     const actual = (await runAsRoot({ script: FUNCTIONS + HASH, words: [volume, ...paths] })).split('\n');
     for (const [index, path] of paths.entries()) {
-      if (actual[index] === (base.get(path) ?? MISSING)) result.sent.push(path);
+      if (!wanted.has(path)) {
+        if (actual[index] !== MISSING) result.removed.push(path);
+      } else if (actual[index] === (base.get(path) ?? MISSING)) result.sent.push(path);
       else if (actual[index] !== wanted.get(path)) result.conflicts.push({ path });
     }
   }
@@ -100,6 +103,11 @@ export async function compareFiles(volume: string, wanted: Hashes): Promise<File
 /** Can be repeated after a power cut. Returns the files that stay, because the app has changed them too. */
 export async function mergeFiles(volume: string, digest: string, files: readonly BundledFile[]): Promise<string[]> {
   const hashes = new Map(hashesOf(files));
+  if ((await readManifest(volume)) === undefined) {
+    // Such data comes from a backup or an import. A file that it lacks, such as an old journal, was deleted by the app.
+    const hasData = (await runAsRoot({ script: 'ls -A "$1" | head -n 1', words: [volume] })) !== '';
+    await writeManifest(volume, '', hasData ? hashes : new Map());
+  }
   const { sent, conflicts } = await compareFiles(volume, hashes);
   for (const batch of batchesOf(
     files.filter(({ path }) => sent.includes(path)),

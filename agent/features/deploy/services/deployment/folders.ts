@@ -69,9 +69,9 @@ export async function planFolders(
 async function planEdits(draft: Draft, translation: Translation, folder: Folder, holder: string): Promise<boolean> {
   const { name, acting, effects, parts } = draft;
   const { volume, path, hashes } = folder;
-  const compare = async (adopt: boolean, signal: AbortSignal): Promise<FileComparison> => {
+  const compare = async (files: Hashes, adopt: boolean, signal: AbortSignal): Promise<FileComparison> => {
     const [result] = await Array.fromAsync(
-      acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [[...hashes]] }),
+      acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [[...files]] }),
     );
     assert(result !== undefined, 'each upload is answered');
     return result;
@@ -80,17 +80,20 @@ async function planEdits(draft: Draft, translation: Translation, folder: Folder,
     if (files.length > 0)
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text: `In ${path}, ${listOf(files)}: ${why}` });
   };
-  const { hasManifest, isEdited, sent, conflicts, removed } = await compare(false, draft.signal);
+  const { hasManifest, isEdited, sent, conflicts, removed } = await compare(hashes, false, draft.signal);
 
   const isBaseUnknown = !hasManifest && parts.records.deploymentsOf(name).sources.length === 0;
+  if (!hasManifest) {
+    const base = new Map([...hashes].filter(([file]) => isBaseUnknown || !sent.includes(file)));
+    draft.steps.push(async ({ signal }) => {
+      await compare(base, true, signal);
+    });
+  }
   if (isBaseUnknown) {
     notice(
       [...sent, ...conflicts.map((each) => each.path)],
       "the app's copy differs and stays, because it is unknown who changed it. Send yours with `robonet app cp`.",
     );
-    draft.steps.push(async ({ signal }) => {
-      await compare(true, signal);
-    });
     return false;
   }
   if (conflicts.length > 0) throw conflictFault(name, translation, folder, conflicts);
