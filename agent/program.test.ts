@@ -599,7 +599,7 @@ describe('status', () => {
     const { code, out } = await robonet('status');
     expect(code).toBe(0);
     expect(out).toContain(
-      'mesh home: 2 nodes, 2 online; leader attic, term 1; 1 voter (attic). The mesh is read-only while it is offline.',
+      'mesh home: 2 nodes, 2 online; leader attic; 1 voter (attic). The mesh is read-only while it is offline.',
     );
     expect(out).toContain('no problems');
     expect(out).toMatch(/attic +online \(this node\) +voter, leader/);

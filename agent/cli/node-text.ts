@@ -46,10 +46,22 @@ export function trustWords(node: NodeView): string {
   return node.access?.isNew === true ? `new (${trust})` : `${trust}${standing}`;
 }
 
-/** "ok", or the kinds of the open conditions. */
+/** Whether its trust keeps the node from something. Lists show trust only then. */
+export function isRestricted({ trust, access }: NodeView): boolean {
+  if (trust === null) return false;
+  return (
+    trust.standing !== 'clear' ||
+    access?.suspended != null ||
+    access?.rights.work === false ||
+    access?.rights.host === false
+  );
+}
+
+/** "ok", "unknown" for a node that does not answer, or the kinds of the open conditions. */
 export function conditionWords(node: NodeView, palette: Palette): string {
   const open = node.conditions.filter((condition) => condition.until === null);
-  if (open.length === 0) return node.capabilities === null ? palette.dim('unknown') : 'ok';
+  const isKnown = node.capabilities !== null && (node.self || node.liveness === 'up');
+  if (open.length === 0) return isKnown ? 'ok' : palette.dim('unknown');
   const text = open.map((condition) => condition.kind).join(', ');
   return open.some((condition) => condition.severity === 'critical') ? palette.bad(text) : palette.warn(text);
 }

@@ -41,8 +41,10 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
     { withinMs: 20_000, evidence: lan.evidence },
     async () => {
       const { stdout, stderr } = await one.run(['robonet', 'voters']);
-      expect(stdout + stderr).toMatch(/2 voters, can lose none.*even a laptop/s);
-      expect((await one.run(['robonet', 'status'])).stdout).toContain('2 voters, can lose none');
+      expect(stdout + stderr).toMatch(/2 voters, and one more failure stops all changes.*even a laptop/s);
+      expect((await one.run(['robonet', 'status'])).stdout).toContain(
+        '2 voters, and one more failure stops all changes',
+      );
       return true;
     },
   );

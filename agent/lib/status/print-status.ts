@@ -1,4 +1,4 @@
-import { conditionWords, onlineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
+import { conditionWords, isRestricted, onlineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
 import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Output } from '#core/node/command-line/output.ts';
@@ -21,7 +21,8 @@ export function printStatus(
   });
   if (output.json) return;
   const paint = output.palette;
-  const figures = overview.length === 0 ? [] : [printable(overview.map(({ text }) => text).join('; '))];
+  const texts = overview.map(({ text }) => text).filter((text) => text !== '');
+  const figures = texts.length === 0 ? [] : [printable(texts.join('; '))];
   output.line(headline(status), ...problemLines(status, output), ...figures);
   for (const { service, text } of availability) output.line(printable(`  ${service} ${text}`));
   if (status.nodes.length > 0) output.line('', ...nodeTable(status, output));
@@ -44,7 +45,7 @@ function headline(status: StatusAnswer): string {
   const leader = status.nodes.find((node) => node.leader)?.name ?? 'none';
   const nodes = `${String(status.nodes.length)} node${status.nodes.length === 1 ? '' : 's'}, ${String(up)} online`;
   const state = status.state === 'member' ? '' : ` (this node: ${status.state})`;
-  return `mesh ${printable(mesh.name)}${state}: ${nodes}; leader ${printable(leader)}, term ${String(mesh.term)}; ${quorumWords(status)}`;
+  return `mesh ${printable(mesh.name)}${state}: ${nodes}; leader ${printable(leader)}; ${quorumWords(status)}`;
 }
 
 /** An older agent sends no `unchecked`. */
@@ -91,16 +92,19 @@ export function healthWords(node: StatusAnswer['self'], { problems }: StatusAnsw
 
 function nodeTable(status: StatusAnswer, output: Output): readonly string[] {
   const now = systemClock.wall();
+  const showsTrust = output.verbose || status.nodes.some(isRestricted);
   const rows = status.nodes.map((node) => [
     printable(node.name),
     onlineWords(node, now, output.palette),
     roleWords(node),
-    trustWords(node),
+    ...(showsTrust ? [trustWords(node)] : []),
     node.self ? '-' : printable(node.address ?? '-'),
     healthWords(node, status, output),
   ]);
   return renderTable(
-    ['NAME', 'ONLINE', 'ROLE', 'TRUST', 'ADDRESS', 'CONDITION'].map((heading) => ({ heading })),
+    ['NAME', 'ONLINE', 'ROLE', ...(showsTrust ? ['TRUST'] : []), 'ADDRESS', 'CONDITION'].map((heading) => ({
+      heading,
+    })),
     rows,
     output.palette.dim,
   );

@@ -13,5 +13,6 @@ export function quorumWords(status: StatusView): string {
     return `read-only: ${String(quorum + margin)} of ${String(voters)} voters are reachable, need ${String(quorum)}`;
   const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
   if (voters === 1) return `1 voter (${printable(only)}). The mesh is read-only while it is offline.`;
-  return `${String(voters)} voters, can lose ${margin === 0 ? 'none' : `${String(margin)} more`}`;
+  if (margin === 0) return `${String(voters)} voters, and one more failure stops all changes`;
+  return `${String(voters)} voters, can lose ${String(margin)} more`;
 }

@@ -1,10 +1,11 @@
 /** `platform.health`: the problems of this node. The status feature merges them into the mesh-wide list (docs/internals/health.md). */
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Clock } from '../time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
 
 /** Something a person should act on. A critical problem sends an alert. */
 export interface Problem {
@@ -111,11 +112,14 @@ export class HealthRegistry {
       if (signal?.aborted === true) return;
       const earlier = this.#entries.get(key);
       if (earlier === undefined) this.#log('warning', `${activity} failed: ${messageOf(error)}`);
+      const lacksQuorum = isFault(error) && error.code === STORE_ERRORS.unavailable;
       const problem = {
         code: 'BACKGROUND_FAILING',
         severity,
         subject: activity,
-        text: `${activity} keeps failing: ${messageOf(error)}`,
+        text: lacksQuorum
+          ? `too few nodes answer, so ${activity} has to wait`
+          : `${activity} keeps failing: ${messageOf(error)}`,
       };
       this.#entries.set(key, {
         problem: { ...problem, next: next ?? nextStepFor(error) },

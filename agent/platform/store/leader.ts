@@ -87,7 +87,7 @@ export function createLeader(candidate: Candidate): Leader {
 
 async function runCampaign(campaign: Campaign): Promise<void> {
   const { store, key, signal, health } = campaign;
-  const loop = health.loop(`leading ${key.slice(leaderKey('').length)}`, { graceMs: 6 * RETRY_MS_MAX });
+  const loop = health.loop(`choosing a node as ${key.slice(leaderKey('').length)}`, { graceMs: 6 * RETRY_MS_MAX });
   // A campaign that works does not return, so it counts as working once it has stopped failing.
   const recovery = systemClock.after(4 * RETRY_MS_MAX, () => loop.succeeded()).unref();
   let retryMs = RETRY_MS_MIN;

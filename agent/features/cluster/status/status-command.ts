@@ -1,6 +1,14 @@
 /** `status` and `nodes`: the mesh at a glance, problems first. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { closedWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
+import {
+  closedWords,
+  isRestricted,
+  machineWords,
+  onlineWords,
+  roleWords,
+  rttWords,
+  trustWords,
+} from '#agent/cli/node-text.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -28,19 +36,22 @@ export async function showNodes(invocation: Invocation, { output, signal }: Verb
   const status = await (output.json ? client.call('status', {}, { signal }) : readCheckedStatus(client, signal));
   output.document('nodes', { mesh: status.mesh, nodes: status.nodes, closed: status.closed, barred: status.barred });
   const now = systemClock.wall();
+  const showsTrust = output.verbose || status.nodes.some(isRestricted);
   const rows = status.nodes.map((node) => [
     printable(node.name),
     node.fingerprint,
     onlineWords(node, now, output.palette),
     roleWords(node),
-    trustWords(node),
+    ...(showsTrust ? [trustWords(node)] : []),
     rttWords(node),
     machineWords(node),
     healthWords(node, status, output),
   ]);
   output.line(
     ...renderTable(
-      ['NAME', 'FINGERPRINT', 'ONLINE', 'ROLE', 'TRUST', 'RTT', 'MACHINE', 'CONDITION'].map((heading) => ({ heading })),
+      ['NAME', 'FINGERPRINT', 'ONLINE', 'ROLE', ...(showsTrust ? ['TRUST'] : []), 'RTT', 'MACHINE', 'CONDITION'].map(
+        (heading) => ({ heading }),
+      ),
       rows,
       output.palette.dim,
     ),

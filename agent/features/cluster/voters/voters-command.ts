@@ -41,11 +41,7 @@ export async function showVoters(invocation: Invocation, { output, signal }: Ver
     margin: quorumMargin(status) ?? 0,
     voters,
   });
-  output.line(
-    mesh.voters === 1
-      ? quorumWords(status)
-      : `${quorumWords(status)}; ${String(mesh.quorum)} must agree; term ${String(mesh.term)}`,
-  );
+  output.line(mesh.voters === 1 ? quorumWords(status) : `${quorumWords(status)}; ${String(mesh.quorum)} must agree`);
   for (const { name, fingerprint, leader, witness, liveness } of voters)
     output.line(`  ${printable(name)} (${fingerprint}) ${leader ? 'leader' : liveness}${witness ? ', witness' : ''}`);
   const next = advice(status);

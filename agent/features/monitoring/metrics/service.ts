@@ -140,13 +140,13 @@ async function overviewOf(current: CurrentValues, copies: Copies): Promise<reado
   const others = nodes
     .flatMap(({ answer, stale }) => (stale ? [] : (answer?.workloads ?? [])))
     .filter(({ kind }) => kind !== 'task');
+  // Services have a figure of their own.
+  const counts = countWorkloads(others.filter(({ kind }) => kind !== 'service'));
   // A node is never its own holder, so the node that is itself the first choice of holder has the fewest.
   const holders = copies.holdersOf(copies.holdersOf('')[0]?.aid ?? '').length;
   return [
     { name: 'tasks', value: tasks, text: `${String(tasks)} task${tasks === 1 ? '' : 's'} running` },
-    ...(others.length === 0
-      ? []
-      : [{ name: 'workloads', value: others.length, text: `${countWorkloads(others)} running` }]),
+    ...(others.length === 0 ? [] : [{ name: 'workloads', value: others.length, text: counts && `${counts} running` }]),
     {
       name: 'historyCopies',
       value: holders,

@@ -141,6 +141,13 @@ export function statusOf(node: Unlocked): BasicStatus {
   };
 }
 
+function degradedText(nodes: BasicStatus['nodes'], copiesWanted: number): string {
+  const offline = nodes.filter(({ state }) => state === 'offline').map(({ name }) => name);
+  const reachable = nodes.length - offline.length;
+  if (offline.length === 0 || reachable >= copiesWanted) return `some files have fewer than ${copiesWanted} copies`;
+  return `files have at most ${reachable} of ${copiesWanted} copies until ${offline.join(' and ')} ${offline.length === 1 ? 'returns' : 'return'}`;
+}
+
 export function problemsOf(
   { nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus,
   now: number,
@@ -158,7 +165,7 @@ export function problemsOf(
     problems.push({
       code: 'OBJECT_REDUNDANCY',
       severity: 'warning',
-      text: `fewer than ${copiesWanted} copies of ${counted(degraded, 'stored version')}`,
+      text: degradedText(nodes, copiesWanted),
       next: 'See `robonet store status`.',
     });
   const keyHolders = nodes.filter(({ hasKey }) => hasKey);
