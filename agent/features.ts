@@ -6,6 +6,7 @@ import { apply } from './features/maintenance/apply/feature.ts';
 import { approvals } from './features/security/approvals/feature.ts';
 import { apps } from './features/deploy/apps/feature.ts';
 import { backups } from './features/maintenance/backups/feature.ts';
+import { catalog } from './features/deploy/catalog/feature.ts';
 import { config } from './features/cluster/config/feature.ts';
 import { discovery } from './features/cluster/discovery/feature.ts';
 import { drills } from './features/security/drills/feature.ts';
@@ -71,6 +72,7 @@ export const features: readonly Feature[] = [
   ingress,
   services,
   apps,
+  catalog,
   terminal,
   pools,
   forge,

@@ -258,6 +258,7 @@ declare module '#core/node/command-line/invocation.ts' {
     publishPort: true;
     return: true;
     secret: true;
+    set: true;
     transferfile: true;
     trc: true;
     unset: true;

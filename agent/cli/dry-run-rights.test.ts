@@ -22,8 +22,10 @@ const WITHOUT_ENTRY = {
     workflow cancel, workflow retry, workflow approve, workflow reject, workflow remove, workflow restore, workflow adopt, do, voice ask,
     voice settings, secret set, kv put, kv delete, store disk, store rebuild, store s3-key add, store s3-key remove, volume restore, volume move,
     volume import, volume export, volume get, volume retention, volume remove, volume dismiss, apply, requests cancel, sentinel undo, state dismiss`,
+  'it passes dryRun to its method, or plans with the same role':
+    'ui enable, ui disable, app install, app catalog add, app catalog remove',
   'it previews a high-risk request, which checks the role': `node forget, node close, node bar, node unbar, federation add, federation allow,
-    federation remove, operator add, operator revoke, drill, policy quorum, policy admission, voters add, voters remove, update`,
+    federation remove, operator add, operator revoke, ui pair, drill, policy quorum, policy admission, voters add, voters remove, update`,
   'it concerns only this computer': `init, join, leave, seed apply, colonize on, colonize off, plugin new, plugin sign, voice setup, context add,
     context use, context remove, voters repair, voters follow, identity rotate, identity recover, identity export-next, identity forget-next,
     agent install, agent uninstall, agent start, agent stop`,

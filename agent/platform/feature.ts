@@ -76,7 +76,7 @@ export interface Feature {
   readonly vocabulary?: () => Promise<{ readonly vocabulary: Vocabulary }>;
   /** Explains to an approver each write that the feature passes to `store.requestApproval`. */
   readonly requestText?: () => Promise<{ readonly rules: readonly WriteRule[] }>;
-  /** Its pages in `robonet ui`; loaded only by that command. */
+  /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
   readonly wire?: Readonly<Record<string, Access>>;

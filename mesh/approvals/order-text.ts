@@ -33,6 +33,8 @@ const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^put plugins\/approved\/authors\/.*$/, 'change the trust in a plugin author'],
   [/^put sentinel\/approved\/mode$/, "set Sentinel's mode"],
   [/^put sentinel\/approved\/release\/.*$/, "release a node from Sentinel's restrictions"],
+  [/^\S+ ui\/approved\/page$/, 'turn the web page on or off'],
+  [/^put ui\/approved\/devices\/.*$/, 'pair a device'],
   [/^\S+ alerts\/.*$/, 'change the alert rules'],
   [/^put backups\/approved\/schedules\/.*$/, 'schedule a backup'],
   [/^delete backups\/approved\/schedules\/.*$/, 'end a scheduled backup'],

@@ -80,7 +80,8 @@ class RunningNode extends MeshCommands implements MeshNode {
     this.store = new NodeStore({
       crypto: this.#env.crypto,
       request: (request) => this.command({ kind: 'store', request }),
-      requestApproval: async (words, reason) => (await this.act('store-write', words, [], reason)).request ?? '',
+      requestApproval: async (words, reason, unattended) =>
+        (await this.act('store-write', words, [], reason, unattended)).request ?? '',
       phaseOf: (request) => this.highRiskRequest(request).phase,
     });
     this.streams = new Streams({

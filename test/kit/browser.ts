@@ -19,6 +19,16 @@ export function launchBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath: '/usr/bin/chromium', args });
 }
 
+/** Presses Tab until the control with this name has the focus. */
+export async function tabTo(page: Page, name: RegExp): Promise<void> {
+  const focused = '((e) => e.ariaLabel ?? (e.labels?.[0] ?? e).innerText)(document.activeElement).trim()';
+  for (let presses = 0; presses < 120; presses += 1) {
+    await page.keyboard.press('Tab');
+    if (name.test(await page.evaluate<string>(focused))) return;
+  }
+  throw new Error(`the keyboard does not reach ${name}`);
+}
+
 /** `faults` collects script errors, violations of the content security policy and requests to other origins. */
 export async function openPage(
   browser: Browser,

@@ -46,7 +46,7 @@ export function predatesOperators(error: unknown): boolean {
 
 /** `isIntended` sees the order that the signature would cover, and a summary that does not rely on the agent. */
 export async function sign(
-  client: AgentClient,
+  client: Pick<AgentClient, 'call' | 'remote'>,
   admin: Admin,
   action: Endorsement['action'],
   request: string,

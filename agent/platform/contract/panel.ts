@@ -1,5 +1,5 @@
-/** A feature's part of the web page, as data. `Feature.panels` loads it inside `robonet ui`, which may run on an operator's laptop. */
-import type { Api, ApiCaller, InputOf, UnaryMethod } from './contract.ts';
+/** A feature's part of the web page, as data. It may run on an operator's laptop, so it uses only the API. */
+import type { Api, ApiCaller, CallOptions, InputOf } from './contract.ts';
 
 export type Tone = 'good' | 'warning' | 'critical' | 'active' | 'muted';
 
@@ -7,10 +7,17 @@ export type Tone = 'good' | 'warning' | 'critical' | 'active' | 'muted';
 export interface Link {
   readonly panel: string;
   readonly item?: string | undefined;
+  readonly query?: string | undefined;
 }
 
-/** `time` is Unix milliseconds, shown as "3 min ago". `percent` is 0 to 100, shown as a bar. */
-export type Unit = 'bytes' | 'bytes/s' | 'percent' | 'ms' | 'time' | 'celsius' | 'watts' | 'volts' | 'count';
+export interface LabelledLink extends Link {
+  readonly label: string;
+  /** The link leads to a change, and is shown only to those who may call this method. */
+  readonly method?: keyof Api;
+}
+
+/** `time` is Unix milliseconds, shown as "3 min ago"; `date` as "today 07:14". `percent` is 0 to 100, shown as a bar. */
+export type Unit = 'bytes' | 'bytes/s' | 'percent' | 'ms' | 'time' | 'date' | 'celsius' | 'watts' | 'volts' | 'count';
 
 /** Always rendered as text, never as HTML. A tone draws a status dot. Only an HTTP or HTTPS `url` becomes a link. Null is shown as a dash. */
 export type Cell =
@@ -26,37 +33,115 @@ export type Cell =
     }
   | { readonly value: number | null; readonly unit: Unit };
 
-/** A text field that is asked for first. Its value is added to the input under `name`. */
+/** A text field that is asked for first. Unless the action has `run`, its value is added to the input under `name`. */
 export interface Field {
   readonly name: string;
   readonly label: string;
   readonly optional?: boolean;
+  /** `code` is a file, with line numbers. */
+  readonly kind?: 'code';
+  readonly value?: string;
+  readonly hint?: string | undefined;
+  /** Shown until `value` is changed. */
+  readonly warning?: string | undefined;
+  /** Shown under "More settings". */
+  readonly advanced?: boolean;
 }
 
-/** A button that calls an API method with the operator's rights. If the result has a `request`, it is signed and awaited as in a command. */
-export type Action<Method extends UnaryMethod = UnaryMethod> = {
-  [Name in Method]: {
-    readonly label: string;
-    readonly method: Name;
-    readonly input: Partial<InputOf<Api[Name]>>;
-    /** A question to confirm first, such as "Stop web on all nodes?". */
-    readonly confirm?: string;
-    readonly fields?: readonly Field[];
-    readonly danger?: boolean;
-  };
-}[Method];
+/** By field name. */
+export type Values = Readonly<Record<string, string>>;
+
+export interface FieldError {
+  readonly field: string;
+  readonly line?: number;
+  readonly text: string;
+}
+
+/** What an action would do, in sentences. Without steps, or with errors, it cannot be confirmed. */
+export interface Preview {
+  /** Passed to `run` as `plan`. */
+  readonly id?: string;
+  readonly steps: readonly string[];
+  readonly warnings?: readonly string[];
+  readonly errors?: readonly FieldError[];
+}
+
+export interface StoredFile {
+  readonly name: string;
+  readonly version: string;
+}
+
+export interface ActionResult {
+  readonly message: string;
+  /** `good` by default. */
+  readonly tone?: Tone | undefined;
+  /** Text to copy, such as a command. */
+  readonly code?: string;
+  /** The page to open next. */
+  readonly link?: Link;
+  readonly download?: StoredFile;
+}
+
+export interface ActionContext {
+  /** Unlike the panel's, its streams go on when the browser leaves. */
+  readonly api: ApiCaller<CallOptions & { readonly timeoutMs?: number }>;
+  readonly values: Values;
+  readonly plan: string | undefined;
+  readonly progress: (text: string) => void;
+  /** Signs a high-risk request, if the person is an admin. */
+  readonly sign: (request: string) => Promise<void>;
+}
+
+/** What the browser gets of an action. */
+export interface ActionLook {
+  readonly label: string;
+  /** A question to confirm first, such as "Stop web on all nodes?". */
+  readonly confirm?: string | undefined;
+  /** The label of the confirming button, if it is not `label`. */
+  readonly submit?: string | undefined;
+  readonly fields?: readonly Field[] | undefined;
+  readonly danger?: boolean | undefined;
+  readonly primary?: boolean | undefined;
+}
+
+export interface ActionSteps {
+  /** Loads the fields when the dialog opens. */
+  readonly form?: () => Promise<readonly Field[]>;
+  readonly preview?: (values: Values) => Promise<Preview>;
+  /** Replaces the call of `method`, which still decides who gets the button. A streaming method needs it. */
+  readonly run?: (context: ActionContext) => Promise<ActionResult>;
+  /** The message after `method` has succeeded. */
+  readonly done?: string;
+}
+
+/**
+ * A button that calls an API method with the operator's rights. If the result has a `request`, it is signed and awaited
+ * as in a command. The label, method and input identify it, so they must not change between loads.
+ */
+export type Action<Method extends keyof Api = keyof Api> = ActionLook &
+  ActionSteps &
+  {
+    [Name in Method]: { readonly method: Name; readonly input: Partial<InputOf<Api[Name]>> };
+  }[Method];
 
 export interface Figures {
   readonly kind: 'figures';
   readonly figures: readonly { readonly label: string; readonly value: Cell; readonly note?: string | undefined }[];
 }
 
-/** The page sorts, filters and paginates it. The first cell names the row. */
+export interface Row<Button = Action> {
+  readonly cells: readonly Cell[];
+  readonly actions?: readonly Button[];
+}
+
+/** The page sorts, filters and paginates it, and hides empty columns. The first cell names the row. */
 export interface Table<Button = Action> {
   readonly kind: 'table';
   readonly title: string;
   readonly columns: readonly string[];
-  readonly rows: readonly { readonly cells: readonly Cell[]; readonly actions?: readonly Button[] }[];
+  readonly rows: readonly Row<Button>[];
+  /** 25 by default. */
+  readonly pageRows?: number;
   /** Shown without rows; name the command that adds one, in backticks. */
   readonly empty: string;
 }
@@ -83,11 +168,14 @@ export interface Chart {
   readonly series: readonly { readonly label: string; readonly values: readonly (number | null)[] }[];
 }
 
+/** The page hides those without a value. */
+export type Entries = readonly (readonly [label: string, value: Cell])[];
+
 /** Labelled values, with the buttons that concern the whole subject. */
 export interface Details<Button = Action> {
   readonly kind: 'details';
   readonly title: string;
-  readonly entries: readonly (readonly [label: string, value: Cell])[];
+  readonly entries: Entries;
   readonly actions?: readonly Button[];
 }
 
@@ -96,9 +184,58 @@ export interface Text {
   readonly kind: 'text';
   readonly title: string;
   readonly text: string;
+  /** Choices that narrow the text. The panel gets the chosen one as `query`. */
+  readonly filters?: readonly string[];
 }
 
-export type Block<Button = Action> = Figures | Table<Button> | Graph | Chart | Details<Button> | Text;
+export interface Card<Button = Action> {
+  readonly title: string;
+  readonly link: Link;
+  readonly state?: Cell;
+  readonly note?: string | undefined;
+  readonly entries?: Entries;
+  readonly actions?: readonly Button[];
+}
+
+export interface Cards<Button = Action> {
+  readonly kind: 'cards';
+  readonly title: string;
+  readonly cards: readonly Card<Button>[];
+  readonly empty: string;
+}
+
+export interface Notice<Button = Action> {
+  readonly tone: Tone;
+  readonly text: string;
+  readonly next: string;
+  readonly link?: LabelledLink | undefined;
+  readonly actions?: readonly Button[];
+}
+
+export interface Notices<Button = Action> {
+  readonly kind: 'notices';
+  readonly notices: readonly Notice<Button>[];
+}
+
+/** The buttons and links of a whole page. */
+export interface Toolbar<Button = Action> {
+  readonly kind: 'toolbar';
+  readonly actions?: readonly Button[];
+  readonly links?: readonly LabelledLink[];
+  /** Offers to upload files under this prefix of the store. */
+  readonly upload?: string | undefined;
+}
+
+export type Block<Button = Action> =
+  | Figures
+  | Table<Button>
+  | Graph
+  | Chart
+  | Details<Button>
+  | Text
+  | Cards<Button>
+  | Notices<Button>
+  | Toolbar<Button>;
 
 export interface PanelRequest {
   /** Has the operator's rights. Streams are cancelled when the browser leaves. */
@@ -109,12 +246,17 @@ export interface PanelRequest {
   readonly sinceMs: number;
   /** From the search box; empty without one. */
   readonly query: string;
+  /** Such as "today 07:14", in the browser's time zone. */
+  readonly formatDate: (at: number) => string;
+  readonly timeZone: string;
 }
 
 export interface Panel {
   /** Unique, and part of the page's address: `services`. */
   readonly id: string;
   readonly title: string;
+  /** The panel that links to this one, which then has no entry in a menu. */
+  readonly parent?: string;
   /** The label of a search box, if the panel wants one. */
   readonly search?: string;
   /** A figure on the overview page; undefined while the feature is unused. */

@@ -14,6 +14,8 @@ export interface Principal {
   readonly role: Role;
   /** An operator's public key in hexadecimal. */
   readonly key?: string | undefined;
+  /** A paired device that makes a change which can be undone. It acts as an admin here, but approves nothing. */
+  readonly isManager?: boolean | undefined;
   /** The stored definition that acts in its name, such as `workflow backup`. */
   readonly via?: string | undefined;
   /** What another node needs to believe it. Send it with a request, and pass it to `authority.ofPeer` there. */

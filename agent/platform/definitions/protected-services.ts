@@ -1,5 +1,6 @@
 /** The services whose definition and data need an admin's key or an approval (docs/internals/authority.md#protected-services). */
 import { Fault } from '#core/errors/fault.ts';
+import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import type { Platform } from '../feature.ts';
 import { pack } from '../codec/payload.ts';
 import { describePrincipal, type Principal } from '../contract/principal.ts';
@@ -22,6 +23,12 @@ export function hasProtectedService({ store }: Pick<Platform, 'store'>): boolean
 
 export async function protect(platform: Pick<Platform, 'store'>, service: string): Promise<void> {
   if (!isProtected(platform, service)) await platform.store.raw.put(keyOf(service), pack(true));
+}
+
+/** For a request from another node, which does not carry `isManager`. A paired device with the role `user` is a manager. */
+export function isPairedManager({ store }: Pick<Platform, 'store'>, { key, role, via }: Principal): boolean {
+  if (key === undefined || role !== 'user' || via !== undefined) return false;
+  return store.raw.local.get(`ui/approved/devices/${formatPublicKey(Buffer.from(key, 'hex'))}`) !== undefined;
 }
 
 /** `action` completes "only an admin may". */

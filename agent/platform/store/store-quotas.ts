@@ -102,8 +102,8 @@ export class StoreQuotas {
           store.put(key, value, options),
         ),
       transact: (transaction) => this.#admit(feature, transaction, () => store.transact(transaction)),
-      requestApproval: (transaction, reason) =>
-        this.#admit(feature, transaction, () => store.requestApproval(transaction, reason)),
+      requestApproval: (transaction, reason, unattended) =>
+        this.#admit(feature, transaction, () => store.requestApproval(transaction, reason, unattended)),
       budget: () => this.#limit(feature) - (STORE_QUOTAS[feature]?.headroomBytes ?? 0),
     };
   }

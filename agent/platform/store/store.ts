@@ -104,8 +104,8 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     return this.#store.transact(this.#qualify(transaction));
   }
 
-  async requestApproval(transaction: Transaction<Value>, reason: string): Promise<PendingWrite> {
-    return this.#store.requestApproval(this.#qualify(transaction), reason);
+  async requestApproval(transaction: Transaction<Value>, reason: string, unattended?: boolean): Promise<PendingWrite> {
+    return this.#store.requestApproval(this.#qualify(transaction), reason, unattended);
   }
 
   watch(prefix: string, options?: WatchOptions): AsyncIterable<Change<Value>> {

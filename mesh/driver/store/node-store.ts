@@ -42,7 +42,7 @@ interface StoreBackend {
   readonly crypto: CryptoPort;
   request(request: StoreRequest): Promise<Committed>;
   /** Submits the high-risk command `store-write`; resolves with the id of the request. */
-  requestApproval(words: readonly string[], reason: string): Promise<string>;
+  requestApproval(words: readonly string[], reason: string, unattended?: boolean): Promise<string>;
   phaseOf(request: string): Phase;
 }
 
@@ -115,13 +115,17 @@ export class NodeStore implements Store {
     return this.#write({ kind: 'transaction', ...transaction });
   }
 
-  async requestApproval(transaction: Transaction, reason: string): Promise<PendingWrite> {
+  async requestApproval(transaction: Transaction, reason: string, unattended?: boolean): Promise<PendingWrite> {
     const staged = encodeMutation({ kind: 'transaction', ...transaction });
     if (!(staged instanceof Uint8Array)) throw new Fault(staged.code, staged.text);
     const lease = await this.#grant(STAGING_MS);
     const id = String(lease);
     await this.put(stagedKey(id), staged, { lease });
-    const request = await this.#backend.requestApproval(approvalWords(this.#backend.crypto, id, staged), reason);
+    const request = await this.#backend.requestApproval(
+      approvalWords(this.#backend.crypto, id, staged),
+      reason,
+      unattended,
+    );
     const stopped = this.#running.signal;
     return { request, result: async (signal) => this.#awaitApproval(request, id, either(stopped, signal)) };
   }

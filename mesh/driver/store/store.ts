@@ -65,7 +65,12 @@ export interface Store<Value = Uint8Array> {
   delete(key: string, options?: { readonly ifRevision?: number }): Promise<Committed>;
   transact(transaction: Transaction<Value>): Promise<Committed>;
   /** Submits a transaction as a high-risk command. Once approved it may write any key and change rules; checks and quotas still apply. */
-  requestApproval(transaction: Transaction<Value>, reason: string): Promise<PendingWrite>;
+  requestApproval(
+    transaction: Transaction<Value>,
+    reason: string,
+    /** Making the request does not count as a person's approval on this voter. */
+    unattended?: boolean,
+  ): Promise<PendingWrite>;
   /** Every change under the prefix, in order. Throws RN-STORE-007 instead of skipping any. */
   watch(prefix: string, options?: WatchOptions): AsyncIterable<Change<Value>>;
   /** Calls back after keys under the prefix may have changed; read them with `local`. Never falls behind. Returns a function that unsubscribes. */

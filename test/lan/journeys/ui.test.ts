@@ -61,13 +61,20 @@ async function shows(text, on = page) {
   }
 }
 
-const go = (name, on = page) => on.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name }).click();
+async function go(name, on = page) {
+  const isInMenu = name === 'Nodes';
+  await on
+    .getByRole('navigation', { name: 'Pages', exact: true })
+    .getByRole('link', { name: isInMenu ? name : 'More' })
+    .click();
+  if (!isInMenu) await on.getByRole('navigation', { name: 'More pages' }).getByRole('link', { name }).click();
+}
 
 test('from a laptop without an agent, waiting machines are approved by their fingerprint', async () => {
   const socket = newSocket();
   ({ page, faults } = await open((await serveUi(lan.host('laptop'), 'admin', socket)).url, socket, DESKTOP));
   await shows('Acting as ada (admin)');
-  await go('Approvals');
+  await go('Nodes');
   const joins = PIS.slice(1).map((name) => sh(name, `robonet join --peer ${lan.host(PIS[0]).address} --wait 120`));
   for (const name of PIS.slice(1)) {
     await page.getByRole('button', { name: `Approve ${name}` }).click();
@@ -76,7 +83,6 @@ test('from a laptop without an agent, waiting machines are approved by their fin
     await dialog.getByRole('button', { name: 'Approve' }).click();
   }
   await Promise.all(joins);
-  await go('Overview');
   await shows('4 of 4');
   await shows('3 voters, can lose 1 more');
 });
@@ -84,9 +90,6 @@ test('from a laptop without an agent, waiting machines are approved by their fin
 test('the overview and the charts show real metrics', async () => {
   await eventually('every node has its three meters', async () => (await page.locator('.meter').count()) === 12);
   expect(await accessibilityViolations(page)).toEqual([]);
-  // `SCREENSHOT=docs/ui.png` renews the picture in the README.
-  if (process.env.SCREENSHOT)
-    await page.reload().then(() => shows('4 of 4').then(() => page.screenshot({ path: process.env.SCREENSHOT })));
   await page.getByRole('table').getByRole('link', { name: 'pi-attic' }).click();
   await page.getByRole('img', { name: /^Memory: between/ }).waitFor();
 });
@@ -134,7 +137,7 @@ test('a sentence that changes something is signed with the key on the laptop', a
 test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));
 
 test('the member in use loses power: the open page moves to another one and shows it offline', async () => {
-  await go('Overview');
+  await go('Nodes');
   await lan.host(PIS[0]).powerCut();
   await shows('3 of 4');
   await page.getByRole('link', { name: /pi-kitchen: .*offline/ }).waitFor();

@@ -9,7 +9,7 @@ import {
 } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
+import { isPairedManager, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -156,7 +156,7 @@ export async function restartContainer(
   { name, container }: Target,
   principal: Principal,
 ): Promise<null> {
-  checkCaller(parts, name, principal, 'restart its containers');
+  if (!isPairedManager(parts.platform, principal)) checkCaller(parts, name, principal, 'restart its containers');
   await local.restartContainer(name, container).catch((error: unknown) => {
     throw new Fault(errors['RN-SERVICE-002'], messageOf(error), {
       effect: 'The container may be down.',

@@ -1,23 +1,9 @@
 /** Services on the web page. */
-import { stripVTControlCharacters } from 'node:util';
-import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, Block, Cell, Panel, Tone } from '#agent/platform/contract/panel.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
-import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { Action, Block, Cell, Panel, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
+import { logBlock, stateCell, stopOrStartAction, toneCell } from '#agent/lib/services/panel-parts.ts';
 import type { ServiceView } from './contract.ts';
 import { stateWord } from '#agent/lib/services/state-words.ts';
-
-const TONES: Readonly<Record<string, Tone>> = {
-  healthy: 'good',
-  starting: 'active',
-  updating: 'active',
-  stopping: 'muted',
-  'scaled to 0': 'muted',
-  running: 'good',
-  waiting: 'active',
-  completed: 'muted',
-};
 
 export const panels: readonly Panel[] = [
   {
@@ -32,9 +18,10 @@ export const panels: readonly Panel[] = [
       const note = unhealthy.map((service) => `${service.name} is ${stateWord(service)}`).join(', ') || 'All healthy';
       return { label: 'Services', value: { text, link: { panel: 'services' } }, note };
     },
-    async load({ api, item }) {
+    async load(request) {
+      const { api, item } = request;
       const services = await api.call('services.list', { name: item });
-      if (item !== undefined && services[0] !== undefined) return servicePage(api, services[0]);
+      if (item !== undefined && services[0] !== undefined) return servicePage(request, services[0]);
       const rows = services.map((service) => {
         const { name, spec, replicas } = service;
         const healthy = replicas.filter((replica) => replica.state === 'healthy').length;
@@ -42,14 +29,14 @@ export const panels: readonly Panel[] = [
         return {
           cells: [
             { text: name, link: { panel: 'services', item: name } },
-            stateCell(stateWord(service)),
+            stateCell(service),
             `${healthy} of ${spec.replicas}`,
             nodes || null,
             spec.port ?? null,
             linkCell(service.links?.[0]),
             ...usageCells(replicas),
           ],
-          actions: [stop(service)],
+          actions: [stopOrStartAction(api, service)],
         };
       });
       const empty = 'No services yet. See `robonet service run --help`.';
@@ -70,15 +57,15 @@ function linkCell(link: string | undefined): Cell {
   return link === undefined ? null : { text: link, url: link };
 }
 
-async function servicePage(api: ApiCaller, service: ServiceView): Promise<readonly Block[]> {
-  const { name, spec, replicas, unplaced, stalled = null, author = null, leftBehind = [] } = service;
-  const log = await readLog(api, name).catch(messageOf);
+async function servicePage(request: PanelRequest, service: ServiceView): Promise<readonly Block[]> {
+  const { spec, replicas, unplaced, stalled = null, author = null, leftBehind = [] } = service;
+  const { api } = request;
   return [
     {
       kind: 'details',
       title: 'Details',
       entries: [
-        ['State', stateCell(stateWord(service))],
+        ['State', stateCell(service)],
         ['Command', { text: describeProgram(spec), code: true }],
         ...(service.links ?? []).map((link): [string, Cell] => ['Link', linkCell(link)]),
         ['Needs', spec.needs || null],
@@ -87,7 +74,7 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
         ['Data left behind', leftBehind.map(({ node, path }) => `${path} on ${node}`).join(', ') || null],
         ['Author', author],
       ],
-      actions: [...changes(service), stop(service)],
+      actions: [...changes(service), stopOrStartAction(api, service)],
     },
     {
       kind: 'table',
@@ -96,7 +83,7 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
       rows: replicas.map((each) => ({
         cells: [
           { text: each.node, link: { panel: 'nodes', item: each.node } },
-          stateCell(each.state),
+          toneCell(each.state),
           each.restarts,
           ...usageCells([each]),
           each.detail,
@@ -105,14 +92,14 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
       empty: 'No replica is placed.',
     },
     ...containersTable(service),
-    { kind: 'text', title: 'Log', text: log },
+    await logBlock(request, service),
   ];
 }
 
 function containersTable({ spec: { containers }, replicas }: ServiceView): readonly Block[] {
   if (containers === undefined) return [];
   const rows = replicas.flatMap(({ node, containers: running = [] }) =>
-    running.map(({ name, state }) => ({ cells: [name, node, stateCell(state), containers[name]?.image ?? null] })),
+    running.map(({ name, state }) => ({ cells: [name, node, toneCell(state), containers[name]?.image ?? null] })),
   );
   return [
     {
@@ -123,10 +110,6 @@ function containersTable({ spec: { containers }, replicas }: ServiceView): reado
       empty: 'No container has started.',
     },
   ];
-}
-
-function stateCell(state: string): Cell {
-  return { text: state, tone: TONES[state] ?? 'critical' };
 }
 
 /** Summed over the replicas that report them. */
@@ -162,21 +145,4 @@ function changes({ name, spec, previous }: ServiceView): readonly Action[] {
       ? []
       : [{ label: 'Roll back', method: 'services.rollback', input: { name }, confirm } as const]),
   ];
-}
-
-function stop({ name }: ServiceView): Action {
-  return {
-    label: 'Stop',
-    method: 'services.stop',
-    input: { name },
-    confirm: `Stop ${name} on all nodes and remove its definition?`,
-    danger: true,
-  };
-}
-
-async function readLog(api: ApiCaller, name: string): Promise<string> {
-  const lines: string[] = [];
-  for await (const { at, node, text } of api.stream('services.logs', { name }))
-    lines.push(`${formatTimestamp(at)}  ${node}  ${stripVTControlCharacters(text)}`);
-  return lines.join('\n');
 }

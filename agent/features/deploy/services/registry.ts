@@ -154,7 +154,10 @@ export class Registry {
         checks,
         writes: [...writes.reverse(), ...(needsGrant ? permissions.approve(name, spec, author) : [])],
       };
-      return { ...result, request: (await platform.store.requestApproval(transaction, reason ?? summary)).request };
+      // The only voter would take a manager's request for an admin's approval.
+      const needsAdmin = by.isManager === true && reachesBeyondItself(name, spec);
+      const pending = await platform.store.requestApproval(transaction, reason ?? summary, needsAdmin);
+      return { ...result, request: pending.request };
     }
     if (!(await platform.store.transact({ checks, writes, dryRun })).succeeded) throw conflict(name);
     return result;
@@ -364,4 +367,10 @@ export class Registry {
     const next = 'Remove the cause on one of these nodes, or change --on, --needs or --port.';
     if (why !== null) throw new Fault('RN-TASK-001', `no node can run ${name}. ${why}`, { next });
   }
+}
+
+/** Whether it has a grant, or a secret other than its own private values. */
+function reachesBeyondItself(name: string, spec: ServiceSpec): boolean {
+  const usesOtherSecrets = Object.values(spec.secrets).some((secret) => !secret.startsWith(`app.${name}.`));
+  return usesOtherSecrets || isPrivileged({ ...spec, secrets: {} });
 }

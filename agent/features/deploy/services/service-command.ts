@@ -31,9 +31,9 @@ export async function listServices(invocation: Invocation, { output, signal }: V
   if (name !== undefined)
     output.line(
       '',
-      ...Object.entries(services[0]?.spec ?? {}).map(([field, value]) =>
-        printable(`${field}: ${JSON.stringify(value)}`),
-      ),
+      ...Object.entries(services[0]?.spec ?? {})
+        .filter(([, value]) => !['""', '[]', '{}'].includes(JSON.stringify(value)))
+        .map(([field, value]) => printable(`${field}: ${JSON.stringify(value)}`)),
     );
   return invocation.flag('check') && services.some(({ state }) => state !== 'healthy') ? EXIT.failed : EXIT.ok;
 }

@@ -1,5 +1,5 @@
 /** The services feature inside the running agent. */
-import type { OverviewItem, Platform, Sample, Service } from '#agent/platform/feature.ts';
+import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -19,6 +19,7 @@ import { LocalFolders } from './local-folders.ts';
 import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
 import { Nodes } from './nodes.ts';
+import { overviewOf } from './overview.ts';
 import type { Parts } from './parts.ts';
 import { Permissions } from './permissions.ts';
 import { Problems } from './problems.ts';
@@ -183,7 +184,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     metrics: () => samples(local.report()),
     operations: { 'services.prepare-node': (input) => preparation.perform(input) },
     availability: () => availabilityOf(parts),
-    overview: () => overviewOf(records.all().length),
+    overview: () => overviewOf(parts),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();
       await local.close();
@@ -195,12 +196,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
 function ignoreLostQuorum(error: unknown): void {
   if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome))
     throw error;
-}
-
-function overviewOf(count: number): readonly OverviewItem[] {
-  return count === 0
-    ? []
-    : [{ name: 'services', value: count, text: `${String(count)} ${count === 1 ? 'service' : 'services'}` }];
 }
 
 function samples({ replicas }: NodeReport): readonly Sample[] {

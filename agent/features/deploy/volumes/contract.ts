@@ -129,6 +129,7 @@ export const foundVolumes = z.object({
 });
 export type FoundVolumes = z.infer<typeof foundVolumes>;
 
+const sizes = z.record(volumeName, z.number().nullable());
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
 const inventory = z.object({
@@ -233,6 +234,13 @@ export const contract = {
       input: z.strictObject({ volume: reference, snapshot: snapshotId, reason: approvalReason.optional(), dryRun }),
       output: ofService.extend({ description: z.string(), request: pending }),
     },
+    'volumes.sizes': {
+      summary: "The disk space of a service's volumes in bytes, as last measured; a call renews it.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ volume: reference }),
+      output: sizes,
+    },
     'volumes.move': {
       summary:
         'Move a service with its volumes. With `acceptLoss`, use the copy on that node if the holder cannot hand over.',
@@ -329,6 +337,12 @@ export const contract = {
     },
   },
   rpc: {
+    'volumes.sizes-here': {
+      summary: 'The disk space of volumes that this node holds.',
+      access: 'read',
+      input: ofService,
+      output: sizes,
+    },
     'volumes.report': {
       summary: "This node's copy of a service's volumes.",
       access: 'read',

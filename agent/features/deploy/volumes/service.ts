@@ -19,6 +19,7 @@ import { isEmpty, KEYS, volumeSet, volumesOfKind } from './records.ts';
 import { Removals } from './removals.ts';
 import { Requests } from './requests.ts';
 import { checkRights, protectImport } from './rights.ts';
+import { Sizes } from './sizes.ts';
 import { find, inventoryOf, listSnapshots, listVolumes, measureSnapshots, whyNoFailover } from './views.ts';
 import { PromiseServer } from './promise-server.ts';
 import { Recovery } from './recovery.ts';
@@ -36,6 +37,7 @@ export function start(platform: Platform): Service<'volumes'> {
   };
   const local = new LocalVolumes(parts);
   const removals = new Removals(parts);
+  const sizes = new Sizes();
   const problems = new Problems(parts, local);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
   const subscriptions = [store.onChange(KEYS.sets, round), members.onChange(round)];
@@ -62,6 +64,15 @@ export function start(platform: Platform): Service<'volumes'> {
     api: {
       'volumes.list': ({ volume }) => listVolumes(parts, volume),
       'volumes.snapshots': ({ volume }) => listSnapshots(parts, find(parts, volume)),
+      'volumes.sizes': ({ volume }, { signal }) => {
+        const { service, record } = find(parts, volume);
+        return platform.rpc.call(
+          record.holder,
+          'volumes.sizes-here',
+          { service },
+          { signal, timeoutMs: LIMITS.responseMsMax },
+        );
+      },
       'volumes.inventory': () => inventoryOf(parts),
       'volumes.checkpoint': (input, context) => permitted('export', input.volume, context).checkpoint(input),
       'volumes.move': (input, context) => permitted('move', input.volume, context).move(input),
@@ -100,6 +111,7 @@ export function start(platform: Platform): Service<'volumes'> {
       'volumes.dismiss': (input, context) => new Requests(parts, context).dismiss(input),
     },
     rpc: {
+      'volumes.sizes-here': ({ service }) => sizes.of(local.get(service).set),
       'volumes.report': ({ service }) => local.report(service),
       'volumes.measure': ({ service, timeoutMs }) => {
         const { set } = local.get(service);

@@ -10,11 +10,12 @@ const EXEMPT = {
   'the queries and actions of `robonet verbs` cover it':
     'status, nodes, node, ask, run, reboot, shutdown, restart-service, update-packages, file get, file put',
   'it is an interface itself':
-    'do, verbs, ui, voice listen, voice ask, voice switch, voice setup, voice settings, voice phrase *',
+    'do, verbs, ui *, voice listen, voice ask, voice switch, voice setup, voice settings, voice phrase *',
   'it works on a file that the caller writes or builds': `apply, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev, plugin sign, plugin upgrade,
     plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get`,
   'it takes a command line or a definition':
     'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
+  'it takes its names from an outside catalogue': 'app search, app install, app catalog *',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
     'task, trace, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',

@@ -1,34 +1,67 @@
-/** The HTTP routes of the page. Its files hold no data and need no token; everything under /api does. */
+/** The HTTP routes of the page. Its files hold no data and need no login. */
+import type { IncomingHttpHeaders } from 'node:http';
 import { gzipSync } from 'node:zlib';
+import { getRequestListener } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
+import { HTTPException } from 'hono/http-exception';
 import { secureHeaders } from 'hono/secure-headers';
+import type { ContentfulStatusCode as Status } from 'hono/utils/http-status';
 import * as z from 'zod';
 import type { Feature } from '#agent/platform/feature.ts';
-import { hasToken } from '#agent/platform/http/guards.ts';
-import type { HttpApplication, HttpEnv } from '#agent/platform/http/server.ts';
+import type { HttpEnv, RawHandler } from '#agent/platform/http/server.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
+import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import { perform } from './actions.ts';
+import { pairingId, type PairingOffer, pairingOffer } from './contract.ts';
+import { Jobs } from './jobs.ts';
 import { UI_LIMITS } from './limits.ts';
 import { pageFiles } from './page-files.ts';
 import { Pages } from './pages.ts';
+import type { Challenge, Hello } from './panels/protocol.ts';
 import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
+import { Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
 
-const text = z.string().max(1_000);
+export interface Logins {
+  sessionOf(headers: IncomingHttpHeaders): Session | undefined;
+  /** Only where the mesh serves the page. */
+  readonly devices?: {
+    challenge(): Challenge;
+    offer(id: string, offer: PairingOffer): Promise<void>;
+    signOut(headers: IncomingHttpHeaders): Promise<void>;
+  };
+}
+
+/** What the server keeps for one session. */
+interface Visitor {
+  readonly session: Session;
+  readonly pages: Pages;
+  readonly jobs: Jobs;
+}
+
+const text = z.string().max(1_024);
 const route = z.object({
   panel: text,
   item: text.optional(),
   query: text.optional(),
+  timeZone: text.optional(),
   sinceMs: z
     .number()
     .min(MINUTE)
     .max(30 * DAY)
     .optional(),
 });
-const click = z.object({ route, id: text, values: z.record(z.string(), z.string()).default({}) });
+const click = z.object({
+  route,
+  id: text,
+  values: z.record(z.string(), z.string()).default({}),
+  plan: text.optional(),
+});
+
+const LARGE_BODIES = ['preview', 'action', 'upload-complete'];
 
 const NONE = ["'none'"];
 const SELF = ["'self'"];
@@ -49,52 +82,123 @@ const HEADERS = secureHeaders({
   xFrameOptions: 'DENY',
 });
 
-export async function createApplication(
-  session: Session,
-  features: readonly Feature[],
-  token: string,
-): Promise<HttpApplication> {
-  const [files, pages] = await Promise.all([pageFiles(), Pages.load(session, features)]);
+/** The caller checks the Host and Origin headers. */
+export async function createApplication(features: readonly Feature[], logins: Logins): Promise<RawHandler> {
   const app = new Hono<HttpEnv>().use(HEADERS);
-  for (const [path, { type, body }] of Object.entries(files)) app.get(path, (c) => send(c, 200, type, body));
+  for (const [path, { type, body }] of Object.entries(await pageFiles()))
+    app.get(path, (c) => send(c, 200, type, body));
+  addLoginRoutes(app, logins);
+  addSessionRoutes(app, features, logins);
+  app.onError((error, c) => {
+    if (error instanceof HTTPException)
+      return sendJson(c, error.status, { error: { message: error.message, next: '' } });
+    return sendJson(c, isFault(error) ? 422 : 500, { error: errorReport(error) });
+  });
+  // Replacing the global Request and Response would affect every other user of fetch in the process.
+  return getRequestListener(app.fetch, { overrideGlobalObjects: false });
+}
 
+function addLoginRoutes(app: Hono<HttpEnv>, logins: Logins): void {
+  const { devices } = logins;
+  app.get('/api/hello', (c) => sendJson(c, 200, { challenge: devices?.challenge() ?? null } satisfies Hello));
+  if (devices === undefined) return;
+  app.post('/api/pair', async (c) => {
+    const { id, ...offer } = await readJson(c, pairingOffer.extend({ id: pairingId }));
+    await devices.offer(id, offer);
+    return sendJson(c, 200, {});
+  });
+  app.post('/api/sign-out', async (c) => {
+    if (logins.sessionOf(c.env.incoming.headers) === undefined) throw notSignedIn();
+    await devices.signOut(c.env.incoming.headers);
+    return sendJson(c, 200, {});
+  });
+}
+
+function addSessionRoutes(app: Hono<HttpEnv>, features: readonly Feature[], logins: Logins): void {
+  const visitors = new WeakMap<Session, Promise<Visitor>>();
+  const downloads = new Downloads();
+  const visitorOf = (c: Context<HttpEnv>): Promise<Visitor> => {
+    const session = logins.sessionOf(c.env.incoming.headers);
+    if (session === undefined) throw notSignedIn();
+    const visitor =
+      visitors.get(session) ?? Pages.load(session, features).then((pages) => ({ session, pages, jobs: new Jobs() }));
+    visitors.set(session, visitor);
+    return visitor;
+  };
   const post = <Input>(
-    path: string,
+    name: string,
     schema: z.ZodType<Input>,
-    handle: (input: Input, signal: AbortSignal) => Promise<unknown>,
+    handle: (input: Input, visitor: Visitor, signal: AbortSignal) => Promise<unknown>,
   ): void => {
-    app.post(path, async (c) => {
-      const input = await c.req.json<unknown>().catch(() => {
-        throw new Fault('RN-AGENT-008', 'the request is not JSON');
-      });
-      return sendJson(c, 200, await handle(validate(schema, input), c.req.raw.signal));
+    const bytesMax = LARGE_BODIES.includes(name) ? UI_LIMITS.formBytesMax : UI_LIMITS.bodyBytesMax;
+    app.post(`/api/${name}`, async (c) => {
+      const visitor = await visitorOf(c);
+      return sendJson(c, 200, await handle(await readJson(c, schema, bytesMax), visitor, c.req.raw.signal));
     });
   };
-  post('/api/page', route, (input, signal) => pages.render(input, signal));
-  post('/api/action', click, (input, signal) =>
-    session.protect(
-      pages.findAction(input.route, input.id, signal).then((action) => perform(session, action, input.values)),
-    ),
-  );
-  post('/api/plan', z.object({ sentence: text }), ({ sentence }) => session.protect(planSentence(session, sentence)));
-  post('/api/run', z.object({ sentence: text, plan: text }), ({ sentence, plan }) =>
-    session.protect(runSentence(session, sentence, plan)),
-  );
-  app.onError((error, c) => sendJson(c, isFault(error) ? 422 : 500, { error: errorReport(error) }));
-
-  return {
-    handler: app,
-    bodyBytesMax: UI_LIMITS.bodyBytesMax,
-    authenticate: ({ url = '', headers }) => Object.hasOwn(files, url.replace(/\?.*/, '')) || hasToken(headers, token),
-    formatError: ({ message }) => ({
-      type: 'application/json',
-      body: JSON.stringify({ error: { message, next: '' } }),
+  post('page', route, (input, { pages }, signal) => pages.render(input, signal));
+  post('form', click, async (input, { pages }, signal) => (await pages.findAction(input, signal)).form?.() ?? []);
+  post('preview', click, async (input, { pages }, signal) => {
+    const { preview } = await pages.findAction(input, signal);
+    return preview?.(input.values) ?? { steps: [] };
+  });
+  post('action', click, (input, { session, pages, jobs }, signal) =>
+    jobs.start(async (browser) => {
+      const performed = pages.findAction(input, signal).then((action) => perform(session, action, input, browser));
+      const { download, ...outcome } = await session.protect(performed);
+      return { ...outcome, url: download && downloads.offer(session, download) };
     }),
-  };
+  );
+  post('job', z.object({ job: text, signature: text.optional() }), ({ job, signature }, { jobs }) =>
+    jobs.resume(job, signature),
+  );
+  post('plan', z.object({ sentence: text }), ({ sentence }, { session }) =>
+    session.protect(planSentence(session, sentence)),
+  );
+  post('run', z.object({ sentence: text, plan: text }), ({ sentence, plan }, { session, jobs }) =>
+    jobs.start((browser) => session.protect(runSentence(session, sentence, plan, browser))),
+  );
+  post('upload-complete', uploadEnd, (input, { session }) =>
+    session.client.call('objects.upload-complete', input, { timeoutMs: 0 }),
+  );
+  app.post('/api/upload', async (c) => {
+    const { session } = await visitorOf(c);
+    return sendJson(c, 200, await session.protect(upload(session, validate(uploadStep, c.req.query()), bodyOf(c))));
+  });
+  app.get('/download/:ticket', (c) => downloads.serve(c.req.param('ticket'), c.req.raw.signal));
+}
+
+function notSignedIn(): HTTPException {
+  return new HTTPException(401, { message: 'this browser is not signed in' });
+}
+
+/** A handler that stops reading early must still be able to answer. */
+function bodyOf(c: Context<HttpEnv>): AsyncIterable<Uint8Array> {
+  return c.env.incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
+}
+
+async function readJson<Input>(
+  c: Context<HttpEnv>,
+  schema: z.ZodType<Input>,
+  bytesMax: number = UI_LIMITS.bodyBytesMax,
+): Promise<Input> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of bodyOf(c)) {
+    length += chunk.length;
+    if (length > bytesMax)
+      throw new HTTPException(413, { message: `the request is larger than ${formatBytes(bytesMax)}` });
+    chunks.push(chunk);
+  }
+  try {
+    return validate(schema, JSON.parse(Buffer.concat(chunks).toString()));
+  } catch (error) {
+    throw error instanceof SyntaxError ? new Fault('RN-AGENT-008', 'the request is not JSON') : error;
+  }
 }
 
 /** Direction overrides are replaced, because they could make a request read as something else. */
-function sendJson(c: Context, status: 200 | 422 | 500, value: unknown): Response {
+function sendJson(c: Context, status: Status, value: unknown): Response {
   return send(
     c,
     status,
@@ -110,7 +214,7 @@ function rounded(_key: string, value: unknown): unknown {
     : value;
 }
 
-function send(c: Context, status: 200 | 422 | 500, type: string, body: string): Response {
+function send(c: Context, status: Status, type: string, body: string): Response {
   const headers = { 'content-type': `${type}; charset=utf-8`, 'cache-control': 'no-store' };
   if (!/\bgzip\b/.test(c.req.header('accept-encoding') ?? '')) return c.body(body, status, headers);
   return c.body(gzipSync(body), status, { ...headers, 'content-encoding': 'gzip' });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { features } from '#agent/features.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
-import { accessibilityViolations, DESKTOP, launchBrowser, openPage, PHONE } from '#test/kit/browser.ts';
+import { accessibilityViolations, DESKTOP, launchBrowser, openPage, PHONE, tabTo } from '#test/kit/browser.ts';
 import { startUi } from '#test/kit/ui.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 });
@@ -71,7 +71,7 @@ const click = (name, within = page) => within.getByRole('button', { name }).clic
 const visit = async (route, on = page) => {
   await on.goto(`${ui.origin}/#/${route}`);
   await on.evaluate('new Promise(requestAnimationFrame)');
-  await on.locator('.blocks').waitFor();
+  await on.locator('.blocks').waitFor({ state: 'attached' });
 };
 // `SCREENSHOTS=FOLDER` saves the pages, to look at them.
 const screenshot = (name, on = page) =>
@@ -79,16 +79,8 @@ const screenshot = (name, on = page) =>
 const unsignedRequest = async (admission) => (await attic.client.call('set-admission', { admission })).request;
 const phaseOf = async (request) => (await attic.client.call('request', { request })).phase;
 
-async function tabTo(name) {
-  for (let presses = 0; presses < 60; presses += 1) {
-    await page.keyboard.press('Tab');
-    if (name.test(await page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.innerText'))) return;
-  }
-  throw new Error(`the keyboard does not reach ${name}`);
-}
-
 test('the token leaves the address bar, and a browser without it must sign in', async () => {
-  await shows('3 of 3');
+  await shows('No apps yet.');
   expect(page.url()).not.toContain('token');
   const { page: other } = await openPage(browser, ui.origin);
   onTestFinished(() => other.close());
@@ -98,19 +90,22 @@ test('the token leaves the address bar, and a browser without it must sign in', 
   expect(await accessibilityViolations(other)).toEqual([]);
   await other.getByLabel('Address or token').fill(ui.url);
   await click('Sign in', other);
-  await shows('3 of 3', other);
+  await shows('No apps yet.', other);
 });
 
 test('a request is approved by keyboard alone, and focus is never lost', async () => {
   const request = await unsignedRequest('token');
-  await tabTo(/^Approvals/);
+  await tabTo(page, /^More/);
+  await page.keyboard.press('Enter');
+  await shows('Signed in as');
+  await tabTo(page, /^Approvals/);
   await page.keyboard.press('Enter');
   await shows(request.slice(0, 8));
-  await tabTo(/^Approve /);
+  await tabTo(page, /^Approve /);
   await page.keyboard.press('Enter');
   await page.getByRole('dialog').getByText('admission: token').waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
-  await tabTo(/^Approve$/);
+  await tabTo(page, /^Approve$/);
   await page.keyboard.press('Enter');
   await eventually(async () => expect(await phaseOf(request)).toBe('done'));
   await shows('No request is waiting');
@@ -207,8 +202,15 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   await page.getByRole('link', { name: '0 of 1' }).click();
   await page.getByRole('row', { name: /clock.*0 of 0/ }).waitFor();
   await visit('services/clock');
+  await click('Start');
+  await click('Start', page.getByRole('dialog'));
+  await isSettled({ replicas: 1 });
   await click('Stop');
   await click('Stop', page.getByRole('dialog'));
+  await isSettled({ replicas: 0 });
+  await visit('apps/clock');
+  await click('Remove');
+  await click('Remove', page.getByRole('dialog'));
   await eventually(async () => expect(await attic.client.call('services.list', {})).toEqual([]));
 });
 
@@ -227,6 +229,8 @@ test('an alert is acknowledged and silenced', async () => {
 
 test.each([
   ['desktop', 'light', DESKTOP],
+  ['desktop', 'dark', DESKTOP],
+  ['phone', 'light', PHONE],
   ['phone', 'dark', PHONE],
 ])('on a %s in %s, no page breaks an accessibility rule or scrolls sideways', async (name, colorScheme, device) => {
   const request = await unsignedRequest('closed');
@@ -238,7 +242,7 @@ test.each([
     await visit(route, opened.page);
     expect(await accessibilityViolations(opened.page), route).toEqual([]);
     expect(await opened.page.evaluate('document.documentElement.scrollWidth'), route).toBe(device.viewport.width);
-    await screenshot(`${name}-${route.replace('/', '-')}`, opened.page);
+    await screenshot(`${name}-${colorScheme}-${route.replace('/', '-')}`, opened.page);
   }
   expect(opened.faults).toEqual([]);
 });

@@ -1,16 +1,63 @@
-import { agentSilent } from '#agent/cli/options.ts';
+import { agentSilent, notApproved } from '#agent/cli/options.ts';
 import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import { listenOptions } from '#agent/platform/http/options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import type { VerbSpec } from '#core/node/command-line/verb.ts';
+import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { DEVICE_ROLES } from './device-roles.ts';
 import { UI_PORT } from './limits.ts';
+
+const verbs: readonly VerbSpec[] = [
+  {
+    name: 'enable',
+    summary: 'let the nodes serve the page at https://MESH.local',
+    description:
+      "Makes the mesh's own certificate if there is none. Only paired devices can sign in. This is a high-risk command.",
+    options: [{ flags: '--name <name>', text: "serve it at NAME.local (default: the mesh's name)" }, dryRunOption],
+    examples: [['robonet ui enable', 'then pair a phone']],
+    exits: [agentSilent, notApproved, [EXIT.failed, 'the name is taken, or no node can serve it']],
+    run: async (invocation, context) => (await import('./enable-command.ts')).enablePage(invocation, context),
+  },
+  {
+    name: 'disable',
+    summary: 'stop serving the page from the nodes',
+    options: [dryRunOption],
+    examples: [['robonet ui disable', 'devices stay paired']],
+    exits: [agentSilent, notApproved],
+    run: async (invocation, context) => (await import('./enable-command.ts')).disablePage(invocation, context),
+  },
+  {
+    name: 'pair',
+    summary: 'sign a phone or browser in, by QR code',
+    description:
+      'The device makes its own key and becomes an operator; `robonet operator revoke NAME` ends that. A manager may do what can be undone.',
+    arguments: [{ form: '[name]', text: "the device's name (default: phone)" }],
+    options: [
+      { flags: '--role <role>', text: 'what the device may do', choices: DEVICE_ROLES, default: 'manager' },
+      { flags: '-y, --yes', text: 'pair an admin without asking' },
+      dryRunOption,
+    ],
+    examples: [
+      ['robonet ui pair', 'your phone'],
+      ['robonet ui pair hall-tablet --role viewer', 'a screen without buttons'],
+    ],
+    exits: [agentSilent, notApproved, [EXIT.failed, 'the page is off, or the code expired']],
+    run: async (invocation, context) => (await import('./pair-command.ts')).pairDevice(invocation, context),
+  },
+  {
+    name: 'devices',
+    summary: 'list the paired devices',
+    examples: [['robonet ui devices', 'revoke one with `robonet operator revoke NAME`']],
+    exits: [agentSilent],
+    run: async (invocation, context) => (await import('./pair-command.ts')).listDevices(invocation, context),
+  },
+];
 
 export function commands(features: readonly Feature[]): readonly CommandGroup[] {
   const ui: VerbSpec = {
     name: 'ui',
-    summary: 'serve a web page with the map, charts, tasks, alerts and approvals',
+    summary: 'serve a web page for apps, files, backups and nodes',
     description:
-      'Prints an address that contains a token, and serves until Ctrl-C. Anyone with that address acts with your rights.',
+      'Prints an address that contains a token, and serves until Ctrl-C. Anyone with that address acts with your rights. After `robonet ui enable` the nodes serve the page themselves.',
     options: [
       ...listenOptions(UI_PORT),
       {
@@ -26,6 +73,7 @@ export function commands(features: readonly Feature[]): readonly CommandGroup[] 
       [EXIT.badInput, 'the certificate or token file cannot be used'],
       [agentSilent[0], 'the port is in use, or the agent is not running'],
     ],
+    verbs,
     endsOnSignal: true,
     run: async (invocation, context) => (await import('./ui-command.ts')).serveUi(invocation, context, features),
   };

@@ -1,5 +1,84 @@
-/** The page has no methods of its own. */
+/** Turns the mesh's own web page on, and pairs devices with it. */
+import * as z from 'zod';
+import { publishedName } from '#agent/lib/ingress/publish-spec.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nothing } from '#agent/platform/contract/inputs.ts';
+import { DEVICE_ROLES } from './device-roles.ts';
 import { errors } from './errors.ts';
 
-export const contract = { errors } as const satisfies Contract;
+const digest = z.string().regex(/^[\w-]{43}$/);
+const key = z.string().regex(/^rnop1\.[\w-]{43}$/);
+const role = z.enum(DEVICE_ROLES);
+const dryRun = z.boolean().default(false);
+const request = z.string().nullable().describe('to be approved; null if nothing is needed');
+
+export const deviceView = z.strictObject({
+  name: z.string(),
+  key,
+  role,
+  pairedAt: z.number(),
+  isSignedOut: z.boolean(),
+});
+export type DeviceView = z.infer<typeof deviceView>;
+
+export const pairingId = digest.describe('the SHA-256 of the pairing code, in base64url');
+export const pairingOffer = z.object({
+  key,
+  proof: digest.describe('the HMAC-SHA-256 of the key under the pairing code'),
+});
+export type PairingOffer = z.infer<typeof pairingOffer>;
+
+export const contract = {
+  errors,
+  events: { PAGE_ACTION: 'a button was pressed on a paired device' },
+  api: {
+    'ui.status': {
+      summary: "The address of the mesh's web page, and the paired devices.",
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.object({ url: z.string().nullable().describe('null while it is off'), devices: z.array(deviceView) }),
+    },
+    'ui.enable': {
+      summary: "Serve the web page at NAME.local; by default under the mesh's name.",
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ name: publishedName.optional(), dryRun }),
+      output: z.object({ name: z.string(), request }),
+    },
+    'ui.disable': {
+      summary: 'Stop serving the web page. Its name stays reserved while devices are paired.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ dryRun }),
+      output: z.object({ request }),
+    },
+    'ui.open-pairing': {
+      summary: 'Let one browser offer its key. The offer gives it no rights.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ id: pairingId }),
+      output: z.null(),
+    },
+    'ui.await-pairing': {
+      summary: "Wait for a browser's offer, and close the pairing. The caller must check the proof.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ id: pairingId }),
+      output: pairingOffer,
+    },
+    'ui.add-device': {
+      summary: "Let an operator's key sign in to the web page.",
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ key, role }),
+      output: z.object({ request }),
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract/contract.ts' {
+  interface Contracts {
+    ui: typeof contract;
+  }
+}

@@ -19,4 +19,28 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
+  'RN-UI-003': {
+    title: 'the device was not paired',
+    why: 'The page is off, or the code has expired, was used or does not match.',
+    effect: 'The device has no access.',
+    next: 'Run `robonet ui pair` for a new code.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+  'RN-UI-004': {
+    title: 'the page cannot be served under this name',
+    why: 'Devices are paired under another name, or no node can answer for it.',
+    effect: 'The page does not answer under this name.',
+    next: 'See `robonet name list` and `robonet ui devices`.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+  'RN-UI-005': {
+    title: 'the outcome of an action is unknown',
+    why: 'Another node serves the page now, or the browser was away for too long.',
+    effect: 'The change may have been made, or may still be under way.',
+    next: 'It may still finish. Check what the page shows now.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
 });

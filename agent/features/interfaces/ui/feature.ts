@@ -1,11 +1,37 @@
-/** The web page. The `ui` command serves it, so the agent runs nothing for it (docs/internals/ui.md). */
+/** The web page, served by `robonet ui` or by the nodes (docs/internals/ui.md). */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 
 export const ui: Feature = {
   name: 'ui',
-  requires: ['alerts', 'approvals', 'language', 'logs', 'members', 'metrics', 'sentinel', 'status', 'tasks'],
+  requires: [
+    'alerts',
+    'approvals',
+    'apps',
+    'backups',
+    'catalog',
+    'ingress',
+    'language',
+    'logs',
+    'members',
+    'metrics',
+    'objects',
+    'sentinel',
+    'services',
+    'status',
+    'tasks',
+    'volumes',
+  ],
   commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  requestText: () => import('./request-text.ts'),
+  service: () => import('./service.ts'),
+  background: ({ store }, wake) => {
+    const check = (): void => {
+      if (store.local.get('approved/page') !== undefined) wake();
+    };
+    check();
+    return store.onChange('approved/page', check);
+  },
 };

@@ -1,5 +1,5 @@
 /** Limits of the web page's server. */
-import { SECOND } from '#core/time/time.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 
 /** Default TCP port of the web page. */
 export const UI_PORT = 7480;
@@ -7,6 +7,18 @@ export const UI_PORT = 7480;
 export const UI_LIMITS = {
   /** A request body from the browser. Larger ones get status 413. */
   bodyBytesMax: 64 * 1024,
+  /** A request body with the fields of a dialog, such as a Compose file. */
+  formBytesMax: 512 * 1024,
+  /** A pairing code works once, within this time. */
+  pairingMs: 10 * MINUTE,
+  /** A device then signs a new challenge. */
+  loginMs: 5 * MINUTE,
+  /** A download must begin within this time. */
+  downloadTicketMs: 2 * MINUTE,
+  /** Wait for the browser to sign, or to fetch an action's outcome. */
+  browserMsMax: 10 * MINUTE,
+  /** A poll for an action's progress is answered after this time at the latest. */
+  pollMsMax: 20 * SECOND,
   /** A token in `--token-file`. Shorter ones are refused. */
   tokenCharactersMin: 16,
   /** Wait for `status` before the page reports an error and tries another member. */

@@ -6,8 +6,12 @@ import { readCheckedStatus } from '#agent/lib/status/read-status.ts';
 import type { ApiCaller, ApiMethodSpec } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
+import { appsPanel } from './apps/apps-panel.ts';
+import { catalogPanel } from './apps/catalog-panel.ts';
+import { devicesPanel } from './devices-panel.ts';
 import { errors } from './errors.ts';
 import { alertsPanel } from './panels/alerts.ts';
 import { approvalsPanel } from './panels/approvals.ts';
@@ -16,11 +20,28 @@ import { overviewPanel } from './panels/overview.ts';
 import { type CorePanel, failureBlock, type Snapshot, type Tiles } from './panels/shared.ts';
 import { tasksPanel } from './panels/tasks.ts';
 import { trustPanel } from './panels/trust.ts';
-import type { Button, Page, PageBlock, Route } from './panels/protocol.ts';
+import { formatDate, knownTimeZone } from './panels/dates.ts';
+import { problemNotices } from './panels/problems.ts';
+import { type Button, MORE_PANEL, type Page, type PageBlock, type Route, START_PANEL } from './panels/protocol.ts';
 import { recent } from './recent.ts';
 import type { Session } from './session.ts';
 
-const CORE_PANELS = [overviewPanel, alertsPanel, approvalsPanel, tasksPanel, trustPanel, timelinePanel, logsPanel];
+/** The browser draws it from the list of panels. */
+const morePanel: CorePanel = { id: MORE_PANEL, title: 'More', load: () => Promise.resolve([{ kind: 'toolbar' }]) };
+
+const CORE_PANELS = [
+  appsPanel,
+  catalogPanel,
+  overviewPanel,
+  alertsPanel,
+  approvalsPanel,
+  tasksPanel,
+  trustPanel,
+  timelinePanel,
+  logsPanel,
+  devicesPanel,
+  morePanel,
+];
 
 export class Pages {
   readonly #session: Session;
@@ -52,7 +73,7 @@ export class Pages {
     const blocks = await this.#session.whileReachable(
       this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]),
     );
-    const { mesh, self } = snapshot.status;
+    const { mesh, self, problems } = snapshot.status;
     return {
       mesh: mesh?.name ?? 'No mesh',
       via: self.name,
@@ -60,26 +81,31 @@ export class Pages {
       panels: this.#panels.map((panel) => ({
         id: panel.id,
         title: panel.title,
+        parent: panel.parent,
         search: panel.search,
         badge: panel.badge?.(snapshot) ?? 0,
       })),
-      blocks: blocks.map((block) => this.#withButtons(block)),
+      // A problem's text may hold a count or a duration that keeps changing.
+      problems: problems.map(({ code, nodes, text }) => ({
+        id: [code, nodes, text.replace(/\b\d[\d.]* ?\w*/g, '')].join(),
+        text,
+      })),
+      blocks: [...problemBlocks(route, snapshot), ...blocks].map((block) => this.#withButtons(block)),
     };
   }
 
   /** Loads the panel again, so the browser can run only what the panel offers now. */
-  async findAction(route: Route, id: string, signal: AbortSignal): Promise<Action> {
-    const blocks = await this.#load(route, await this.#snapshot(await this.#session.status()), signal);
+  async findAction(
+    { route, id }: { readonly route: Route; readonly id: string },
+    signal: AbortSignal,
+  ): Promise<Action> {
+    const snapshot = await this.#snapshot(await this.#session.status());
+    const blocks = [...problemBlocks(route, snapshot), ...(await this.#load(route, snapshot, signal))];
     const action = blocks
-      .flatMap((block) =>
-        block.kind === 'table'
-          ? block.rows.flatMap(({ actions = [] }) => actions)
-          : block.kind === 'details'
-            ? (block.actions ?? [])
-            : [],
-      )
-      .find((each) => idOf(each) === id);
-    if (action === undefined) throw new Fault(errors['RN-UI-002'], 'this action is no longer available');
+      .flatMap(partsWithActions)
+      .flatMap(({ actions = [] }) => actions)
+      .find((each) => idOf(each) === id && this.#mayCall(each.method));
+    if (action === undefined) throw new Fault(errors['RN-UI-002'], 'this has changed since the page showed it');
     return action;
   }
 
@@ -92,7 +118,7 @@ export class Pages {
   }
 
   async #load(
-    { panel, item, query = '', sinceMs = HOUR }: Route,
+    { panel, item, query = '', sinceMs = HOUR, timeZone: asked }: Route,
     snapshot: Snapshot,
     signal: AbortSignal,
   ): Promise<readonly PageBlock<Action>[]> {
@@ -110,30 +136,44 @@ export class Pages {
       (
         await Promise.all(this.#panels.map(async (each) => (await each.tile?.(api).catch(() => undefined)) ?? []))
       ).flat();
-    return found.load({ ...snapshot, api, item, query, sinceMs, tiles });
+    const timeZone = knownTimeZone(asked);
+    return found.load({
+      ...snapshot,
+      api,
+      item,
+      query,
+      sinceMs,
+      tiles,
+      timeZone,
+      formatDate: (at) => formatDate(at, systemClock.wall(), timeZone),
+    });
   }
 
   #withButtons(block: PageBlock<Action>): PageBlock {
-    const buttons = (actions: readonly Action[] = []): readonly Button[] =>
-      actions
-        .filter((action) => this.#mayRun(action))
-        .map((action) => ({
-          id: idOf(action),
-          label: action.label,
-          confirm: action.confirm,
-          fields: action.fields,
-          danger: action.danger,
-        }));
-    if (block.kind === 'table')
-      return { ...block, rows: block.rows.map(({ cells, actions }) => ({ cells, actions: buttons(actions) })) };
-    return block.kind === 'details' ? { ...block, actions: buttons(block.actions) } : block;
+    const convert = <Part extends HasActions>({
+      actions = [],
+      ...rest
+    }: Part): Omit<Part, 'actions'> & { actions: Button[] } => ({
+      ...rest,
+      actions: actions.filter(({ method }) => this.#mayCall(method)).map(buttonOf),
+    });
+    if (block.kind === 'table') return { ...block, rows: block.rows.map(convert) };
+    if (block.kind === 'cards') return { ...block, cards: block.cards.map(convert) };
+    if (block.kind === 'notices') return { ...block, notices: block.notices.map(convert) };
+    if (block.kind === 'details') return convert(block);
+    if (block.kind !== 'toolbar') return block;
+    return {
+      ...convert(block),
+      links: (block.links ?? []).filter(({ method }) => method === undefined || this.#mayCall(method)),
+      upload: this.#mayCall('objects.put') ? block.upload : undefined,
+    };
   }
 
-  /** Only hides buttons; the agent checks the role of every call. */
-  #mayRun({ method }: Action): boolean {
+  /** The agent checks the role of every call as well. */
+  #mayCall(method: string): boolean {
     const spec = this.#methods.get(method === 'answer' ? 'approvals.endorse' : method);
     try {
-      if (spec !== undefined) authorize({ kind: 'operator', name: '', role: 'local', ...this.#session.operator }, spec);
+      if (spec !== undefined) authorize({ kind: 'operator', name: '', role: this.#session.roleFor(method) }, spec);
       return spec !== undefined;
     } catch {
       return false;
@@ -141,9 +181,46 @@ export class Pages {
   }
 }
 
-function idOf({ method, input }: Action): string {
+function idOf({ label, method, input }: Action): string {
   return createHash('sha256')
-    .update(JSON.stringify([method, input]))
+    .update(JSON.stringify([label, method, input]))
     .digest('base64url')
     .slice(0, 22);
+}
+
+interface HasActions {
+  readonly actions?: readonly Action[];
+}
+
+function partsWithActions(block: PageBlock<Action>): readonly HasActions[] {
+  if (block.kind === 'table') return block.rows;
+  if (block.kind === 'cards') return block.cards;
+  if (block.kind === 'notices') return block.notices;
+  return block.kind === 'details' || block.kind === 'toolbar' ? [block] : [];
+}
+
+function buttonOf(action: Action): Button {
+  const { label, confirm, submit, fields, danger, primary, form, preview } = action;
+  return {
+    id: idOf(action),
+    label,
+    confirm,
+    submit,
+    fields,
+    danger,
+    primary,
+    hasForm: form !== undefined,
+    hasPreview: preview !== undefined,
+  };
+}
+
+/** The start page shows the problems, also when its panel fails. Backups repeats its own, such as an overdue run. */
+function problemBlocks({ panel, item }: Route, { status }: Snapshot): readonly PageBlock<Action>[] {
+  if (panel === 'backups') {
+    const problems = status.problems.filter(({ code }) => code.startsWith('BACKUP_'));
+    return [
+      { kind: 'notices', notices: problemNotices({ problems }).map((notice) => ({ ...notice, link: undefined })) },
+    ];
+  }
+  return panel === START_PANEL && item === undefined ? [{ kind: 'notices', notices: problemNotices(status) }] : [];
 }

@@ -1,9 +1,9 @@
 /** The sentence box: a plan first, and then a run of exactly that plan. */
 import { stepsOf, stepWords } from '#agent/lib/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { printable } from '#core/terminal/table.ts';
-import { signAndWait } from './actions.ts';
+import { awaitRequest } from './actions.ts';
 import { errors } from './errors.ts';
+import type { Browser } from './jobs.ts';
 import type { Outcome, Plan } from './panels/protocol.ts';
 import type { Session } from './session.ts';
 
@@ -28,13 +28,19 @@ export async function planSentence({ client }: Session, sentence: string): Promi
   };
 }
 
-export async function runSentence({ client, context }: Session, typed: string, confirm: string): Promise<Outcome> {
+export async function runSentence(
+  session: Session,
+  typed: string,
+  confirm: string,
+  browser: Browser,
+): Promise<Outcome> {
+  const { client } = session;
   const last = latest.get(client);
   const sentence = last?.typed === typed ? last.meant : typed;
   const plan = await client.call('language.plan', { sentence });
   if (plan.kind !== 'plan' || plan.id !== confirm)
     throw new Fault(errors['RN-UI-002'], 'the plan has changed', { next: 'Plan the sentence again.' });
-  if (plan.needsConfirmation) context.output.note(printable(`From the page: ${plan.summary}`));
+  if (plan.needsConfirmation) session.record(plan.summary);
   const { answer, rows, request } = await client.call('language.run', { sentence, confirm }, { timeoutMs: 0 });
   const columns = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const cells = rows.map((row) => ({ cells: columns.map((column) => row[column] ?? null) }));
@@ -48,7 +54,8 @@ export async function runSentence({ client, context }: Session, typed: string, c
     first?.kind === 'call'
       ? first
       : { method: 'act', input: { action: act?.action, words: act?.words, on: plan.targets } };
-  const progress = await signAndWait({ ...client, originOf: () => origin }, request, context);
+  await session.confirm(request, origin, browser);
+  const { message: progress } = await awaitRequest(session, request, 'Done.');
   return {
     message: `${answer} ${progress}${later.length === 0 ? '' : ' Later steps will ask under Approvals.'}`,
     table,

@@ -1,144 +1,30 @@
-/** The server's connection to the mesh: the same one that the operator's commands use. */
-import type { AgentClient } from '#agent/api/client.ts';
-import { clientFor } from '#agent/cli/connection.ts';
+/** How the page's server acts for one person: with the key of `robonet ui`, or as a paired device. */
+import type { ClientOptions, SentCall } from '#agent/api/client.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault } from '#core/errors/fault.ts';
-import { Invocation, type OptionValues } from '#core/node/command-line/invocation.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { formatPublicKey, loadOperatorKey } from '#mesh/driver/operator-key.ts';
-import { readContexts } from '#mesh/driver/operator/contexts.ts';
-import { UI_LIMITS } from './limits.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Role } from '#agent/platform/contract/principal.ts';
+import type { Browser } from './jobs.ts';
 
-const PROBE_MS = 2_000;
-
-type Caller = Pick<Principal, 'name' | 'role'>;
-
-export class Session {
-  readonly context: VerbContext;
-  /** Undefined on a node's own socket, which may call everything. */
-  readonly operator: Caller | undefined;
-  readonly #target: Readonly<Record<string, string | undefined>>;
-  #client: AgentClient;
-  #status: Promise<StatusAnswer> | undefined;
-  #members = '';
-  readonly #clicks = new Set<Promise<unknown>>();
-
-  private constructor(
-    context: VerbContext,
-    client: AgentClient,
-    target: Readonly<Record<string, string | undefined>>,
-    operator?: Caller,
-  ) {
-    this.context = context;
-    this.operator = operator;
-    this.#target = target;
-    this.#client = client;
-  }
-
-  /** Fixes the mesh now, so that a later `robonet context use` does not redirect an open page. */
-  static async open(invocation: Invocation, context: VerbContext): Promise<Session> {
-    const client = clientFor(invocation);
-    await client.call('status', {}, { signal: context.signal });
-    const remote = await client.remote();
-    if (remote === undefined) return new Session(context, client, { socket: client.path });
-    const name =
-      invocation.text('context') ||
-      readContexts(context.env).contexts.find(({ meshId }) => meshId === remote.meshId)?.name;
-    const own = loadOperatorKey(context.env)?.key.publicKey;
-    const operator = (await client.call('approvals.operators', {})).find(
-      ({ key }) => own !== undefined && key === formatPublicKey(own),
-    );
-    return new Session(context, client, { context: name }, operator ?? { name: 'operator', role: 'viewer' });
-  }
-
-  get client(): AgentClient {
-    return this.#client;
-  }
-
-  get operatorText(): string {
-    return this.operator === undefined ? 'the owner of this node' : `${this.operator.name} (${this.operator.role})`;
-  }
-
-  /** Concurrent callers share one call. After a failure the next call connects anew, to any member that answers. */
-  status(): Promise<StatusAnswer> {
-    this.#status ??= readStatus(this.#client)
-      .then((status) => this.#rememberMembers(status))
-      .catch((error: unknown) => {
-        this.#retire(this.#client);
-        this.#client = this.#newClient();
-        throw error;
-      })
-      .finally(() => {
-        this.#status = undefined;
-      });
-    return this.#status;
-  }
-
-  /** Runs what the user clicked. A refresh that fails meanwhile leaves its connection open. */
-  async protect<Value>(click: Promise<Value>): Promise<Value> {
-    this.#clicks.add(click);
-    return click.finally(() => this.#clicks.delete(click));
-  }
-
-  /** Waits for slow work, but fails as soon as the member stops answering. */
-  async whileReachable<Value>(work: Promise<Value>): Promise<Value> {
-    const settled = Promise.allSettled([work]);
-    while ((await Promise.race([settled, systemClock.sleep(PROBE_MS, { ref: false }).then(() => 'slow')])) === 'slow')
-      await this.status();
-    return work;
-  }
-
-  /** Runs a command's own code against this mesh. */
-  async runCommand(
-    words: readonly string[],
-    options: OptionValues,
-    run: (invocation: Invocation) => Promise<unknown>,
-  ): Promise<void> {
-    const invocation = new Invocation(words, { ...options, ...this.#target }, this.context.env);
-    try {
-      await run(invocation);
-    } finally {
-      await disconnect(clientFor(invocation));
-    }
-  }
-
-  close(): Promise<void> {
-    return disconnect(this.#client);
-  }
-
-  /** A member that is really gone ends the clicks itself, when its heartbeats stop. */
-  #retire(client: AgentClient): void {
-    void Promise.allSettled(this.#clicks).then(() => disconnect(client));
-  }
-
-  #newClient(): AgentClient {
-    return clientFor(new Invocation([], this.#target, this.context.env));
-  }
-
-  /** Only a login saves the member list in the context, and failover needs the members that joined since. */
-  #rememberMembers(status: StatusAnswer): StatusAnswer {
-    const members = status.nodes.flatMap(({ aid, address }) => (address === null ? [] : [aid])).join();
-    if (members !== this.#members) void disconnect(this.#newClient());
-    this.#members = members;
-    return status;
-  }
+export interface Decision {
+  readonly request: string;
+  readonly approves: boolean;
+  readonly reason: string | undefined;
 }
 
-/** The client's own timeout does not cover the wait for a new connection. */
-async function readStatus(client: AgentClient): Promise<StatusAnswer> {
-  const member = (await client.remote())?.member ?? 'the agent';
-  const status = await Promise.race([
-    client.call('status', {}),
-    systemClock.sleep(UI_LIMITS.statusMsMax, { ref: false }),
-  ]);
-  if (status === undefined)
-    throw new Fault('RN-AGENT-002', `${member} does not answer`, { next: 'The page reconnects by itself.' });
-  return status;
-}
-
-/** Connects first, if the client has not yet. */
-async function disconnect(client: AgentClient): Promise<void> {
-  (await client.remote().catch(() => undefined))?.agent.destroy();
+export interface Session {
+  readonly client: ApiCaller<ClientOptions>;
+  /** Such as `ada (admin)`. */
+  readonly operatorText: string;
+  /** The role with which the session calls this method. */
+  roleFor(method: string): Role;
+  status(): Promise<StatusAnswer>;
+  /** Signs the request if the person is an admin, and it is what `origin` asked for. */
+  confirm(request: string, origin: SentCall, browser: Browser): Promise<void>;
+  answer(decision: Decision, browser: Browser): Promise<void>;
+  /** Records what was done from the page. */
+  record(text: string): void;
+  /** Keeps the connection to the mesh open until `click` has ended. */
+  protect<Value>(click: Promise<Value>): Promise<Value>;
+  /** Waits for slow work, but fails as soon as the mesh stops answering. */
+  whileReachable<Value>(work: Promise<Value>): Promise<Value>;
 }

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { currentAdmin } from '#agent/lib/approvals/signing.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import { newToken } from '#agent/platform/http/guards.ts';
+import { hasToken, newToken } from '#agent/platform/http/guards.ts';
 import { serveHttp } from '#agent/platform/http/server.ts';
 import { isLoopback, listenSettings, securityNotes } from '#agent/platform/http/settings.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -16,7 +16,7 @@ import { asInvokingUser } from '#mesh/driver/operator/user-folder.ts';
 import { createApplication } from './application.ts';
 import { errors } from './errors.ts';
 import { UI_LIMITS, UI_PORT } from './limits.ts';
-import { Session } from './session.ts';
+import { CommandSession } from './command-session.ts';
 
 export async function serveUi(
   invocation: Invocation,
@@ -27,11 +27,14 @@ export async function serveUi(
   const listen = listenSettings(invocation, UI_PORT);
   const tokenFile = invocation.text('tokenFile');
   const token = tokenFile === undefined ? newToken() : loadToken(tokenFile);
-  const session = await Session.open(invocation, context);
+  const session = await CommandSession.open(invocation, context);
   try {
     await unlockKey(session);
     const listener = await serveHttp({
-      ...(await createApplication(session, features, token)),
+      handler: await createApplication(features, {
+        sessionOf: (headers) => (hasToken(headers, token) ? session : undefined),
+      }),
+      authenticate: 'handler',
       listen,
       withCertificateFile: (use) => asInvokingUser(env, (folder) => use(join(folder, 'ui.pem'))),
       onError: (message) => output.note(printable(message)),
@@ -60,7 +63,7 @@ export async function serveUi(
 }
 
 /** Asks for the passphrase now, while the user is at the terminal. */
-async function unlockKey({ client, context }: Session): Promise<void> {
+async function unlockKey({ client, context }: CommandSession): Promise<void> {
   try {
     await (await currentAdmin(client, context))?.unlock();
   } catch (error) {

@@ -49,7 +49,9 @@ export async function sourceOf({ parts, name, by }: Draft, target: Target): Prom
   const reference = parts.records.sourceOf(name);
   if (reference === undefined)
     throw refused(`the mesh has no Compose file of ${name}`, 'Run `robonet app up` in its folder.');
-  const { source } = await wholeSource(parts.platform, name, reference.digest, by);
+  // An edited file could put a private value where the plan shows it.
+  const reader = Object.keys(target.files ?? {}).length === 0 ? by : { ...by, isManager: false };
+  const { source } = await wholeSource(parts.platform, name, reference.digest, reader);
   return editSource(source, target.files, target.variables);
 }
 

@@ -1,13 +1,22 @@
-/** Buttons, their confirmation dialog and the message with their result. */
+/** Buttons, and the message with their progress and result. */
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Button, Notice, Outcome, Route } from '../panels/protocol.ts';
-import { post, type RequestError } from './api.ts';
+import type { Values } from '#agent/platform/contract/panel.ts';
+import type { Button, Message, Outcome, Route } from '../panels/protocol.ts';
+import { noticeOf, runJob } from './api.ts';
+import { ActionDialog } from './dialog.tsx';
 import { NoticeView } from './notice.tsx';
+import { hrefOf } from './route.ts';
 
 const MESSAGE_MS = 8_000;
 
-const Press = createContext<(button: Button) => void>(() => undefined);
+/** Shows the progress and the outcome of some work. False if it failed. */
+type Track = (text: string, work: (progress: (text: string) => void) => Promise<Outcome>) => Promise<boolean>;
+
+export const Controls = createContext<{ press: (button: Button) => void; track: Track }>({
+  press: () => undefined,
+  track: () => Promise.resolve(false),
+});
 
 /** `subject` tells a screen reader which row a button belongs to. */
 export function Buttons({
@@ -17,13 +26,13 @@ export function Buttons({
   buttons: readonly Button[] | undefined;
   subject?: string;
 }): JSX.Element {
-  const press = useContext(Press);
+  const { press } = useContext(Controls);
   return (
     <span class="row">
       {buttons.map((button) => (
         <button
-          key={button.id}
-          class={button.danger ? 'danger' : undefined}
+          key={button.label}
+          class={button.danger ? 'danger' : button.primary ? 'primary' : undefined}
           aria-label={subject && `${button.label} ${subject}`}
           onClick={() => press(button)}
         >
@@ -43,85 +52,75 @@ interface Props {
 }
 
 export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.Element {
-  const [asking, setAsking] = useState<Button>();
-  const [message, setMessage] = useState<Notice>();
+  const [asking, setAsking] = useState<{ button: Button; draft: Values | undefined }>();
+  const [message, setMessage] = useState<Message & { code?: string | undefined }>();
   const running = useRef(new Set<string>());
+  /** What was typed for an action that failed, so that it need not be typed again. */
+  const drafts = useRef(new Map<string, Values>());
   // A deferred effect could run after the first click on the new page, and close its dialog.
   useLayoutEffect(() => setAsking(undefined), [route]);
   useEffect(() => {
     if (message !== undefined && document.activeElement === document.body) onFocusLost();
   });
   useEffect(() => {
-    const timer = message?.tone === 'good' ? setTimeout(() => setMessage(undefined), MESSAGE_MS) : undefined;
+    const isBrief = message?.tone === 'good' && message.code === undefined;
+    const timer = isBrief ? setTimeout(() => setMessage(undefined), MESSAGE_MS) : undefined;
     return () => clearTimeout(timer);
   }, [message]);
-  const run = async ({ id, label }: Button, values: object): Promise<void> => {
+
+  const track: Track = async (first, work) => {
+    const startedOn = location.hash;
+    const progress = (text: string): void => setMessage({ tone: 'active', text, next: '' });
+    progress(first);
+    try {
+      const { message: text, tone = 'good', code, link, url } = await work(progress);
+      setMessage({ tone, text, next: '', code });
+      if (url !== undefined) Object.assign(document.createElement('a'), { href: url, download: '' }).click();
+      if (link !== undefined && location.hash === startedOn) location.hash = hrefOf(link);
+      return tone !== 'critical';
+    } catch (error) {
+      setMessage(noticeOf(error));
+      return false;
+    } finally {
+      onDone();
+    }
+  };
+  const run = async ({ id, label }: Button, values: Values, plan?: string): Promise<void> => {
     if (running.current.has(id)) return;
     running.current.add(id);
-    setMessage({ tone: 'active', text: `${label}: working…`, next: '' });
-    try {
-      setMessage({ tone: 'good', text: (await post<Outcome>('action', { route, id, values })).message, next: '' });
-    } catch (error) {
-      setMessage({ tone: 'critical', text: (error as RequestError).message, next: (error as RequestError).next });
-    }
+    const place = label + location.hash;
+    const isDone = await track(`${label}: working…`, (progress) =>
+      runJob('action', { route, id, values, plan }, progress),
+    );
+    if (!isDone) drafts.current.set(place, values);
     running.current.delete(id);
-    onDone();
+  };
+  const press = (button: Button): void => {
+    const draft = drafts.current.get(button.label + location.hash);
+    drafts.current.clear();
+    if (button.confirm || button.fields || button.hasForm || button.hasPreview) setAsking({ button, draft });
+    else void run(button, {});
   };
   return (
-    <Press.Provider value={(button) => (button.confirm || button.fields ? setAsking(button) : void run(button, {}))}>
+    <Controls.Provider value={{ press, track }}>
       {children}
       {asking && (
-        <Confirmation
-          button={asking}
-          onConfirm={(values) => void run(asking, values)}
+        <ActionDialog
+          route={route}
+          {...asking}
+
+          onConfirm={(values, plan) => void run(asking.button, values, plan)}
           onClose={() => setAsking(undefined)}
         />
       )}
       <div class="toast" role="status">
         {message && (
           <NoticeView {...message}>
+            {message.code && <pre class="copyable">{message.code}</pre>}
             <button onClick={() => setMessage(undefined)}>Dismiss</button>
           </NoticeView>
         )}
       </div>
-    </Press.Provider>
-  );
-}
-
-function Confirmation({
-  button,
-  onConfirm,
-  onClose,
-}: {
-  button: Button;
-  onConfirm: (values: object) => void;
-  onClose: () => void;
-}): JSX.Element {
-  const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    onConfirm(Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement)));
-    dialog.current?.close();
-  };
-  return (
-    <dialog ref={dialog} class="card" aria-labelledby="dialog-title" aria-describedby="dialog-text" onClose={onClose}>
-      <form onSubmit={submit}>
-        <h2 id="dialog-title">{button.label}</h2>
-        <p id="dialog-text">{button.confirm}</p>
-        {button.fields?.map(({ name, label, optional }) => (
-          <label key={name}>
-            {optional ? `${label} (optional)` : label}
-            <input name={name} required={!optional} autocomplete="off" />
-          </label>
-        ))}
-        <div class="row">
-          <button type="button" onClick={() => dialog.current?.close()}>
-            Back
-          </button>
-          <button class={button.danger ? 'primary danger' : 'primary'}>{button.label}</button>
-        </div>
-      </form>
-    </dialog>
+    </Controls.Provider>
   );
 }

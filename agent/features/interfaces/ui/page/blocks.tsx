@@ -1,30 +1,58 @@
 /** Draws the blocks of a panel. */
 import type { JSX } from 'preact';
-import type { Notice, PageBlock } from '../panels/protocol.ts';
+import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
+import type { Button, PageBlock, Route } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
+import { CardsView, EntriesView } from './cards.tsx';
 import { CellView } from './cell.tsx';
 import { ChartView } from './chart.tsx';
 import { GraphView } from './graph.tsx';
 import { MapView } from './map.tsx';
 import { NoticeView } from './notice.tsx';
+import { hrefOf } from './route.ts';
 import { TableView } from './table.tsx';
+import { UploadButton } from './upload.tsx';
 
 const NOTICES_SHOWN = 3;
 
-export function Blocks({ blocks, isStale }: { blocks: readonly PageBlock[]; isStale: boolean }): JSX.Element {
+export function Blocks({
+  route,
+  blocks,
+  isStale,
+}: {
+  route: Route;
+  blocks: readonly PageBlock[];
+  isStale: boolean;
+}): JSX.Element {
   return (
     <div class={isStale ? 'blocks stale' : 'blocks'}>
       {blocks.map((block, index) => (
-        <BlockView key={`${block.kind} ${index}`} block={block} />
+        <BlockView
+          key={`${block.kind} ${blocks.slice(0, index).filter(({ kind }) => kind === block.kind).length}`}
+          route={route}
+          block={block}
+        />
       ))}
     </div>
   );
 }
 
-function BlockView({ block }: { block: PageBlock }): JSX.Element | null {
+function BlockView({ route, block }: { route: Route; block: PageBlock }): JSX.Element | null {
   switch (block.kind) {
     case 'notices':
       return block.notices.length === 0 ? null : <Notices notices={block.notices} />;
+    case 'toolbar':
+      return (
+        <div class="row toolbar">
+          {block.upload !== undefined && <UploadButton prefix={block.upload} />}
+          {block.links?.map((link) => (
+            <LinkButton key={link.label} link={link} />
+          ))}
+          <Buttons buttons={block.actions} />
+        </div>
+      );
+    case 'cards':
+      return <CardsView block={block} />;
     case 'table':
       return <TableView table={block} />;
     case 'chart':
@@ -52,16 +80,7 @@ function BlockView({ block }: { block: PageBlock }): JSX.Element | null {
             <h2>{block.title}</h2>
             <Buttons buttons={block.actions} />
           </header>
-          <dl class="details">
-            {block.entries.map(([label, value]) => (
-              <div key={label}>
-                <dt>{label}</dt>
-                <dd>
-                  <CellView cell={value} />
-                </dd>
-              </div>
-            ))}
-          </dl>
+          <EntriesView entries={block.entries} />
         </section>
       );
     case 'graph':
@@ -70,6 +89,9 @@ function BlockView({ block }: { block: PageBlock }): JSX.Element | null {
         <section class="card">
           <header>
             <h2>{block.title}</h2>
+            {block.kind === 'text' && block.filters && (
+              <Filters label={block.title} filters={block.filters} route={route} />
+            )}
           </header>
           {block.kind === 'graph' ? (
             <GraphView graph={block} />
@@ -83,6 +105,30 @@ function BlockView({ block }: { block: PageBlock }): JSX.Element | null {
   }
 }
 
+function LinkButton({ link }: { link: LabelledLink }): JSX.Element {
+  return (
+    <a class={link.method ? 'button primary' : 'button'} href={hrefOf(link)}>
+      {link.label}
+    </a>
+  );
+}
+
+function Filters({ label, filters, route }: { label: string; filters: readonly string[]; route: Route }): JSX.Element {
+  return (
+    <nav class="ranges" aria-label={`Filter ${label}`}>
+      {['', ...filters].map((query) => (
+        <a
+          key={query}
+          href={hrefOf({ ...route, query })}
+          aria-current={query === (route.query ?? '') ? 'true' : undefined}
+        >
+          {query || 'All'}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
 function Preformatted({ title, text }: { title: string; text: string }): JSX.Element {
   return (
     <div class="text" role="group" aria-label={title} tabIndex={0}>
@@ -91,8 +137,13 @@ function Preformatted({ title, text }: { title: string; text: string }): JSX.Ele
   );
 }
 
-function Notices({ notices }: { notices: readonly Notice[] }): JSX.Element {
-  const views = notices.map((notice, index) => <NoticeView key={index} {...notice} />);
+function Notices({ notices }: { notices: readonly Notice<Button>[] }): JSX.Element {
+  const views = notices.map((notice, index) => (
+    <NoticeView key={index} {...notice}>
+      {notice.link && <LinkButton link={notice.link} />}
+      <Buttons buttons={notice.actions} />
+    </NoticeView>
+  ));
   return (
     <div class="notices">
       {views.slice(0, NOTICES_SHOWN)}

@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
 import type { Cell } from '#agent/platform/contract/panel.ts';
-import { textOf } from './format.ts';
+import { isEmpty, textOf } from './format.ts';
 import { hrefOf } from './route.ts';
 
 export function CellView({ cell }: { cell: Cell | undefined }): JSX.Element {
   const text = textOf(cell);
-  if (cell == null || typeof cell !== 'object') return <span class={cell == null ? 'none' : undefined}>{text}</span>;
+  if (cell == null || typeof cell !== 'object') return <span class={isEmpty(cell) ? 'none' : undefined}>{text}</span>;
   if ('text' in cell) {
     const content = cell.code ? <code>{text}</code> : text;
     const outside =
@@ -21,7 +21,7 @@ export function CellView({ cell }: { cell: Cell | undefined }): JSX.Element {
   }
   const { value, unit } = cell;
   if (value === null) return <span class="none">{text}</span>;
-  if (unit === 'time') return <time title={new Date(value).toLocaleString()}>{text}</time>;
+  if (unit === 'time' || unit === 'date') return <time title={new Date(value).toLocaleString()}>{text}</time>;
   if (unit !== 'percent') return <span class="number">{text}</span>;
   return (
     <span class={`meter ${value >= 90 ? 'critical' : value >= 75 ? 'warning' : 'good'}`}>

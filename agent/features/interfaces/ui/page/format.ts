@@ -1,5 +1,6 @@
 /** Numbers and times as text. */
 import type { Cell, Unit } from '#agent/platform/contract/panel.ts';
+import { formatDate } from '../panels/dates.ts';
 
 const SPANS = [
   ['d', 86_400_000],
@@ -31,6 +32,7 @@ const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   watts: (value) => `${short(value)} W`,
   volts: (value) => `${Number(value.toFixed(2))} V`,
   count: short,
+  date: (value) => formatDate(value, Date.now()),
   time: (value) => {
     const age = Date.now() - value;
     return Math.abs(age) < 5_000
@@ -49,6 +51,10 @@ export function textOf(cell: Cell | undefined): string {
   if (cell == null) return '–';
   if (typeof cell !== 'object') return String(cell);
   return 'text' in cell ? cell.text : formatValue(cell.value, cell.unit);
+}
+
+export function isEmpty(cell: Cell | undefined): boolean {
+  return ['', '-', '–'].includes(textOf(cell));
 }
 
 export function capitalized(text: string): string {

@@ -2,7 +2,13 @@ import type { JSX } from 'preact';
 
 const PATHS = new Map(
   Object.entries({
-    nodes: 'M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z',
+    files: 'M3 6h6l2 2h10v11H3z',
+    backups: 'M3 5h18v4H3zM5 9v10h14V9M10 13h4',
+    nodes: 'M9 3h6v6H9zM3 15h6v6H3zM15 15h6v6h-6zM12 9v3M6 15v-3h12v3',
+    more: 'M4 11h2v2H4zM11 11h2v2h-2zM18 11h2v2h-2z',
+    devices: 'M7 3h10v18H7zM11 18h2',
+    volumes: 'M3 13l3-8h12l3 8v6H3zM3 13h18M7 16h.01',
+    apps: 'M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z',
     alerts: 'M5 17h14l-2-3v-4a5 5 0 0 0-10 0v4zM10 20h4',
     approvals: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18M8 12l3 3 5-6',
     tasks: 'M5 7l5 5-5 5M13 17h6',

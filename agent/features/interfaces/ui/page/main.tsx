@@ -1,14 +1,16 @@
 /** The entry of the browser code, and the frame around every page. */
 import { type JSX, render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Page, Route } from '../panels/protocol.ts';
+import { MORE_PANEL, type Route } from '../panels/protocol.ts';
 import { Actions } from './actions.tsx';
-import { saveToken } from './api.ts';
+import { Announcer } from './announcer.tsx';
 import { Blocks } from './blocks.tsx';
 import { Icon } from './icon.tsx';
+import { Menu, MorePage } from './menu.tsx';
 import { NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
 import { Sentence } from './sentence.tsx';
+import { Pairing, SignIn } from './sign-in.tsx';
 import { usePage, useRoute } from './use-page.ts';
 
 const HOUR = 3_600_000;
@@ -21,6 +23,7 @@ function App(): JSX.Element {
   const { page, route: shown, error, refresh } = usePage(route, isPaused);
   const panel = page?.panels.find(({ id }) => id === route.panel);
   const title = route.item ?? panel?.title ?? 'roboNet';
+  const above = route.item === undefined ? page?.panels.find(({ id }) => id === panel?.parent) : panel;
   const place = hrefOf({ panel: route.panel, item: route.item });
   const blocks = shown?.panel === route.panel && shown.item === route.item ? page?.blocks : undefined;
   const heading = useRef<HTMLHeadingElement>(null);
@@ -48,7 +51,7 @@ function App(): JSX.Element {
             <small>{page && `via ${page.via}`}</small>
           </span>
         </a>
-        <Menu panels={page?.panels ?? []} current={route.panel} />
+        <Menu panels={page?.panels ?? []} current={panel} />
         <div class="tools">
           <small>{page && `Acting as ${page.operator}`}</small>
           <button
@@ -74,45 +77,31 @@ function App(): JSX.Element {
         <Sentence onRun={refresh} />
         <div class="title">
           <div>
-            {route.item !== undefined && <a href={hrefOf({ panel: route.panel })}>{panel?.title ?? 'Back'}</a>}
+            {above && <a href={hrefOf({ panel: above.id })}>{above.title}</a>}
             <h1 ref={heading} tabIndex={-1}>
               {title}
             </h1>
           </div>
           {isPaused && <span class="status warning">Updates paused</span>}
           {blocks?.some(({ kind }) => kind === 'chart') && <RangePicker route={route} />}
-          {panel?.search !== undefined && <Search key={place} label={panel.search} route={route} />}
+          {panel?.search !== undefined && route.item === undefined && (
+            <Search key={place} label={panel.search} route={route} />
+          )}
         </div>
         <div role="alert">
           {error && <NoticeView tone="critical" text={`Not updating: ${error.message}`} next={error.next} />}
         </div>
         <Actions route={route} onDone={refresh} onFocusLost={() => heading.current?.focus({ preventScroll: true })}>
           {blocks ? (
-            <Blocks key={place} blocks={blocks} isStale={error !== undefined} />
+            <Blocks key={place} route={route} blocks={blocks} isStale={error !== undefined} />
           ) : (
             !error && <p class="empty">Loading…</p>
           )}
+          {page && route.panel === MORE_PANEL && <MorePage page={page} />}
         </Actions>
+        {page && <Announcer problems={page.problems} />}
       </main>
     </div>
-  );
-}
-
-function Menu({ panels, current }: { panels: Page['panels']; current: string }): JSX.Element {
-  const menu = useRef<HTMLElement>(null);
-  useEffect(() => {
-    const link = menu.current?.querySelector<HTMLElement>('[aria-current]');
-    menu.current?.scrollTo({ left: (link?.offsetLeft ?? 0) - innerWidth / 3 });
-  }, [current, panels.length]);
-  return (
-    <nav ref={menu} aria-label="Pages">
-      {panels.map(({ id, title, badge }) => (
-        <a key={id} href={hrefOf({ panel: id })} aria-current={id === current ? 'page' : undefined}>
-          <Icon name={id} />
-          {title} {badge > 0 && <span class="badge">{badge}</span>}
-        </a>
-      ))}
-    </nav>
   );
 }
 
@@ -152,35 +141,6 @@ function Search({ label, route }: { label: string; route: Route }): JSX.Element 
   );
 }
 
-function SignIn({ onSaved }: { onSaved: () => void }): JSX.Element {
-  const [attempts, setAttempts] = useState(0);
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    saveToken(String(new FormData(event.currentTarget as HTMLFormElement).get('token')));
-    onSaved();
-    setTimeout(() => setAttempts(attempts + 1), 1_000);
-  };
-  return (
-    <main class="sign-in">
-      <form class="card" onSubmit={submit}>
-        <img src="icon.svg" alt="" width="44" height="44" />
-        <h1>Sign in to roboNet</h1>
-        <p>
-          Open the address that <code>robonet ui</code> printed, or paste it here. Its token changes at each start.
-        </p>
-        <label>
-          Address or token
-          <input name="token" type="password" autocomplete="off" required />
-        </label>
-        <div role="alert">
-          {attempts > 0 && <NoticeView key={attempts} tone="critical" text="That token is not valid." next="" />}
-        </div>
-        <button class="primary">Sign in</button>
-      </form>
-    </main>
-  );
-}
-
 /** Switching back to the system's theme follows the system again. */
 function switchTheme(): void {
   const opposite = matchMedia('(prefers-color-scheme: dark)').matches ? 'light' : 'dark';
@@ -192,5 +152,11 @@ function applyTheme(): void {
   document.documentElement.style.colorScheme = localStorage.getItem(THEME_KEY) ?? '';
 }
 
+const pairingCode = (): string | undefined => /^#pair=([\w-]+)/.exec(location.hash)?.[1];
+const code = pairingCode();
+
 applyTheme();
-render(<App />, document.getElementById('app') ?? document.body);
+addEventListener('hashchange', () => {
+  if (pairingCode() !== undefined) location.reload();
+});
+render(code === undefined ? <App /> : <Pairing code={code} />, document.getElementById('app') ?? document.body);

@@ -1,8 +1,8 @@
 import type { ComponentChildren, JSX } from 'preact';
-import type { Notice } from '../panels/protocol.ts';
+import type { Message } from '../panels/protocol.ts';
 import { Prose } from './cell.tsx';
 
-export function NoticeView({ tone, text, next, children }: Notice & { children?: ComponentChildren }): JSX.Element {
+export function NoticeView({ tone, text, next, children }: Message & { children?: ComponentChildren }): JSX.Element {
   return (
     <div class={`notice ${tone}`}>
       <p>

@@ -1,11 +1,11 @@
 /** The address of a page: `#/PANEL/ITEM?since=MS&q=TEXT`. */
-import type { Route } from '../panels/protocol.ts';
+import { type Route, START_PANEL } from '../panels/protocol.ts';
 
 export function parseRoute(hash: string): Route {
   const [, panel, item, search] = /^#\/([^/?]*)(?:\/([^?]+))?(?:\?(.*))?$/.exec(hash) ?? [];
   const parameters = new URLSearchParams(search);
   return {
-    panel: panel || 'nodes',
+    panel: panel || START_PANEL,
     // Unlike decodeURIComponent, this does not throw on a mistyped address.
     item: item && (new URLSearchParams(`item=${item}`).get('item') ?? undefined),
     sinceMs: Number(parameters.get('since')) || undefined,

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Outcome, Plan } from '../panels/protocol.ts';
-import { post, type RequestError } from './api.ts';
+import { post, type RequestError, runJob } from './api.ts';
 import { Prose } from './cell.tsx';
 import { GraphView } from './graph.tsx';
 import { Icon } from './icon.tsx';
@@ -38,7 +38,7 @@ export function Sentence({ onRun }: { onRun: () => void }): JSX.Element {
   const run = (current: State, plan: string): void => {
     card.current?.focus();
     void request(current, async () => ({
-      outcome: await post<Outcome>('run', { sentence: current.sentence, plan }).finally(onRun),
+      outcome: await runJob('run', { sentence: current.sentence, plan }).finally(onRun),
     }));
   };
   const submit = (event: Event): void => {

@@ -5,7 +5,7 @@ import type { Cell, Table } from '#agent/platform/contract/panel.ts';
 import type { Button } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { CellView, Prose } from './cell.tsx';
-import { capitalized, textOf } from './format.ts';
+import { capitalized, isEmpty, textOf } from './format.ts';
 
 const PAGE_ROWS = 25;
 const FILTER_ROWS_MIN = 8;
@@ -28,7 +28,11 @@ function compare(a: Cell | undefined, b: Cell | undefined, direction: number): n
   );
 }
 
-export function TableView({ table: { title, columns, rows, empty } }: { table: Table<Button> }): JSX.Element {
+export function TableView({
+  table: { title, columns, rows, empty, pageRows = PAGE_ROWS },
+}: {
+  table: Table<Button>;
+}): JSX.Element {
   const [filter, setFilter] = useState('');
   const [sort, setSort] = useState<{ column: number; direction: number }>();
   const [wantedPage, setPage] = useState(0);
@@ -37,10 +41,11 @@ export function TableView({ table: { title, columns, rows, empty } }: { table: T
     ({ cells }) => needle === '' || cells.some((cell) => textOf(cell).toLowerCase().includes(needle)),
   );
   if (sort !== undefined) matching.sort((a, b) => compare(a.cells[sort.column], b.cells[sort.column], sort.direction));
-  const lastPage = Math.max(0, Math.ceil(matching.length / PAGE_ROWS) - 1);
+  const lastPage = Math.max(0, Math.ceil(matching.length / pageRows) - 1);
   const page = Math.min(wantedPage, lastPage);
-  const shown = matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS);
+  const shown = matching.slice(page * pageRows, (page + 1) * pageRows);
   const hasActions = shown.some(({ actions = [] }) => actions.length > 0);
+  const filled = [...columns.entries()].filter(([index]) => rows.some(({ cells }) => !isEmpty(cells[index])));
   const seen = new Map<string, number>();
   const keyOf = (name: string): string => `${seen.set(name, (seen.get(name) ?? 0) + 1).get(name)} ${name}`;
   const sortBy = (column: number): void => {
@@ -69,10 +74,10 @@ export function TableView({ table: { title, columns, rows, empty } }: { table: T
         </p>
       ) : (
         <div class="scroll">
-          <table aria-label={title}>
+          <table aria-label={title} class={rows.length < FILTER_ROWS_MIN ? 'short' : undefined}>
             <thead>
               <tr>
-                {columns.map((column, index) => (
+                {filled.map(([index, column]) => (
                   <th
                     key={column}
                     scope="col"
@@ -91,7 +96,7 @@ export function TableView({ table: { title, columns, rows, empty } }: { table: T
             <tbody>
               {shown.map(({ cells, actions }) => (
                 <tr key={keyOf(textOf(cells[0]))}>
-                  {columns.map((column, index) => {
+                  {filled.map(([index, column]) => {
                     const Tag = index === 0 ? 'th' : 'td';
                     const { length } = textOf(cells[index]);
                     return (

@@ -9,7 +9,7 @@ const REFRESH_MS = 2_000;
 export function useRoute(): Route {
   const read = (): Route => {
     takeTokenFromAddress();
-    return parseRoute(location.hash);
+    return { ...parseRoute(location.hash), timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone };
   };
   const [route, setRoute] = useState(read);
   useEffect(() => {

@@ -27,13 +27,7 @@ export const approvalsPanel: CorePanel = {
       empty: '',
     };
     return [
-      {
-        kind: 'table',
-        title: 'Waiting machines',
-        columns: ['Name', 'Fingerprint', 'Address', 'Hardware', 'Asked'],
-        rows: requests.map(machineRow),
-        empty: 'No machine is waiting. Run `robonet join` on one to add it.',
-      },
+      waitingMachines(requests),
       {
         kind: 'table',
         title: 'High-risk requests',
@@ -45,6 +39,16 @@ export const approvalsPanel: CorePanel = {
     ];
   },
 };
+
+export function waitingMachines(requests: readonly AdmissionRequest[]): Table {
+  return {
+    kind: 'table',
+    title: 'Waiting machines',
+    columns: ['Name', 'Fingerprint', 'Address', 'Hardware', 'Asked'],
+    rows: requests.map(machineRow),
+    empty: 'No machine is waiting. Run `robonet join` on one to add it.',
+  };
+}
 
 function machineRow({ name, fingerprint, address, capabilities, since }: AdmissionRequest): Table['rows'][number] {
   return {

@@ -1,18 +1,19 @@
-/** The first page: problems, the map and all nodes. */
+/** Problems, the map and all nodes. */
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
 import { quorumWords } from '#agent/lib/status/quorum-text.ts';
-import { uncheckedText } from '#agent/lib/status/verdict.ts';
 import type { Cell, Figures, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { waitingCount } from './approvals.ts';
+import { addNodeBlock } from './add-node.ts';
+import { waitingCount, waitingMachines } from './approvals.ts';
 import { nodePage } from './node.ts';
-import { type CorePanel, nodeLink, roleOf, SEVERITY_TONES, type Snapshot, stateOf } from './shared.ts';
+import { problemNotices } from './problems.ts';
+import { type CorePanel, nodeLink, roleOf, type Snapshot, stateOf } from './shared.ts';
 
 const SHOWN_UNDER_APPROVALS = ['COMMAND_PENDING', 'REQUESTS_WAITING'];
 
 export const overviewPanel: CorePanel = {
   id: 'nodes',
-  title: 'Overview',
+  title: 'Nodes',
   async load(request) {
     if (request.item !== undefined) return nodePage(request, request.item);
     const { status } = request;
@@ -21,17 +22,10 @@ export const overviewPanel: CorePanel = {
     );
     const nodes = (status.nodes.length === 0 ? [status.self] : status.nodes).toSorted((a, b) => byName(a.name, b.name));
     const problems = status.problems.filter(({ code }) => !SHOWN_UNDER_APPROVALS.includes(code));
-    const unknown = uncheckedText((status.unchecked ?? []).filter(({ reason }) => reason !== 'offline'));
-    const unchecked = unknown === null ? [] : [{ tone: 'active' as const, text: `Health ${unknown}`, next: '' }];
     const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
     return [
-      {
-        kind: 'notices',
-        notices: [
-          ...problems.map(({ severity, text, next }) => ({ tone: SEVERITY_TONES[severity], text, next })),
-          ...unchecked,
-        ],
-      },
+      { kind: 'notices', notices: problemNotices({ ...status, problems }) },
+      ...(status.requests.length === 0 ? [] : [waitingMachines(status.requests)]),
       figures(request, nodes, await request.tiles()),
       {
         kind: 'map',
@@ -49,11 +43,12 @@ export const overviewPanel: CorePanel = {
       },
       {
         kind: 'table',
-        title: 'Nodes',
+        title: 'All nodes',
         columns: ['Node', 'State', 'Role', 'CPU', 'Memory', 'Disk', 'Network', ...(hasSensor ? ['Temperature'] : [])],
         rows: nodes.map((node) => ({ cells: row(node, metrics.get(node.aid) ?? {}, hasSensor) })),
         empty: '',
       },
+      addNodeBlock(status),
     ];
   },
 };

@@ -1,13 +1,48 @@
 /** What the server sends to the browser. */
-import type { Block, Field, Graph, Link, Table, Tone } from '#agent/platform/contract/panel.ts';
+import type {
+  ActionLook,
+  ActionResult,
+  Block,
+  Graph,
+  Link,
+  Notice,
+  Table,
+  Tone,
+} from '#agent/platform/contract/panel.ts';
+
+export const START_PANEL = 'apps';
+export const MORE_PANEL = 'more';
+/** The main menu. */
+export const MAIN_PANELS: readonly string[] = [START_PANEL, 'files', 'backups', 'nodes', MORE_PANEL];
 
 /** An action without its method and input, which stay on the server. */
-export interface Button {
+export interface Button extends ActionLook {
   readonly id: string;
-  readonly label: string;
-  readonly confirm?: string | undefined;
-  readonly fields?: readonly Field[] | undefined;
-  readonly danger?: boolean | undefined;
+  readonly hasForm: boolean;
+  readonly hasPreview: boolean;
+}
+
+/** What a device signs to use one node. */
+export interface Challenge {
+  readonly text: string;
+  /** For its session token. */
+  readonly node: string;
+  readonly expiresAt: number;
+}
+
+export const loginMessage = (challenge: string): string => `robonet-page-login\0${challenge}`;
+
+export interface Hello {
+  /** Null from `robonet ui`, which takes a token. */
+  readonly challenge: Challenge | null;
+}
+
+/** An action that has not ended. */
+export interface Pending {
+  readonly job: string;
+  readonly progress: string;
+  /** A message to sign, in base64url. */
+  readonly sign?: string | undefined;
 }
 
 export interface MapNode {
@@ -25,22 +60,13 @@ export interface MeshMap {
   readonly nodes: readonly MapNode[];
 }
 
-export interface Notice {
-  readonly tone: Tone;
-  readonly text: string;
-  readonly next: string;
-}
+export type Message = Pick<Notice, 'tone' | 'text' | 'next'>;
 
-export interface Notices {
-  readonly kind: 'notices';
-  readonly notices: readonly Notice[];
-}
-
-export type PageBlock<Action = Button> = Block<Action> | MeshMap | Notices;
+export type PageBlock<Action = Button> = Block<Action> | MeshMap;
 
 export interface Route extends Link {
   readonly sinceMs?: number | undefined;
-  readonly query?: string | undefined;
+  readonly timeZone?: string | undefined;
 }
 
 export interface Page {
@@ -52,13 +78,17 @@ export interface Page {
     readonly id: string;
     readonly title: string;
     readonly badge: number;
+    readonly parent?: string | undefined;
     readonly search?: string | undefined;
   }[];
+  /** An id stays the same while its problem lasts. */
+  readonly problems: readonly { readonly id: string; readonly text: string }[];
   readonly blocks: readonly PageBlock[];
 }
 
-export interface Outcome {
-  readonly message: string;
+export interface Outcome extends Omit<ActionResult, 'download'> {
+  /** Of a file to download. */
+  readonly url?: string | undefined;
   readonly table?: Table<Button> | undefined;
 }
 

@@ -2,10 +2,10 @@
 import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { Action, Cell, Figures, Panel, PanelRequest, Tone } from '#agent/platform/contract/panel.ts';
+import type { Action, Cell, Figures, Notices, Panel, PanelRequest, Tone } from '#agent/platform/contract/panel.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Notices, PageBlock } from './protocol.ts';
+import type { PageBlock } from './protocol.ts';
 
 /** Read once for each page. */
 export interface Snapshot {

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { Session } from './session.ts';
+import { CommandSession } from './command-session.ts';
 
 const { clients } = vi.hoisted(() => ({ clients: [] }));
 vi.mock('#agent/cli/connection.ts', () => ({
@@ -12,7 +12,7 @@ vi.mock('#agent/cli/connection.ts', () => ({
 }));
 
 test('a refresh that fails does not cut off a click that is under way', async () => {
-  const session = await Session.open({}, { env: {} });
+  const session = await CommandSession.open({}, { env: {} });
   const [first] = clients;
   const destroy = vi.fn();
   first.remote.mockResolvedValue({ member: 'attic', agent: { destroy } });

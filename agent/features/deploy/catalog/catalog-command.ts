@@ -1,0 +1,102 @@
+/** `robonet app catalog` and `app search`. */
+import { resolve } from 'node:path';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { errors } from './errors.ts';
+import { isUrl, readLocal } from './sources.ts';
+
+const NO_CATALOG = 'This mesh has no catalogue. Add one with `robonet app catalog add FOLDER_OR_URL`.';
+
+export function printTable(
+  { output }: VerbContext,
+  headings: readonly string[],
+  rows: readonly (readonly string[])[],
+): void {
+  const cells = rows.map((row) => row.map((cell) => printable(cell.replace(/\s+/g, ' '))));
+  if (rows.length > 0)
+    output.line(
+      ...renderTable(
+        headings.map((heading) => ({ heading })),
+        cells,
+        output.palette.dim,
+      ),
+    );
+}
+
+export async function listCatalogs(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const catalogs = await clientFor(invocation).call('catalog.list', {}, { signal: context.signal });
+  context.output.document('app-catalogs', { catalogs });
+  const rows = catalogs.map(({ name, apps, addedAt, source }) => [
+    name,
+    String(apps),
+    formatTimestamp(addedAt),
+    source,
+  ]);
+  printTable(context, ['NAME', 'APPS', 'READ', 'SOURCE'], rows);
+  if (catalogs.length === 0) context.output.note(NO_CATALOG);
+  return undefined;
+}
+
+export async function addCatalog(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const typed = invocation.argument(0) ?? '';
+  const source = isUrl(typed) ? typed : resolve(typed);
+  const dryRun = invocation.flag('dryRun');
+  output.note(isUrl(source) ? 'Downloading the catalogue. A large one takes some minutes.' : 'Reading the catalogue.');
+  const options = { signal, timeoutMs: 0, ...(!isUrl(source) && { body: linesOf(source) }) };
+  const added = await clientFor(invocation).call(
+    'catalog.add',
+    { source, name: invocation.text('name'), dryRun },
+    options,
+  );
+  for (const reason of added.skipped) output.note(printable(`Skipped ${reason}.`));
+  const what = `the catalogue ${added.name} with ${added.apps} ${added.apps === 1 ? 'app' : 'apps'}`;
+  if (dryRun) return sayWould(context, `add ${what}`);
+  output.document('app-catalog-added', added);
+  output.line(`Added ${what}.`);
+  return undefined;
+}
+
+async function* linesOf(path: string): AsyncIterable<Uint8Array> {
+  try {
+    for await (const file of readLocal(path)) yield Buffer.from(`${JSON.stringify(file)}\n`);
+  } catch (error) {
+    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+    throw new Fault(
+      errors['RN-CATALOG-001'],
+      `cannot read ${path}: ${isMissing ? 'it does not exist' : messageOf(error)}`,
+    );
+  }
+}
+
+export async function removeCatalog(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const name = invocation.argument(0) ?? '';
+  const dryRun = invocation.flag('dryRun');
+  await clientFor(invocation).call('catalog.remove', { name, dryRun }, { signal: context.signal });
+  if (dryRun) return sayWould(context, `remove the catalogue ${name}`);
+  context.output.document('app-catalog-removed', { name });
+  context.output.line(`Removed the catalogue ${name}.`);
+  return undefined;
+}
+
+export async function searchApps(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const { apps, unfit } = await client.call('catalog.search', { query: invocation.arguments.join(' ') }, { signal });
+  output.document('app-search', { apps, unfit });
+  printTable(
+    context,
+    ['APP', 'CATEGORY', 'ABOUT'],
+    apps.map(({ id, category, tagline }) => [id, category, tagline]),
+  );
+  if (apps.length === 0)
+    output.note((await client.call('catalog.list', {})).length === 0 ? NO_CATALOG : 'No app matches.');
+  if (unfit > 0) output.note(`Left out: ${unfit} for other architectures than the nodes have.`);
+  return undefined;
+}

@@ -1,0 +1,147 @@
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { parse } from 'yaml';
+import { readApp } from '#agent/lib/compose/load.ts';
+import { systemName } from '#agent/lib/objects/store-types.ts';
+import { startAgents } from '#test/kit/agents.ts';
+import { readEntry } from './casaos.ts';
+import { Library } from './library.ts';
+import { Template } from './template.ts';
+
+const WIKI = `services:
+  web:
+    image: localhost/wiki:1
+    network_mode: bridge
+    environment: [TZ=$TZ, 'DATABASE_URL=postgres://postgres:postgres@db/wiki', TITLE=Wiki]
+    ports: [{target: 3000, published: "80"}]
+    volumes:
+      - {type: bind, source: /DATA/AppData/$AppID/config, target: /config}
+      - /DATA/Media:/media:ro
+      - /etc/localtime:/etc/localtime:ro
+  db:
+    image: localhost/db:1
+    environment: {POSTGRES_USER: postgres, POSTGRES_PASSWORD: postgres, UMASK: 022}
+    volumes: ['/DATA/AppData/$AppID:/var/lib/db']
+x-casaos:
+  architectures: [amd64, arm64]
+  title: {de_DE: Das Wiki, en_US: Wiki}
+  tagline: {en_US: "Family \\e[31mnotes"}
+  port_map: "80"
+`;
+const render = (values, source = WIKI) =>
+  new Template(readEntry('Wiki', source), { name: 'wiki', timeZone: 'Europe/Oslo', values, on: [] }).render();
+let mesh, attic, store;
+
+beforeAll(async () => {
+  mesh = await startAgents(['attic']);
+  [attic] = mesh.agents;
+  store = join(mesh.folder, 'store');
+  const apps = {
+    Wiki: `\ufeff${WIKI.replaceAll('\n', '\r\n')}`,
+    Mainframe: WIKI.replace('amd64, arm64', 's390x'),
+    Broken: 'a: [',
+  };
+  for (const [name, text] of Object.entries(apps)) {
+    mkdirSync(join(store, 'Apps', name), { recursive: true });
+    writeFileSync(join(store, 'Apps', name, 'docker-compose.yml'), text);
+  }
+}, 60_000);
+
+afterAll(() => mesh.stop());
+
+test('paths under /DATA become volumes, port 80 moves, and a default password is pointed out', () => {
+  const { compose, env, warnings } = render({});
+  expect(parse(compose)).toMatchObject({
+    services: {
+      web: { environment: { TZ: 'Europe/Oslo' }, ports: ['8080:3000'], volumes: ['config:/config', 'media:/media:ro'] },
+      db: { environment: { UMASK: '022' }, volumes: ['data:/var/lib/db'] },
+    },
+    'x-robonet': { publish: { http: 8080 } },
+  });
+  expect([env, warnings]).toEqual(['', [expect.stringContaining('POSTGRES_PASSWORD keeps')]]);
+  expect(render({ MEDIA_FOLDER: '/mnt/usb' }).compose).toContain('/mnt/usb:/media:ro');
+});
+
+test('any typed value reaches the containers unchanged, and a password stays out of the Compose file', () => {
+  fc.assert(
+    fc.property(fc.string({ unit: fc.constantFrom(...'a $"\'\\#{}:@\nü') }), (typed) => {
+      const password = `chosen${typed}`;
+      const { compose, env } = render({ POSTGRES_PASSWORD: password, TITLE: typed });
+      writeFileSync(join(mesh.folder, 'compose.yaml'), compose);
+      writeFileSync(join(mesh.folder, '.env'), env);
+      const { app } = readApp({
+        workingDirectory: mesh.folder,
+        files: [],
+        environment: {},
+        profiles: [],
+        envFiles: [],
+      });
+      expect(compose).not.toContain('chosen');
+      expect(new Set(app.privateValues.values())).toEqual(
+        new Set([password, `postgres://postgres:${encodeURIComponent(password)}@db/wiki`]),
+      );
+      expect(JSON.stringify(app.spec.containers.web)).toContain(`"TITLE":${JSON.stringify(typed)}`);
+    }),
+    { seed: 1, numRuns: 40 },
+  );
+});
+
+test('a damaged file is read or skipped with a reason', () => {
+  fc.assert(
+    fc.property(fc.nat(WIKI.length), fc.nat(30), fc.string(), (at, length, text) => {
+      const entry = readEntry('Wiki', WIKI.slice(0, at) + text + WIKI.slice(at + length));
+      expect(entry.id ?? entry).toMatch(/^wiki$|YAML|invalid/);
+    }),
+    { seed: 1 },
+  );
+});
+
+test.each([
+  [{ TITEL: 'x' }, 'has no variable TITEL'],
+  [{ PORT_80: 'http' }, 'must be a port'],
+  [{ MEDIA_FOLDER: 'media' }, 'must be an absolute path'],
+])('%j is refused', (values, message) => expect(() => render(values)).toThrow(message));
+
+test('a folder is added, and a search lists as text only what fits the nodes', async () => {
+  expect(await attic.robonet(['app', 'catalog', 'add', join(store, 'none')])).toMatchObject({ code: 65 });
+  expect(await attic.robonet(['app', 'catalog', 'add', store])).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('Skipped Broken'),
+  });
+  const { out, err } = await attic.robonet(['app', 'search', 'FAMILY']);
+  expect(out).toMatch(/^APP.*\nwiki .*\n$/);
+  expect(out).not.toContain('\u001b');
+  expect(err).toContain('Left out: 1');
+});
+
+test('an archive is downloaded through a redirect, and its credentials are not stored', async () => {
+  execFileSync('python3', ['-m', 'zipfile', '-c', `${store}.zip`, store]);
+  const server = createServer(({ url }, response) => {
+    if (url.startsWith('/third.zip')) response.writeHead(302, { location: '/file' }).end();
+    else response.end(url === '/file' ? readFileSync(`${store}.zip`) : '<html>');
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  const origin = `http://127.0.0.1:${server.address().port}`;
+  await expect(attic.client.call('catalog.add', { source: origin })).rejects.toThrow('not a complete ZIP');
+  await expect(attic.client.call('catalog.add', { source: store })).rejects.toThrow('not an http');
+  expect(await attic.client.call('catalog.add', { source: `${origin}/third.zip?token=x` })).toMatchObject({
+    source: `${origin}/third.zip`,
+    apps: 2,
+  });
+  expect((await attic.client.call('catalog.search', {})).apps.map(({ id }) => id)).toEqual(['third/wiki', 'wiki']);
+  expect(await attic.robonet(['app', 'catalog', 'remove', 'third', '--json'])).toMatchObject({ code: 0 });
+});
+
+test('a stored catalogue that was changed is refused', async () => {
+  const platform = attic.platform('catalog');
+  const { digest } = platform.store.local.get('trusted/store').value;
+  const objects = await (await platform.use('objects')).open();
+  await objects.put(systemName(`catalogs/store/${digest}`), [Buffer.from('[]')]);
+  await expect(new Library(platform).entries()).rejects.toThrow('its stored copy was changed');
+});

@@ -1,0 +1,12 @@
+/** Catalogues of apps that the owner has added (docs/guides/catalogues.md). */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const catalog: Feature = {
+  name: 'catalog',
+  requires: ['apps', 'objects', 'services'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};

@@ -1,0 +1,50 @@
+/** `robonet app install`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { runDeployment } from '#agent/lib/services/deploy.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { printTable } from './catalog-command.ts';
+import { errors } from './errors.ts';
+
+export async function installApp(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
+  const values = Object.fromEntries(invocation.texts('set').map((text) => assignmentOf(text, context)));
+  const app = await client.call('catalog.show', { app: invocation.argument(0) ?? '', timeZone }, { signal });
+  const name = invocation.text('name') ?? app.name;
+  if ((await client.call('services.list', {}, { signal })).some((each) => each.name === name))
+    throw new Fault(errors['RN-CATALOG-002'], `${name} is already installed`, {
+      next: 'Choose another name with --name.',
+    });
+  const { compose, env, warnings } = await client.call(
+    'catalog.render',
+    { app: app.id, name, timeZone, values },
+    { signal },
+  );
+  if (invocation.flag('dryRun'))
+    printTable(
+      context,
+      ['VARIABLE', 'DEFAULT', 'ABOUT'],
+      app.variables.map((each) => [each.name, each.default, each.description]),
+    );
+  if (app.notes !== '')
+    output.note('The catalogue says:', ...app.notes.split('\n').map((line) => `  ${printable(line)}`));
+  const target = {
+    kind: 'compose',
+    source: { files: { 'compose.yaml': compose, ...(env !== '' && { '.env': env }) } },
+  } as const;
+  const found = await client.call('services.check', { name, target }, { signal });
+  for (const warning of [...warnings, ...found.warnings.map(({ text }) => text)]) output.complain(printable(warning));
+  return runDeployment(client, { name, target, ifRevision: 0 }, invocation, context);
+}
+
+function assignmentOf(text: string, { env }: VerbContext): readonly [string, string] {
+  const [, name = text, value = env[text]] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+  if (value !== undefined) return [name, value];
+  throw new Fault('RN-CLI-001', `--set ${name} has no value`, {
+    next: `Write --set ${name}=VALUE, or export ${name}.`,
+  });
+}

@@ -1,0 +1,111 @@
+/** The mesh's catalogues. Each is one stored object, whose digest is in the replicated store. */
+import { createHash } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
+import { setImmediate } from 'node:timers/promises';
+import * as z from 'zod';
+import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import { systemName } from '#agent/lib/objects/store-types.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { type Entry, readEntry } from './casaos.ts';
+import { type CatalogView, catalogView } from './contract.ts';
+import { errors } from './errors.ts';
+import { CATALOG_LIMITS as LIMITS } from './limits.ts';
+import type { AppFile } from './sources.ts';
+
+const record = catalogView.extend({ digest: z.string() });
+type Stored = z.infer<typeof record>;
+
+const objectOf = ({ name, digest }: Stored): string => systemName(`catalogs/${name}/${digest}`);
+const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+
+export async function readEntries(files: AsyncIterable<AppFile>): Promise<{ entries: Entry[]; skipped: string[] }> {
+  const entries: Entry[] = [];
+  const skipped: string[] = [];
+  let length = 0;
+  for await (const { folder, text } of files) {
+    const entry = text === null ? `it is larger than ${formatBytes(LIMITS.fileBytesMax)}` : readEntry(folder, text);
+    if (typeof entry === 'string') skipped.push(`${folder}: ${entry}`);
+    else if (entries.some(({ id }) => id === entry.id)) skipped.push(`${folder}: another app has this name`);
+    else entries.push(entry);
+    length += JSON.stringify(entry).length;
+    if (entries.length + skipped.length > LIMITS.appsMax || length > LIMITS.storedBytesMax)
+      throw new Error(
+        `it has more than ${LIMITS.appsMax} apps or ${formatBytes(LIMITS.storedBytesMax)} of definitions`,
+      );
+    await setImmediate();
+  }
+  if (entries.length === 0)
+    throw new Error(['it holds no app in the CasaOS format', ...skipped.slice(0, 1)].join('; '));
+  return { entries, skipped };
+}
+
+export class Library {
+  readonly #platform: Platform;
+  readonly #records: FeatureStore<Stored>;
+  /** A record is the same object until it changes. */
+  readonly #loaded = new WeakMap<Stored, readonly Entry[]>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#records = platform.store.at('trusted/', record).cached();
+  }
+
+  list(): CatalogView[] {
+    return this.#records.local.list('').entries.map(({ value }) => catalogView.parse(value));
+  }
+
+  async entries(): Promise<readonly Entry[]> {
+    const all = new Map<string, Entry>();
+    for (const { value } of this.#records.local.list('').entries)
+      for (const entry of await this.#load(value)) {
+        const id = all.has(entry.id) ? `${value.name}/${entry.id}` : entry.id;
+        all.set(id, { ...entry, id });
+      }
+    return [...all.values()];
+  }
+
+  async put(view: CatalogView, entries: readonly Entry[]): Promise<void> {
+    const bytes = Buffer.from(JSON.stringify(entries));
+    const stored = { ...view, digest: digestOf(bytes) };
+    const before = await this.#records.get(view.name);
+    await (await this.#objects()).put(objectOf(stored), [bytes]);
+    await this.#records.put(view.name, stored);
+    if (before !== undefined && before.value.digest !== stored.digest) await this.#deleteObject(before.value);
+  }
+
+  async remove(name: string, dryRun: boolean): Promise<void> {
+    const before = await this.#records.get(name);
+    if (before === undefined) throw new Fault(errors['RN-CATALOG-002'], `there is no catalogue ${name}`);
+    if (dryRun) return;
+    await this.#records.delete(name);
+    await this.#deleteObject(before.value);
+  }
+
+  async #deleteObject(stored: Stored): Promise<void> {
+    await (await this.#objects()).purge(objectOf(stored));
+  }
+
+  async #objects(): Promise<ObjectStore> {
+    return (await this.#platform.use('objects')).open();
+  }
+
+  async #load(stored: Stored): Promise<readonly Entry[]> {
+    const known = this.#loaded.get(stored);
+    if (known !== undefined) return known;
+    try {
+      const bytes = await buffer((await this.#objects()).read({ name: objectOf(stored) }));
+      if (digestOf(bytes) !== stored.digest) throw new Error('its stored copy was changed');
+      const entries = JSON.parse(bytes.toString()) as Entry[];
+      this.#loaded.set(stored, entries);
+      return entries;
+    } catch (error) {
+      throw new Fault(errors['RN-CATALOG-001'], `the catalogue ${stored.name} cannot be read: ${messageOf(error)}`, {
+        next: `Add it again from ${stored.source}, or remove it.`,
+      });
+    }
+  }
+}

@@ -1,0 +1,17 @@
+/** Limits of app catalogues. */
+import { SECOND } from '#core/time/time.ts';
+
+export const CATALOG_LIMITS = {
+  /** Catalogues of a mesh. */
+  catalogsMax: 8,
+  /** Apps in one catalogue. */
+  appsMax: 2_000,
+  /** One app's Compose file. A larger one is skipped. */
+  fileBytesMax: 512 * 1024,
+  /** One catalogue as it is stored, without translations and pictures. */
+  storedBytesMax: 8 * 2 ** 20,
+  /** A downloaded archive, which stays on the node's disk until it has been read. */
+  archiveBytesMax: 2 ** 30,
+  /** A download fails if the server is silent for this long. */
+  idleMs: 30 * SECOND,
+} as const;

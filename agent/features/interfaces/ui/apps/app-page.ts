@@ -1,0 +1,75 @@
+/** The page of one app. */
+import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import {
+  describeDeployment,
+  logBlock,
+  stateCell,
+  stopOrStartAction,
+  toneCell,
+} from '#agent/lib/services/panel-parts.ts';
+import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
+import { problemNotices } from '../panels/problems.ts';
+import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
+import { removeAction, restartAction, updateAction } from './changes.ts';
+import { editActions } from './edits.ts';
+import { readFacts, troubleOf } from './facts.ts';
+import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
+
+export async function appPage(request: PanelRequest & Snapshot, name: string): Promise<Blocks> {
+  const { api } = request;
+  const [app] = await api.call('services.list', { name });
+  if (app === undefined) return [];
+  const { containers, volumes, replicas } = app.spec;
+  const parts = [
+    logBlock,
+    ...(volumes === undefined ? [versionsTable] : [volumesTable, versionsTable, snapshotsTable]),
+  ];
+  const [facts, notices, tables] = await Promise.all([
+    readFacts(api),
+    noticesOf(request, app),
+    Promise.all(parts.map((part) => part(request, app).catch(failureBlock))),
+  ]);
+  const actions = [
+    stopOrStartAction(api, app),
+    replicas === 0 ? removeAction(app) : restartAction(api, app),
+    ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app)]),
+  ];
+  return [
+    { kind: 'notices', notices },
+    {
+      kind: 'details',
+      title: 'Overview',
+      entries: [['State', stateCell(app)], ...facts.entriesOf(app), ['Cause', troubleOf(app) ?? null]],
+      actions,
+    },
+    ...(containers === undefined ? [] : [containersTable(app)]),
+    ...tables,
+  ];
+}
+
+async function noticesOf(
+  { api, status, formatDate }: PanelRequest & Snapshot,
+  { name }: ServiceView,
+): Promise<readonly Notice[]> {
+  const own = problemNotices(status)
+    .filter(({ link }) => link?.item === name)
+    .map((notice) => ({ ...notice, link: undefined }));
+  const deployment = await api.call('services.deployment', { name });
+  // An undone change is among the problems until someone has dealt with it.
+  if (deployment === null || deployment.phase === 'done' || deployment.phase === 'undone') return own;
+  return [{ ...describeDeployment(deployment), next: `Begun ${formatDate(deployment.startedAt)}.` }, ...own];
+}
+
+function containersTable({ spec, replicas }: ServiceView): Block {
+  const rows = Object.entries(spec.containers ?? {}).map(([name, { image, ports = [] }]) => {
+    const states = replicas.flatMap(({ containers = [] }) =>
+      containers.filter((each) => each.name === name).map(({ state }) => state),
+    );
+    const state = [...new Set(states)].join(', ') || (spec.replicas === 0 ? 'stopped' : 'unknown');
+    const published = ports.map(
+      ({ host = 'any', container, protocol }) => `${host} → ${container}${protocol === 'udp' ? ' (UDP)' : ''}`,
+    );
+    return { cells: [name, toneCell(state), { text: image, code: true }, published.join(', ')] };
+  });
+  return { kind: 'table', title: 'Containers', columns: ['Container', 'State', 'Image', 'Ports'], rows, empty: '' };
+}

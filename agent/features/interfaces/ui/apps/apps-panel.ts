@@ -1,0 +1,39 @@
+/** The start page. */
+import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import { startAction, stateCell } from '#agent/lib/services/panel-parts.ts';
+import type { Card } from '#agent/platform/contract/panel.ts';
+import { START_PANEL } from '../panels/protocol.ts';
+import type { CorePanel } from '../panels/shared.ts';
+import { appPage } from './app-page.ts';
+import { pasteAction, updateAction } from './changes.ts';
+import { readFacts, troubleOf } from './facts.ts';
+
+export const appsPanel: CorePanel = {
+  id: START_PANEL,
+  title: 'Apps',
+  badge: ({ status }) => status.problems.filter(({ severity }) => severity !== 'notice').length,
+  async load(request) {
+    const { api, item } = request;
+    if (item !== undefined) return appPage(request, item);
+    const [apps, facts] = await Promise.all([api.call('services.list', {}), readFacts(api)]);
+    const cardOf = (app: ServiceView): Card => ({
+      title: app.name,
+      link: { panel: START_PANEL, item: app.name },
+      state: stateCell(app),
+      note: troubleOf(app),
+      entries: facts.entriesOf(app),
+      actions: [
+        ...(app.spec.replicas === 0 ? [startAction(api, app)] : []),
+        ...(facts.hasUpdate(app) ? [updateAction(api, app)] : []),
+      ],
+    });
+    return [
+      { kind: 'cards', title: 'Apps', cards: apps.map(cardOf), empty: 'No apps yet.' },
+      {
+        kind: 'toolbar',
+        links: [{ label: 'Install an app', panel: 'catalog', method: 'services.deploy' }],
+        actions: [pasteAction(api)],
+      },
+    ];
+  },
+};

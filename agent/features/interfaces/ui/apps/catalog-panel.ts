@@ -1,0 +1,111 @@
+/** Searching the catalogues, and installing from them. */
+import type { AppDetails, Variable } from '#agent/features/deploy/catalog/contract.ts';
+import type { Action, Block, Field, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
+import { START_PANEL } from '../panels/protocol.ts';
+import { time } from '../panels/shared.ts';
+import { installAction, NAME_FIELD, pasteAction } from './changes.ts';
+
+const NO_CATALOG =
+  'This mesh has no catalogue yet. An admin can add one in the CasaOS format, here or with `robonet app catalog add`.';
+
+const addCatalog: Action = {
+  label: 'Add a catalogue',
+  method: 'catalog.add',
+  input: {},
+  fields: [
+    {
+      name: 'source',
+      label: 'Address of its ZIP file',
+      hint: 'A node downloads it once, which can take some minutes.',
+    },
+  ],
+  done: 'The catalogue is added.',
+};
+
+export const catalogPanel: Panel = {
+  id: 'catalog',
+  title: 'Install an app',
+  parent: START_PANEL,
+  search: 'Find an app',
+  async load(request) {
+    const { api, item, query } = request;
+    if (item !== undefined) return entryPage(request, item);
+    const [catalogs, { apps, unfit }] = await Promise.all([
+      api.call('catalog.list', {}),
+      api.call('catalog.search', { query }),
+    ]);
+    const cards = apps.map(({ id, title, tagline }) => ({
+      title,
+      note: tagline,
+      link: { panel: 'catalog', item: id },
+    }));
+    const noMatch =
+      unfit === 0 ? 'No app matches.' : 'The apps that match need another kind of processor than the nodes have.';
+    const rows = catalogs.map(({ name, apps: count, addedAt, source }): Row => ({
+      cells: [name, count, time(addedAt), source],
+      actions: [
+        {
+          label: 'Remove',
+          method: 'catalog.remove',
+          input: { name },
+          confirm: `Remove ${name}? Installed apps stay.`,
+          danger: true,
+        },
+      ],
+    }));
+    const table: Block = {
+      kind: 'table',
+      title: 'Catalogues',
+      columns: ['Name', 'Apps', 'Read', 'Source'],
+      rows,
+      empty: '',
+    };
+    return [
+      { kind: 'toolbar', actions: [pasteAction(api), addCatalog] },
+      { kind: 'cards', title: 'Apps to install', cards, empty: catalogs.length === 0 ? NO_CATALOG : noMatch },
+      ...(rows.length === 0 ? [] : [table]),
+    ];
+  },
+};
+
+async function entryPage(request: PanelRequest, id: string): Promise<readonly Block[]> {
+  const app = await request.api.call('catalog.show', { app: id, timeZone: request.timeZone });
+  return [
+    {
+      kind: 'details',
+      title: app.title,
+      entries: [
+        ['Before you install', app.notes],
+        ['About', app.description || app.tagline],
+        ['Category', app.category],
+        ['Images', { text: app.images.join('\n'), code: true }],
+      ],
+      actions: [install(request, app)],
+    },
+  ];
+}
+
+function install({ api, timeZone }: PanelRequest, app: AppDetails): Action {
+  const look = {
+    label: 'Install',
+    primary: true,
+    fields: [{ ...NAME_FIELD, value: app.name }, ...app.variables.map(fieldOf)],
+  };
+  return installAction(api, look, async (name, { [NAME_FIELD.name]: _name, ...values }) =>
+    api.call('catalog.render', { app: app.id, name, timeZone, values }),
+  );
+}
+
+function fieldOf({ name, kind, default: value, description }: Variable): Field {
+  const isDefaultPassword = kind === 'password' && value !== '';
+  const isNeeded = kind === 'password' || kind === 'folder' || value === '';
+  return {
+    name,
+    label: name,
+    value,
+    optional: true,
+    hint: description,
+    warning: isDefaultPassword ? 'This is a default password, which anyone can look up. Choose your own.' : undefined,
+    advanced: !isNeeded,
+  };
+}

@@ -1,0 +1,104 @@
+/** The buttons that install or change an app. */
+import type { Rendered } from '#agent/features/deploy/catalog/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import { deployAction } from '#agent/lib/services/panel-parts.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, ActionLook, Field, Values } from '#agent/platform/contract/panel.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { START_PANEL } from '../panels/protocol.ts';
+
+const COMPOSE_FILE = 'compose.yaml';
+const ENV_FILE = '.env';
+/** No variable's name has a space. */
+export const NAME_FIELD: Field = {
+  name: 'app name',
+  label: 'Name',
+  hint: 'Lowercase letters, digits and dashes. It answers at NAME.local.',
+};
+
+export function installAction(
+  api: ApiCaller,
+  look: ActionLook,
+  filesOf: (name: string, values: Values) => Promise<Rendered> | Rendered,
+): Action {
+  return deployAction(api, { ...look, submit: 'Install', input: {} }, async (values) => {
+    const name = (values[NAME_FIELD.name] ?? '').trim().toLowerCase().replace(/\s+/g, '-');
+    if ((await api.call('services.list', {})).some((each) => each.name === name))
+      throw new Fault('RN-CLI-001', `${name} is already installed.`, { next: 'Choose another name.' });
+    const { compose, env, warnings } = await filesOf(name, values);
+    const files = { [COMPOSE_FILE]: compose, ...(env.trim() !== '' && { [ENV_FILE]: env }) };
+    return {
+      request: { name, target: { kind: 'compose', source: { files } }, ifRevision: 0 },
+      summary: `Install ${name}.`,
+      warnings,
+      link: { panel: START_PANEL, item: name },
+    };
+  });
+}
+
+export function pasteAction(api: ApiCaller): Action {
+  const fields: readonly Field[] = [
+    NAME_FIELD,
+    { name: COMPOSE_FILE, label: COMPOSE_FILE, kind: 'code' },
+    {
+      name: ENV_FILE,
+      label: ENV_FILE,
+      kind: 'code',
+      optional: true,
+      hint: 'One NAME=value on each line. These values are kept private.',
+    },
+  ];
+  return installAction(api, { label: 'Paste a Compose file', fields }, (_name, values) => ({
+    compose: values[COMPOSE_FILE] ?? '',
+    env: values[ENV_FILE] ?? '',
+    warnings: [],
+  }));
+}
+
+export function updateAction(api: ApiCaller, { name }: ServiceView): Action {
+  const request = { name, target: { kind: 'update' } } as const;
+  return deployAction(api, { label: 'Update', input: request }, () => ({
+    request,
+    summary: `Update ${name} to the newest images of its tags.`,
+  }));
+}
+
+/** A deployment would make a new version, for which an app with secrets needs an approval. */
+export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceView): Action {
+  const unfinished = replicas.flatMap(({ containers = [] }) => containers.filter(({ state }) => state !== 'completed'));
+  const running = [...new Set(unfinished.map((container) => container.name))];
+  if (spec.containers === undefined || running.length === 0) {
+    const request = { name, target: { kind: 'restart' } } as const;
+    return deployAction(api, { label: 'Restart', input: request }, () => ({ request, summary: `Restart ${name}.` }));
+  }
+  return {
+    label: 'Restart',
+    method: 'services.restart-container',
+    input: { name },
+    preview: () =>
+      Promise.resolve({
+        steps: running.map((container) => `Restart the container ${container}.`),
+      }),
+    async run(context) {
+      for (const container of running) {
+        context.progress(`Restarting ${container}…`);
+        await context.api.call('services.restart-container', { name, container }, { timeoutMs: 0 });
+      }
+      return { message: `${name} was restarted.` };
+    },
+  };
+}
+
+export function removeAction({ name }: ServiceView): Action {
+  return {
+    label: 'Remove',
+    method: 'services.stop',
+    input: { name },
+    confirm: `Remove ${name} from the list? Its volumes are kept, and an app of the same name gets them back.`,
+    danger: true,
+    async run({ api }) {
+      await api.call('services.stop', { name });
+      return { message: `${name} is removed.`, link: { panel: START_PANEL } };
+    },
+  };
+}

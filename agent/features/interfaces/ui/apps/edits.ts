@@ -1,0 +1,110 @@
+/** The buttons that edit an app's stored source. Private values can be replaced, but are never sent to the browser. */
+import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import { type Change, deployAction } from '#agent/lib/services/panel-parts.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errors } from '../errors.ts';
+import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
+
+const DEFAULT_FILES = /^(?:docker-)?compose(?:\.override)?\.ya?ml$/;
+const ADDED = 'added variables';
+
+interface Editable {
+  readonly files: readonly (readonly [path: string, text: string])[];
+  readonly variables: readonly string[];
+}
+
+const fieldNameOf = (path: string, { container, name }: InlineVariable): string => `${path} ${container} ${name}`;
+
+export function editActions(api: ApiCaller, { name, revision }: ServiceView): readonly Action[] {
+  // With the revision, a dialog that was opened before another change cannot overwrite it.
+  const shared = { submit: 'Apply', input: { name, ifRevision: revision } };
+  const read = (): Promise<Editable> => readEditable(api, name);
+  const change = ({ files }: Editable, edit: (path: string, text: string) => string, variables: Values): Change => {
+    const edited = files
+      .map(([path, text]) => [path, edit(path, text)] as const)
+      .filter(([, text], index) => text !== files[index]?.[1]);
+    return {
+      request: { name, target: { kind: 'edit', files: Object.fromEntries(edited), variables } },
+      summary: `Change ${name}.`,
+    };
+  };
+  return [
+    deployAction(api, { ...shared, label: 'Variables', form: () => read().then(variableFields) }, async (values) => {
+      const editable = await read();
+      const replaced = Object.entries(values).filter(
+        ([key, value]) => editable.variables.includes(key) && value !== '',
+      );
+      const edit = (path: string, text: string): string =>
+        withVariables(text, (each) => values[fieldNameOf(path, each)] ?? each.value);
+      return change(editable, edit, Object.fromEntries(replaced));
+    }),
+    deployAction(api, { ...shared, label: 'Compose file', form: () => read().then(fileFields) }, async (values) =>
+      change(await read(), (path, text) => values[path] ?? text, parseAdded(values[ADDED] ?? '')),
+    ),
+  ];
+}
+
+async function readEditable(api: ApiCaller, name: string): Promise<Editable> {
+  const view = await api.call('services.source', { name });
+  if (view === null)
+    throw new Fault(errors['RN-UI-002'], `The mesh has no Compose file of ${name}.`, {
+      next: 'Run `robonet app up` in its folder once.',
+    });
+  const { files, composeFiles } = view.source;
+  const composed = Object.entries(files).filter(
+    ([path]) => composeFiles?.includes(path) === true || DEFAULT_FILES.test(path),
+  );
+  return {
+    files: composed.map(([path, file]) => [
+      path,
+      typeof file === 'string' ? file : Buffer.from(file.content ?? '', 'base64').toString(),
+    ]),
+    variables: view.variables,
+  };
+}
+
+function variableFields({ files, variables }: Editable): readonly Field[] {
+  const inline = files.flatMap(([path, text]) =>
+    inlineVariables(text).map((each) => ({
+      name: fieldNameOf(path, each),
+      label: `${each.name} (${each.container})`,
+      value: each.value,
+      optional: true,
+    })),
+  );
+  const hidden = variables.map((name) => ({
+    name,
+    label: name,
+    value: '',
+    optional: true,
+    hint: 'Private. Leave it empty to keep its value.',
+  }));
+  if (inline.length + hidden.length > 0) return [...inline, ...hidden];
+  throw new Fault(errors['RN-UI-002'], 'This app has no variables.', { next: 'Add them in its Compose file.' });
+}
+
+function fileFields({ files }: Editable): readonly Field[] {
+  return [
+    ...files.map(([path, value]): Field => ({ name: path, label: path, kind: 'code', value })),
+    {
+      name: ADDED,
+      label: 'New private variables',
+      kind: 'code',
+      optional: true,
+      advanced: true,
+      hint: 'One NAME=value on each line, without quotes.',
+    },
+  ];
+}
+
+function parseAdded(text: string): Values {
+  const entries = text.split(/\r?\n/).flatMap((line, index) => {
+    const [, name, value = ''] = /^\s*([\w.-]+)\s*=(.*)$/.exec(line) ?? [];
+    if (name !== undefined) return [[name, value.trim()] as const];
+    if (line.trim() === '') return [];
+    throw new Fault('RN-CLI-001', `Line ${index + 1} of the new variables is not NAME=value.`, { next: 'Correct it.' });
+  });
+  return Object.fromEntries(entries);
+}

@@ -1,0 +1,105 @@
+/** Calls the agent's API in-process, as a paired device. */
+import type { SentCall } from '#agent/api/client.ts';
+import { compareOrder } from '#agent/lib/approvals/intent.ts';
+import { sign } from '#agent/lib/approvals/signing.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal, Role } from '#agent/platform/contract/principal.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Order } from '#mesh/approvals/request.ts';
+import { parsePublicKey } from '#mesh/driver/operator-key.ts';
+import type { DeviceView } from './contract.ts';
+import { MANAGER_METHODS, operatorRoleOf } from './device-roles.ts';
+import type { Devices } from './devices.ts';
+import type { Browser } from './jobs.ts';
+import type { Decision, Session } from './session.ts';
+
+export class DeviceSession implements Session {
+  readonly client: ApiCaller = {
+    call: async (method, input, options) => this.#apiFor(method).call(method, input, options),
+    stream: (method, input, options) => this.#apiFor(method).stream(method, input, options),
+  };
+  /** The device's latest session token, with which other nodes believe its name. */
+  token: string | undefined;
+  readonly #platform: Platform;
+  readonly #devices: Devices;
+  readonly #key: string;
+
+  constructor(platform: Platform, devices: Devices, key: string) {
+    this.#platform = platform;
+    this.#devices = devices;
+    this.#key = key;
+  }
+
+  get operatorText(): string {
+    const { name, role } = this.#device();
+    return `${name} (${role})`;
+  }
+
+  roleFor(method: string): Role {
+    const { role } = this.#device();
+    return role === 'manager' && MANAGER_METHODS.has(method) ? 'admin' : operatorRoleOf(role);
+  }
+
+  status(): Promise<StatusAnswer> {
+    return this.client.call('status', {});
+  }
+
+  async confirm(request: string, origin: SentCall, browser: Browser): Promise<void> {
+    if (this.#device().role !== 'admin') return;
+    await this.#endorse('confirm', request, browser, (order) => compareOrder(order, origin) !== 'different');
+  }
+
+  answer({ request, approves }: Decision, browser: Browser): Promise<void> {
+    return this.#endorse(approves ? 'confirm' : 'cancel', request, browser, () => true);
+  }
+
+  record(text: string): void {
+    this.#platform.authority.record(this.#principal(), {
+      code: 'PAGE_ACTION',
+      severity: 'info',
+      text: `${text} was chosen on the web page`,
+    });
+  }
+
+  protect<Value>(click: Promise<Value>): Promise<Value> {
+    return click;
+  }
+
+  whileReachable<Value>(work: Promise<Value>): Promise<Value> {
+    return work;
+  }
+
+  #endorse(
+    action: 'confirm' | 'cancel',
+    request: string,
+    browser: Browser,
+    isIntended: (order: Order) => boolean,
+  ): Promise<void> {
+    const signer = { publicKey: parsePublicKey(this.#key), sign: browser.sign };
+    const admin = { name: this.#device().name, unlock: () => Promise.resolve(signer) };
+    return sign({ ...this.client, remote: () => Promise.resolve(undefined) }, admin, action, request, isIntended);
+  }
+
+  /** Looked up for every call, so that a revocation also ends work that has begun. */
+  #device(): DeviceView {
+    const device = this.#devices.find(this.#key);
+    if (device?.isSignedOut === false) return device;
+    throw new Fault('RN-MESH-131', 'this device is no longer paired', { next: 'Pair it with `robonet ui pair`.' });
+  }
+
+  #principal(): Principal {
+    const { name, role } = this.#device();
+    return this.#platform.authority.ofClient(
+      { name, role: operatorRoleOf(role), key: parsePublicKey(this.#key) },
+      this.token,
+    );
+  }
+
+  #apiFor(method: string): ApiCaller {
+    const principal = this.#principal();
+    const role = this.roleFor(method);
+    return this.#platform.as(role === principal.role ? principal : { ...principal, role, isManager: true }).api;
+  }
+}

@@ -1,0 +1,215 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { robonetProgram } from '#agent/program.ts';
+import { features } from '#agent/features.ts';
+import { runProgram } from '#core/node/command-line/run.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+import { DeviceSession } from './device-session.ts';
+import { Devices } from './devices.ts';
+import { UI_LIMITS } from './limits.ts';
+import { createKey, loginHeaders, offerOf } from './page/device.ts';
+import { problemNotices } from './panels/problems.ts';
+
+vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
+let mesh, attic, server, origin, published, manager, admin;
+
+// The real proxy would open ports 80 and 443 of this machine. test/lan/phone.test.ts covers it.
+const withoutProxy = features.map((feature) =>
+  feature.name === 'ingress'
+    ? {
+        ...feature,
+        service: async () => ({
+          start: () => ({
+            api: { 'ingress.list': () => [], 'ingress.dependants': () => [] },
+            provides: { setPage, setServices() {} },
+          }),
+        }),
+      }
+    : feature,
+);
+
+function setPage(page) {
+  published = page;
+}
+
+beforeAll(async () => {
+  mesh = await startAgents(['attic'], { features: withoutProxy });
+  [attic] = mesh.agents;
+  expect(await attic.client.call('status.features', {})).not.toContain('ui');
+  await attic.client.call('ui.enable', { name: 'home' });
+  await eventually(() => expect(published.handle).toBeDefined());
+  server = createServer(published.handle).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  origin = `http://127.0.0.1:${server.address().port}`;
+  manager = await pair();
+  admin = await pair('tablet', '--role', 'admin', '--yes');
+});
+
+afterAll(async () => {
+  server.close().closeAllConnections();
+  await mesh.stop();
+});
+
+const send = (path, input, headers = {}) =>
+  fetch(`${origin}/api/${path}`, {
+    method: 'POST',
+    headers,
+    body: Buffer.isBuffer(input) ? input : JSON.stringify(input),
+  });
+const challenge = async () => (await (await fetch(`${origin}/api/hello`)).json()).challenge;
+const statusWith = async (headers) => (await send('page', { panel: 'more' }, headers)).status;
+
+async function startPairing(...words) {
+  let printed = '';
+  const sink = {
+    write(text) {
+      printed += text;
+    },
+  };
+  const argv = ['--socket', attic.client.path, 'ui', 'pair', ...words];
+  const env = { HOME: join(mesh.folder, 'home') };
+  const ended = runProgram(robonetProgram, {
+    argv,
+    env,
+    stdout: sink,
+    stderr: sink,
+    signal: new AbortController().signal,
+  });
+  return { code: await eventually(() => /#pair=(\S+)/.exec(printed)[1]), ended: ended.then(() => printed) };
+}
+
+async function pair(...words) {
+  const { code, ended } = await startPairing(...words);
+  const keys = await createKey();
+  const offer = await offerOf(keys, code);
+  await send('pair', offer);
+  expect(await ended).toContain('Paired');
+  const headers = await loginHeaders(keys, await challenge());
+  const post = async (path, input) => (await send(path, input, headers)).json();
+  const buttons = async (route) =>
+    (await post('page', route)).blocks
+      .flatMap((block) => block.rows ?? block.cards ?? [block])
+      .flatMap(({ actions = [] }) => actions);
+  const press = async (route, label, values = {}) => {
+    const { id } = (await buttons(route)).find((button) => button.label === label);
+    let state = await post('action', { route, id, values });
+    while (state.job) {
+      const signed =
+        state.sign && (await crypto.subtle.sign('Ed25519', keys.privateKey, Buffer.from(state.sign, 'base64url')));
+      state = await post('job', { job: state.job, signature: signed && Buffer.from(signed).toString('base64url') });
+    }
+    return state;
+  };
+  const platform = attic.platform('ui');
+  return {
+    code,
+    keys,
+    headers,
+    post,
+    buttons,
+    press,
+    api: new DeviceSession(platform, new Devices(platform), offer.key).client,
+  };
+}
+
+test('a code pairs one device, and only one that has seen it', async () => {
+  const keys = await createKey();
+  expect((await send('pair', await offerOf(keys, manager.code))).status).toBe(422);
+  const { code, ended } = await startPairing('other');
+  await send('pair', {
+    ...(await offerOf(keys, 'another code')),
+    id: createHash('sha256').update(code).digest('base64url'),
+  });
+  expect(await ended).toContain('has not seen the code');
+  expect(await statusWith(await loginHeaders(keys, await challenge()))).toBe(401);
+  expect((await attic.robonet(['ui', 'devices'])).out).toMatch(/phone +manager/);
+});
+
+test("a login needs the device's signature of a fresh challenge of this node, from the page's origin", async () => {
+  const issued = await challenge();
+  expect(await statusWith(manager.headers)).toBe(200);
+  expect(await statusWith({ 'robonet-session': manager.headers['robonet-session'] })).toBe(401);
+  expect(await statusWith(await loginHeaders({ ...manager.keys, privateKey: admin.keys.privateKey }, issued))).toBe(
+    401,
+  );
+  expect(await statusWith(await loginHeaders(manager.keys, { ...issued, text: `9${issued.text}` }))).toBe(401);
+  expect(await statusWith({ ...manager.headers, origin: 'https://notes.local' })).toBe(403);
+  const lifetime = vi.spyOn(UI_LIMITS, 'loginMs', 'get').mockReturnValue(0);
+  expect(await statusWith(manager.headers)).toBe(401);
+  lifetime.mockRestore();
+});
+
+test('a manager calls only the admin methods that can be undone', async () => {
+  await expect(manager.api.call('services.restart', { name: 'none' })).rejects.toThrow(/no service/);
+  for (const method of ['invite', 'objects.key', 'volumes.remove', 'services.exec', 'approvals.endorse', 'catalog.add'])
+    await expect(manager.api.call(method, {}), method).rejects.toThrow('needs the role admin');
+  expect(await attic.client.call('approvals.operators', {})).toContainEqual(
+    expect.objectContaining({ name: 'phone', role: 'user' }),
+  );
+});
+
+test('a file goes up in parts, comes down as an attachment, and is undeleted', async () => {
+  const content = randomBytes(300_000);
+  const target = { name: 'a "b" ü.html', upload: 'a'.repeat(32) };
+  const step = (query, body) => manager.post(`upload?${new URLSearchParams({ ...target, ...query })}`, body);
+  await step({ step: 'begin' }, Buffer.alloc(0));
+  await manager.post('upload-complete', { ...target, parts: [await step({ step: 'part', number: 1 }, content)] });
+  await manager.press({ panel: 'files' }, 'Delete');
+  await manager.press({ panel: 'deleted' }, 'Undelete');
+  const response = await fetch(`${origin}/${(await manager.press({ panel: 'files' }, 'Download')).url}`);
+  expect(decodeURIComponent(response.headers.get('content-disposition'))).toBe(
+    `attachment; filename*=UTF-8''${target.name}`,
+  );
+  expect(content.equals(await response.bytes())).toBe(true);
+  expect((await fetch(`${origin}/download/unknown`)).status).toBe(404);
+});
+
+test('a viewer gets no buttons, cannot upload, and has no access after signing out', async () => {
+  const viewer = await pair('hall', '--role', 'viewer');
+  for (const panel of ['apps', 'catalog', 'files', 'nodes', 'devices'])
+    expect(await viewer.buttons({ panel })).toEqual([]);
+  expect((await viewer.post('upload?step=put&name=x', Buffer.from('x'))).error.message).toContain('hall is a viewer');
+  await viewer.post('sign-out', {});
+  expect(await statusWith(viewer.headers)).toBe(401);
+});
+
+test("a manager's grant waits even on the only voter, until an admin device signs it", async () => {
+  const spec = { command: ['true'], replicas: 0, grant: { write: ['/srv'] } };
+  await manager.api.call('services.deploy', { name: 'reader', target: { kind: 'spec', spec } });
+  await eventually(async () => expect((await attic.robonet(['events'])).out).toContain('manual approval is needed'));
+  const [{ id: request }] = attic.node.status().approvals;
+  expect(await manager.buttons({ panel: 'approvals' })).toEqual([]);
+  await admin.press({ panel: 'approvals' }, 'Approve');
+  await eventually(async () =>
+    expect(await attic.client.call('request', { request })).toMatchObject({ phase: 'done', operators: ['tablet'] }),
+  );
+});
+
+test('a revoked device loses its login and its download links', async () => {
+  const { url } = await manager.press({ panel: 'files' }, 'Download');
+  expect(await attic.robonet(['operator', 'revoke', 'phone'])).toMatchObject({ code: 0 });
+  expect(await statusWith(manager.headers)).toBe(401);
+  expect((await fetch(`${origin}/${url}`)).ok).toBe(false);
+});
+
+test('the name stays reserved while a device holds a key under it', async () => {
+  await expect(attic.client.call('ui.enable', { name: 'other' })).rejects.toThrow('devices are paired with home.local');
+  await attic.robonet(['ui', 'disable', '--json']);
+  await eventually(() => expect(published).toEqual({ name: 'home' }));
+  await admin.post('sign-out', {});
+  await attic.robonet(['ui', 'disable']);
+  await eventually(() => expect(published).toBeUndefined());
+});
+
+test.each([
+  ['Run `robonet node forget a` or `robonet node drain a --undo`.', [{ node: 'a', isOver: true }]],
+  ['Run `robonet volume dismiss wiki`.', [{ volume: 'wiki' }]],
+  ['Run `robonet state dismiss --on NODE`.', []],
+  ['Run `robonet image prune --all`.', []],
+])('only a complete, safe command becomes a button: %s', (next, inputs) => {
+  const [{ actions }] = problemNotices({ problems: [{ severity: 'warning', text: '', next }] });
+  expect(actions.map(({ input }) => input)).toEqual(inputs);
+});

@@ -1,0 +1,71 @@
+/** `robonet ui enable` and `disable`. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { ensureLocalAuthority } from '#agent/lib/ingress/local-authority.ts';
+import { bareName } from '#agent/lib/ingress/publish-options.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { SECOND } from '#core/time/time.ts';
+import { errors } from './errors.ts';
+
+const SERVED_WITHIN_S = 30;
+/** A port that is taken, or another device with the name, shows only after the first attempt. */
+const STABLE_S = 3;
+
+export async function enablePage(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const typed = invocation.text('name');
+  const { name } = await client.call('ui.enable', { name: typed && bareName(typed), dryRun: true }, { signal });
+  const url = `https://${name}.local`;
+  if (invocation.flag('dryRun'))
+    return sayWould(context, `serve the web page at ${url}, with the mesh's own certificate`);
+  await ensureLocalAuthority(client, context);
+  const { request } = await client.call('ui.enable', { name }, { signal });
+  await approved(client, { request, value: null }, context);
+  output.note(`Waiting for a node to answer for ${name}.local.`);
+  await untilServed(client, name, signal);
+  output.document('ui-status', await client.call('ui.status', {}, { signal }));
+  output.line(`The page is at ${url}`);
+  output.note('Sign a phone or browser in with `robonet ui pair`.');
+  return undefined;
+}
+
+async function untilServed(client: AgentClient, name: string, signal: AbortSignal): Promise<void> {
+  let servedS = 0;
+  for (let waitedS = 0; servedS < STABLE_S; waitedS += 1) {
+    await systemClock.sleep(SECOND, { signal });
+    const view = (await client.call('ingress.list', {}, { signal })).find((each) => each.name === name);
+    servedS = view?.node == null ? 0 : servedS + 1;
+    if (servedS === 0 && waitedS >= SERVED_WITHIN_S)
+      throw new Fault(
+        errors['RN-UI-004'],
+        [`no node answers for ${name}.local`, ...(view?.problems ?? [])].join('; '),
+        {
+          effect: 'The page is turned on, and answers as soon as a node can serve it.',
+          next: 'See `robonet status`, or choose another name with `robonet ui enable --name NAME`.',
+        },
+      );
+  }
+}
+
+export async function disablePage(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const dryRun = invocation.flag('dryRun');
+  const { request } = await client.call('ui.disable', { dryRun }, { signal });
+  if (dryRun) return sayWould(context, 'turn the web page off');
+  await approved(client, { request, value: null }, context);
+  const status = await client.call('ui.status', {}, { signal });
+  output.document('ui-status', status);
+  output.line('The page is off.');
+  if (status.devices.some(({ isSignedOut }) => !isSignedOut))
+    output.note(
+      'Its devices stay paired, and its name stays reserved. To free the name, revoke them and run this again.',
+    );
+  return undefined;
+}

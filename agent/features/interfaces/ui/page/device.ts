@@ -1,0 +1,79 @@
+/** This browser's key. It cannot be exported, and only this origin can use it. */
+import { type Challenge, loginMessage } from '../panels/protocol.ts';
+
+const STORE = 'keys';
+const ENTRY = 'device';
+
+const utf8 = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
+
+function encode(bytes: ArrayBuffer): string {
+  return btoa(String.fromCharCode(...new Uint8Array(bytes)))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+    .replaceAll('=', '');
+}
+
+function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    request.addEventListener('success', () => resolve(request.result));
+    request.addEventListener('error', () => reject(request.error ?? new Error('the browser cannot store the key')));
+  });
+}
+
+async function inStore<Result>(use: (store: IDBObjectStore) => IDBRequest<Result>): Promise<Result> {
+  const opening = indexedDB.open('robonet');
+  opening.addEventListener('upgradeneeded', () => opening.result.createObjectStore(STORE));
+  const database = await resultOf(opening);
+  return resultOf(use(database.transaction(STORE, 'readwrite').objectStore(STORE))).finally(() => database.close());
+}
+
+export const loadKey = (): Promise<CryptoKeyPair | undefined> =>
+  inStore((store) => store.get(ENTRY) as IDBRequest<CryptoKeyPair | undefined>);
+export const saveKey = (pair: CryptoKeyPair): Promise<unknown> => inStore((store) => store.put(pair, ENTRY));
+export const deleteKey = (): Promise<undefined> => inStore((store) => store.delete(ENTRY));
+export const createKey = (): Promise<CryptoKeyPair> => crypto.subtle.generateKey('Ed25519', false, ['sign']);
+
+async function sign({ privateKey }: CryptoKeyPair, message: BufferSource): Promise<string> {
+  return encode(await crypto.subtle.sign('Ed25519', privateKey, message));
+}
+
+async function publicKeyOf({ publicKey }: CryptoKeyPair): Promise<string> {
+  return encode(await crypto.subtle.exportKey('raw', publicKey));
+}
+
+/** Takes and returns base64url. */
+export async function signMessage(message: string): Promise<string | undefined> {
+  const pair = await loadKey();
+  const binary = atob(message.replaceAll('-', '+').replaceAll('_', '/'));
+  return (
+    pair &&
+    sign(
+      pair,
+      Uint8Array.from(binary, (character) => character.charCodeAt(0)),
+    )
+  );
+}
+
+/** The code itself is never sent. */
+export async function offerOf(pair: CryptoKeyPair, code: string): Promise<object> {
+  const key = `rnop1.${await publicKeyOf(pair)}`;
+  const secret = await crypto.subtle.importKey('raw', utf8(code), { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
+  return {
+    id: encode(await crypto.subtle.digest('SHA-256', utf8(code))),
+    key,
+    proof: encode(await crypto.subtle.sign('HMAC', secret, utf8(key))),
+  };
+}
+
+/** The second header is a session token, as agent/platform/session.ts reads it. */
+export async function loginHeaders(
+  pair: CryptoKeyPair,
+  { text, node, expiresAt }: Challenge,
+): Promise<Record<string, string>> {
+  const key = await publicKeyOf(pair);
+  const session = await sign(pair, utf8(`HCTH1:operator-session\0${node} ${expiresAt}`));
+  return {
+    authorization: `Bearer rnop1.${key}.${text}.${await sign(pair, utf8(loginMessage(text)))}`,
+    'robonet-session': `${key}.${expiresAt}.${session}`,
+  };
+}

@@ -1,0 +1,137 @@
+/** The dialog of an action: its fields, then its plan, then the confirmation. */
+import type { JSX } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Field, FieldError, Preview, Values } from '#agent/platform/contract/panel.ts';
+import type { Button, Message, Route } from '../panels/protocol.ts';
+import { noticeOf, post } from './api.ts';
+import { Prose } from './cell.tsx';
+import { FieldView } from './field.tsx';
+import { NoticeView } from './notice.tsx';
+
+interface Props {
+  route: Route;
+  button: Button;
+  draft: Values | undefined;
+  onConfirm: (values: Values, plan: string | undefined) => void;
+  onClose: () => void;
+}
+
+export function ActionDialog({ route, button, draft = {}, onConfirm, onClose }: Props): JSX.Element {
+  const { id, label } = button;
+  const dialog = useRef<HTMLDialogElement>(null);
+  const planView = useRef<HTMLDivElement>(null);
+  const [fields, setFields] = useState(button.fields ?? []);
+  const [typed, setTyped] = useState(draft);
+  const [preview, setPreview] = useState<Preview>();
+  const [errors, setErrors] = useState<readonly FieldError[]>([]);
+  const [message, setMessage] = useState<Message>();
+  const values = Object.fromEntries(fields.map(({ name, value = '' }) => [name, typed[name] ?? value]));
+  const isBusy = message?.tone === 'active';
+  const needsPlan = button.hasPreview && preview === undefined;
+  const changesNothing = preview?.steps.length === 0;
+
+  const load = (text: string, work: () => Promise<void>): void => {
+    setMessage({ tone: 'active', text, next: '' });
+    work().then(
+      () => setMessage(undefined),
+      (error: unknown) => setMessage(noticeOf(error)),
+    );
+  };
+  const loadPlan = (): void =>
+    load('Making the plan…', async () => {
+      const result = await post<Preview>('preview', { route, id, values });
+      setErrors(result.errors ?? []);
+      if (!result.errors?.length) setPreview(result);
+    });
+  useLayoutEffect(() => {
+    dialog.current?.showModal();
+    if (button.hasForm) load('Loading…', () => post<readonly Field[]>('form', { route, id }).then(setFields));
+    else if (needsPlan && fields.length === 0) loadPlan();
+  }, []);
+  useEffect(() => {
+    (planView.current ?? dialog.current?.querySelector<HTMLElement>('input, textarea'))?.focus();
+  }, [preview, fields]);
+
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (isBusy) return;
+    if (needsPlan) return loadPlan();
+    onConfirm(values, preview?.id);
+    dialog.current?.close();
+  };
+  const back = (): void => (preview && fields.length > 0 ? setPreview(undefined) : dialog.current?.close());
+  const fieldView = (field: Field): JSX.Element => (
+    <FieldView
+      key={field.name}
+      field={field}
+      value={values[field.name] ?? ''}
+      errors={errors.filter((error) => error.field === field.name)}
+      isLocked={isBusy}
+      onInput={(value) => setTyped((before) => ({ ...before, [field.name]: value }))}
+    />
+  );
+  const advanced = fields.filter((field) => field.advanced);
+  const unplaced = errors.filter((error) => !fields.some(({ name }) => name === error.field));
+  return (
+    <dialog
+      ref={dialog}
+      class={fields.some(({ kind }) => kind === 'code') ? 'card wide' : 'card'}
+      aria-labelledby="dialog-title"
+      aria-describedby="dialog-text"
+      onClose={onClose}
+    >
+      <form onSubmit={submit}>
+        <h2 id="dialog-title">{label}</h2>
+        <p id="dialog-text" hidden={!button.confirm}>
+          <Prose text={button.confirm ?? ''} />
+        </p>
+        {!preview && Object.keys(draft).length > 0 && (
+          <p class="note">This is what you typed for the change that failed. Back discards it.</p>
+        )}
+        {!preview && fields.filter((field) => !field.advanced).map(fieldView)}
+        {!preview && advanced.length > 0 && (
+          <details>
+            <summary>More settings</summary>
+            {advanced.map(fieldView)}
+          </details>
+        )}
+        {preview && (
+          <div ref={planView} class="preview" role="group" aria-label="Plan" tabIndex={-1}>
+            {changesNothing ? (
+              <p>Nothing would change.</p>
+            ) : (
+              <ul>
+                {preview.steps.map((step, index) => (
+                  <li key={index}>
+                    <Prose text={step} />
+                  </li>
+                ))}
+              </ul>
+            )}
+            {preview.warnings?.map((text, index) => (
+              <NoticeView key={index} tone="warning" text="" next={text} />
+            ))}
+          </div>
+        )}
+        <footer>
+          <div role="status">
+            {message && <NoticeView {...message} />}
+            {unplaced.map(({ text }, index) => (
+              <NoticeView key={index} tone="critical" text={text} next="" />
+            ))}
+          </div>
+          <div class="row">
+            <button type="button" onClick={back}>
+              Back
+            </button>
+            {!changesNothing && (
+              <button class={button.danger && !needsPlan ? 'primary danger' : 'primary'} aria-disabled={isBusy}>
+                {needsPlan ? 'Show the plan' : (button.submit ?? label)}
+              </button>
+            )}
+          </div>
+        </footer>
+      </form>
+    </dialog>
+  );
+}

@@ -1,0 +1,67 @@
+/** The main menu, and the page that lists everything else. */
+import type { JSX } from 'preact';
+import { useContext } from 'preact/hooks';
+import { MAIN_PANELS, MORE_PANEL, type Page } from '../panels/protocol.ts';
+import { Controls } from './actions.tsx';
+import { isServedByMesh, post } from './api.ts';
+import { deleteKey } from './device.ts';
+import { Icon } from './icon.tsx';
+import { hrefOf } from './route.ts';
+
+type Entry = Page['panels'][number];
+
+const isUnderMore = ({ id, parent }: Entry): boolean => !MAIN_PANELS.includes(parent ?? id);
+
+function EntryLink({ id, title, badge, isCurrent }: Entry & { isCurrent?: boolean }): JSX.Element {
+  return (
+    <a href={hrefOf({ panel: id })} aria-current={isCurrent ? 'page' : undefined}>
+      <Icon name={id} />
+      {title} {badge > 0 && <span class="badge">{badge}</span>}
+    </a>
+  );
+}
+
+export function Menu({ panels, current }: { panels: Page['panels']; current: Entry | undefined }): JSX.Element {
+  const section = current && (isUnderMore(current) ? MORE_PANEL : (current.parent ?? current.id));
+  const hiddenBadges = panels.filter(isUnderMore).reduce((sum, { badge }) => sum + badge, 0);
+  const entries = MAIN_PANELS.flatMap((id) => panels.find((panel) => panel.id === id) ?? []);
+  return (
+    <nav aria-label="Pages">
+      {entries.map((entry) => (
+        <EntryLink
+          key={entry.id}
+          {...entry}
+          badge={entry.id === MORE_PANEL ? hiddenBadges : entry.badge}
+          isCurrent={entry.id === section}
+        />
+      ))}
+    </nav>
+  );
+}
+
+export function MorePage({ page }: { page: Page }): JSX.Element {
+  const { track } = useContext(Controls);
+  const signOut = (): void => {
+    if (!confirm('Sign out? An admin must then pair this device again.')) return;
+    void track('Signing out…', async () => {
+      // Deleting the key ends this device's access, also if the mesh cannot record it.
+      await Promise.allSettled([post('sign-out', {})]);
+      await deleteKey();
+      location.reload();
+      return { message: 'Signed out.' };
+    });
+  };
+  return (
+    <>
+      <nav class="more" aria-label="More pages">
+        {page.panels.filter(isUnderMore).map((entry) => (
+          <EntryLink key={entry.id} {...entry} />
+        ))}
+      </nav>
+      <p class="card account">
+        Signed in as {page.operator}
+        {isServedByMesh() && <button onClick={signOut}>Sign out</button>}
+      </p>
+    </>
+  );
+}

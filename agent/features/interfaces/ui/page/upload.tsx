@@ -1,0 +1,68 @@
+/** Uploads files into a folder of the store. */
+import type { JSX } from 'preact';
+import { useContext, useRef } from 'preact/hooks';
+import { Controls } from './actions.tsx';
+import { pause, post, RequestError } from './api.ts';
+
+const PART_BYTES_MIN = 8 * 2 ** 20;
+const PARTS_MAX = 5_000;
+/** Enough for another node to take over the page. */
+const ATTEMPTS = 12;
+
+export function UploadButton({ prefix }: { prefix: string }): JSX.Element {
+  const { track } = useContext(Controls);
+  const picker = useRef<HTMLInputElement>(null);
+  const start = (input: HTMLInputElement): void => {
+    const files = Array.from(input.files ?? []);
+    input.value = '';
+    if (files.length === 0) return;
+    void track('Uploading…', async (progress) => {
+      for (const file of files)
+        await upload(prefix + file.name, file, (percent) =>
+          progress(`Uploading ${file.name}: ${percent}%. Keep this page open.`),
+        );
+      return { message: `Uploaded ${files.length === 1 ? files[0]?.name : `${files.length} files`}.` };
+    });
+  };
+  return (
+    <>
+      <input ref={picker} type="file" multiple hidden onChange={(event) => start(event.currentTarget)} />
+      <button class="primary" onClick={() => picker.current?.click()}>
+        Upload
+      </button>
+    </>
+  );
+}
+
+async function upload(name: string, file: File, onProgress: (percent: number) => void): Promise<unknown> {
+  const id = Array.from(crypto.getRandomValues(new Uint8Array(32)), (byte) => (byte % 16).toString(16)).join('');
+  const pathOf = (step: string, number = 0): string =>
+    `upload?${new URLSearchParams({ step, name, upload: id, number: String(number) }).toString()}`;
+  onProgress(0);
+  if (file.size <= PART_BYTES_MIN) return postUntilAnswered(pathOf('put'), file);
+  const partBytes = Math.max(PART_BYTES_MIN, Math.ceil(file.size / PARTS_MAX));
+  const parts: unknown[] = [];
+  await postUntilAnswered(pathOf('begin'), new Blob());
+  try {
+    for (let offset = 0; offset < file.size; offset += partBytes) {
+      onProgress(Math.floor((100 * offset) / file.size));
+      parts.push(await postUntilAnswered(pathOf('part', parts.length + 1), file.slice(offset, offset + partBytes)));
+    }
+    return await postUntilAnswered('upload-complete', { name, upload: id, parts });
+  } catch (error) {
+    void Promise.allSettled([post(pathOf('abort'), new Blob())]);
+    throw error;
+  }
+}
+
+async function postUntilAnswered(path: string, input: object): Promise<unknown> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await post(path, input);
+    } catch (error) {
+      const isUnanswered = error instanceof RequestError && error.status === 0;
+      if (!isUnanswered || attempt === ATTEMPTS) throw error;
+      await pause(attempt * 1_000);
+    }
+  }
+}

@@ -1,0 +1,17 @@
+/** Dates as people say them, for the server and the browser. */
+
+/** "today 07:14" or "Mar 3, 2026 07:14". */
+export function formatDate(at: number, now: number, timeZone?: string): string {
+  const dayOf = (time: number): string => new Date(time).toLocaleDateString('en', { dateStyle: 'medium', timeZone });
+  const clock = new Date(at).toLocaleTimeString('en', { timeStyle: 'short', hourCycle: 'h23', timeZone });
+  return `${dayOf(at) === dayOf(now) ? 'today' : dayOf(at)} ${clock}`;
+}
+
+/** UTC for a zone that is unknown here. */
+export function knownTimeZone(timeZone = 'UTC'): string {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;
+  } catch {
+    return 'UTC';
+  }
+}

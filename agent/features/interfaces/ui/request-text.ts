@@ -1,0 +1,10 @@
+import { access, change, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import { deviceRecord, pageRecord } from './records.ts';
+
+export const rules: readonly WriteRule[] = [
+  onPut('approved/page', pageRecord, (_, { name, isOn }) => [
+    isOn ? change(`serve the web page at ${name}.local`) : loss(`turn the web page off, and reserve ${name}.local`),
+  ]),
+  onDelete('approved/page', () => [loss('turn the web page off, and free its name')]),
+  onPut('approved/devices/', deviceRecord, (key, { role }) => [access(`pair the device ${key} as ${role}`)]),
+];

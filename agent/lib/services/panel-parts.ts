@@ -1,0 +1,188 @@
+/** A deployment as a button of the web page. The agent plans and applies it; this only shows both. */
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type {
+  Action,
+  ActionContext,
+  ActionLook,
+  ActionResult,
+  ActionSteps,
+  Cell,
+  Link,
+  PanelRequest,
+  Preview,
+  Text,
+  Tone,
+  Values,
+} from '#agent/platform/contract/panel.ts';
+import { stripVTControlCharacters } from 'node:util';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { DeploymentPlan, DeploymentView, DeployRequest, FieldDiff } from './deployment.ts';
+import { stateWord } from './state-words.ts';
+import type { ServiceView } from './view.ts';
+
+const POLL_MS = 700;
+/** What the plan of a new app lists of its containers. Grants are among its effects. */
+const MAIN_FIELDS = /^(?:image|ports?|mounts?)$/;
+/** The plan's first sentence says what these mean. */
+const IMPLIED_FIELDS = /^(?:generation|secrets?)$/;
+
+const FIELD_WORDS: Readonly<Record<string, string>> = { environment: 'variable', mounts: 'folder' };
+
+const TONES: Readonly<Record<string, Tone>> = {
+  healthy: 'good',
+  running: 'good',
+  starting: 'active',
+  updating: 'active',
+  waiting: 'active',
+  stopping: 'muted',
+  'scaled to 0': 'muted',
+  stopped: 'muted',
+  completed: 'muted',
+};
+
+export const toneCell = (state: string): Cell => ({ text: state, tone: TONES[state] ?? 'critical' });
+export const stateCell = (service: ServiceView): Cell => toneCell(stateWord(service));
+
+export interface Change {
+  readonly request: DeployRequest;
+  /** The first sentence of the plan. */
+  readonly summary: string;
+  readonly warnings?: readonly string[];
+  /** The page to open afterwards. */
+  readonly link?: Link;
+}
+
+/** `input` tells the button from others with its label. */
+export type DeployLook = ActionLook & Pick<ActionSteps, 'form'> & { readonly input: Partial<DeployRequest> };
+
+export function deployAction(
+  api: ApiCaller,
+  look: DeployLook,
+  changeOf: (values: Values) => Change | Promise<Change>,
+): Action {
+  return {
+    ...look,
+    method: 'services.deploy',
+    preview: async (values) => preview(api, await changeOf(values)),
+    async run(context) {
+      const change = await changeOf(context.values);
+      const request = { ...change.request, ifRevision: Number(context.plan) };
+      return follow(context, change, await context.api.call('services.deploy', request, { timeoutMs: 0 }));
+    },
+  };
+}
+
+export function startAction(api: ApiCaller, { name }: ServiceView): Action {
+  const request = { name, target: { kind: 'start' } } as const;
+  return deployAction(api, { label: 'Start', primary: true, input: request }, () => ({
+    request,
+    summary: `Start ${name}.`,
+  }));
+}
+
+export function stopOrStartAction(api: ApiCaller, service: ServiceView): Action {
+  const { name, spec } = service;
+  if (spec.replicas === 0) return startAction(api, service);
+  const request = { name, target: { kind: 'stop' } } as const;
+  const summary = `Stop ${name}. It keeps its data and stays listed, so you can start it again.`;
+  return deployAction(api, { label: 'Stop', danger: true, input: request }, () => ({ request, summary }));
+}
+
+async function preview(api: ActionContext['api'], { request, summary, warnings = [] }: Change): Promise<Preview> {
+  const { name, target } = request;
+  const hasFiles = target.kind === 'compose' || target.kind === 'edit';
+  const found = hasFiles ? await api.call('services.check', { name, target }) : { errors: [], warnings: [] };
+  if (found.errors.length > 0)
+    return { steps: [], errors: found.errors.map(({ file, line, text }) => ({ field: file, line, text })) };
+  const plan = await api.call('services.plan', request, { timeoutMs: 0 });
+  const effects = (isWarning: boolean): string[] =>
+    plan.effects.filter(({ level }) => (level === 'confirm') === isWarning).map(({ text }) => text);
+  const fields = target.kind === 'stop' || target.kind === 'start' ? [] : fieldSentences(plan);
+  return {
+    id: String(plan.revision),
+    steps: plan.lines.length === 0 ? [] : [summary, ...fields, ...effects(false)],
+    warnings: [
+      ...effects(true),
+      ...(plan.needsApproval ? ["This needs an admin's approval."] : []),
+      ...warnings,
+      ...found.warnings.map(({ file, line, text }) => `${file}, line ${line}: ${text}`),
+    ],
+  };
+}
+
+function fieldSentences({ change, fields }: DeploymentPlan): string[] {
+  return fields
+    .filter(({ field }) => (change === 'created' ? MAIN_FIELDS.test(field) : !IMPLIED_FIELDS.test(field)))
+    .map(fieldSentence);
+}
+
+function fieldSentence({ container, field, key, before, after }: FieldDiff): string {
+  const words = FIELD_WORDS[field] ?? field.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  const subject = [words, key, container && `of ${container}`].filter(Boolean).join(' ');
+  if (after === null) return `Remove the ${subject}.`;
+  return before === null ? `Set the ${subject} to ${after}.` : `Change the ${subject} from ${before} to ${after}.`;
+}
+
+async function follow(
+  { api, progress, sign }: ActionContext,
+  { request, link }: Change,
+  started: DeploymentView,
+): Promise<ActionResult> {
+  const { name, id } = started;
+  const signed = new Set<string>();
+  for (
+    let view: DeploymentView | null = started;
+    view !== null;
+    view = await api.call('services.deployment', { name, id })
+  ) {
+    const { text, tone } = describeDeployment(view);
+    if (tone === 'critical') return { message: text, tone };
+    if (view.phase === 'done')
+      return {
+        message: `${name} is ${request.target.kind === 'stop' ? 'stopped' : 'running'}.`,
+        ...(link && { link }),
+      };
+    if (view.unplaced !== undefined) return { message: text, tone, ...(link && { link }) };
+    if (view.request !== null && !signed.has(view.request)) {
+      signed.add(view.request);
+      await sign(view.request);
+    }
+    progress(text);
+    await systemClock.sleep(POLL_MS);
+  }
+  return { message: `Another change of ${name} has replaced this one.`, tone: 'warning' };
+}
+
+export function describeDeployment({ name, phase, progress, error, unplaced }: DeploymentView): {
+  text: string;
+  tone: Tone;
+} {
+  const cause = error?.message ?? 'see its log';
+  if (phase === 'done') return { text: `The last change of ${name} is complete.`, tone: 'good' };
+  if (phase === 'failed') return { text: `The change of ${name} failed: ${cause}`, tone: 'critical' };
+  if (phase === 'undone') return { text: `The change of ${name} was undone, because ${cause}`, tone: 'critical' };
+  if (phase === 'approval') return { text: `The change of ${name} waits for an admin's approval.`, tone: 'active' };
+  if (unplaced !== undefined) return { text: `${name} waits for a node: ${unplaced}`, tone: 'warning' };
+  const doing = { preparing: 'Preparing', 'rolling-out': 'Changing', undoing: 'Undoing the failed change of' }[phase];
+  return { text: [`${doing} ${name}…`, ...progress].join(' '), tone: 'active' };
+}
+
+/** Each line names its container, or its node if there are none. `query` chooses a container. */
+export async function logBlock({ api, query, timeZone }: PanelRequest, { name, spec }: ServiceView): Promise<Text> {
+  const containers = Object.keys(spec.containers ?? {});
+  const stamp = new Intl.DateTimeFormat('en', {
+    day: 'numeric',
+    month: 'short',
+    hour: '2-digit',
+    minute: '2-digit',
+    second: '2-digit',
+    hourCycle: 'h23',
+    timeZone,
+  });
+  const lines = await Array.fromAsync(
+    api.stream('services.logs', { name, container: containers.find((each) => each === query) }),
+    ({ at, node, container = node, text }) => `${stamp.format(at)}  ${container}  ${stripVTControlCharacters(text)}`,
+  ).catch((error: unknown) => [`The log cannot be shown: ${messageOf(error)}.`]);
+  return { kind: 'text', title: 'Log', text: lines.join('\n'), ...(containers.length > 1 && { filters: containers }) };
+}
