@@ -74,6 +74,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'volumes-size': async (options) => (await import('./volumes/run.ts')).runSize(options),
   'volumes-pgbench': async (options) => (await import('./volumes/run.ts')).runPgbench(options),
   'volumes-cost': async (options) => (await import('./volumes/run.ts')).runCost(options),
+  updates: async (options) => (await import('./updates/run.ts')).run(options),
   workflows: async (options) => (await import('./workflows/run.ts')).run(options),
   pools: async (options) => (await import('./pools/run.ts')).run(options),
   objects: async (options) => (await import('./objects/run.ts')).runThroughput(options),

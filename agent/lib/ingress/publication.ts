@@ -3,6 +3,8 @@ import { createHash } from 'node:crypto';
 import type { PublishSpec } from './publish-spec.ts';
 
 export interface Backend {
+  /** It is pending because of an update, for which clients wait longer. */
+  readonly isUpdating?: boolean;
   readonly node: string;
   /** `pending` may soon be healthy. */
   readonly state: 'healthy' | 'pending' | 'failing' | 'offline';

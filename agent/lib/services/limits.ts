@@ -50,6 +50,9 @@ export const SERVICE_LIMITS = {
   stableUptimeMs: MINUTE,
   /** An update replaces a second healthy replica only after the first has been up this long without a failure. */
   trialUptimeMs: 10 * SECOND,
+  /** An update of containers is undone after this many exits; if several containers changed, not before this time. */
+  trialExits: 2,
+  trialExitsMs: 12 * SECOND,
   /** Until a new version has been up this long, the last healthy one returns if it keeps failing. */
   probationMs: 10 * MINUTE,
   /** A replica that fails and recovers this often within the window is reported, although it is healthy at the moment. */

@@ -91,6 +91,15 @@ test("a record is read back from the same address after the app's node loses pow
   expect(await read()).toBe('hunter1 one two');
 }, 400_000);
 
+test('an update that spoils the data and exits is undone, and a waiting request gets the old data', async () => {
+  const bad = "services: {web: {restart: 'no', command: [sh, -c, 'echo spoilt >/data/notes; sleep 3; exit 1']}}";
+  await sh('cat >bad.yaml', 'a', bad);
+  const update = sh('! robonet app up --yes --file compose.yaml --file bad.yaml 2>&1');
+  await eventually('grep spoilt /run/robonet-volumes/pool/notes.*/live-*/data/notes', (await volume()).holder);
+  expect(await sh('curl -fsS -m 100 http://notes.local/cgi-bin/notes', 'client')).toBe('hunter1 one two');
+  expect(await update).toContain('exited with code 1');
+}, 300_000);
+
 test('an app that does not listen on its published port is not healthy', async () => {
   await sh('PORT=80 robonet app up --yes --detach');
   await eventually('robonet app list | grep "container web does not listen on port 80, but on 8080"');

@@ -9,6 +9,8 @@ export const INGRESS_LIMITS = {
   connectMs: 1.5 * SECOND,
   /** How long a request waits for a replica that is starting. */
   holdMs: 5 * SECOND,
+  /** The same during an update. */
+  updateHoldMs: 120 * SECOND,
   /** How long a replica's stop waits for its connections. */
   drainMs: 10 * SECOND,
   /** For each listener. Each connection takes two of the agent's 8,192 descriptors. */

@@ -71,7 +71,8 @@ export class Pool {
   async serve(attempt: (target: Target) => Promise<Outcome>, isCancelled: () => boolean): Promise<string | null> {
     const failures = new Map<string, string>();
     const tried = new Set<string>();
-    let deadline: number | undefined;
+    let waitingSince: number | undefined;
+    let holdMs: number = LIMITS.holdMs;
     while (!isCancelled()) {
       const target = this.pick(tried);
       if (target === undefined) {
@@ -80,8 +81,9 @@ export class Pool {
         );
         if (!isWorthWaiting) return this.#reason(failures);
         const now = systemClock.mono();
-        deadline ??= now + LIMITS.holdMs;
-        if (now > deadline) return this.#reason(failures);
+        waitingSince ??= now;
+        if (this.publication.backends.some(({ isUpdating }) => isUpdating === true)) holdMs = LIMITS.updateHoldMs;
+        if (now - waitingSince > holdMs) return this.#reason(failures);
         await systemClock.sleep(POLL_MS);
         tried.clear();
         continue;

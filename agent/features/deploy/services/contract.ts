@@ -27,6 +27,8 @@ const replicaStatus = z.object({
   detail: z.string().nullable().describe('why it is not healthy'),
   failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
   isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
+  isUpdating: z.boolean().optional().describe('its clients are held until an update is committed or undone'),
+  isRejected: z.boolean().optional().describe('this version has failed before any client reached it'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
   isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
   earlyFailures: z

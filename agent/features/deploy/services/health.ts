@@ -66,6 +66,13 @@ export class Health {
     this.#process = { ...this.#process, pid: 0 };
   }
 
+  /** Exits during the trial of an update do not count against the version. */
+  onPassedTrial({ pid, restarts }: Observation, now: number): void {
+    this.#supervised = { restarts, exits: restarts };
+    this.#process = { pid, since: now - LIMITS.minUptimeMs, hasPassed: true, failedChecks: 0 };
+    this.#state = { state: 'healthy', detail: null };
+  }
+
   /** `failure` is the result of the health check. Returns whether the replica must be stopped, to start again after `backoffMs`. */
   observe({ pid, restarts, exit }: Observation, failure: string | null, now: number): boolean {
     const exits = restarts + Number(pid === 0);

@@ -14,6 +14,8 @@ import type { Parts } from './parts.ts';
 import { assignment, type Assignment } from './records.ts';
 import { Replica } from './replica.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
+import { Updater } from './updater.ts';
+import { PortHold } from '#agent/platform/workloads/port-hold.ts';
 
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
@@ -118,6 +120,7 @@ export class LocalReplicas {
   #add(first: Assignment): void {
     const replica = new Replica(first, {
       supervisor: this.#supervisor,
+      updater: new Updater(this.#parts, first.name, new PortHold(this.#parts.platform.runDirectory, first.name)),
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),

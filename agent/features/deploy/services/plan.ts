@@ -23,6 +23,8 @@ export interface ObservedReplica extends PlannedReplica {
   readonly condition: Condition;
   /** Undefined once it has outlasted the probation, and from older agents. */
   readonly earlyFailures?: number | undefined;
+  /** Why its node has given up an update to this version. */
+  readonly rejection?: string | undefined;
   /** Whether a move would leave data behind. */
   readonly hasData: boolean;
 }
@@ -69,6 +71,7 @@ export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined):
 /** Replaces lost replicas at once. Stops at most one healthy replica, and only while the updated ones are healthy. */
 export function plan(situation: Situation): Plan {
   const step = new Step(situation);
+  step.revertRejected();
   step.recordProof();
   step.reviewProof();
   step.abandonRelapsing();
@@ -95,6 +98,16 @@ class Step {
     this.#proven = situation.proven;
     this.#isProvisional = situation.isProvisional;
     this.#failed = situation.failed;
+  }
+
+  /** The node holds the clients and has restored the data, so the earlier version returns there at once. */
+  revertRejected(): void {
+    const [last] = this.#proven;
+    for (const replica of this.#replicas) {
+      if (replica.rejection === undefined || last === undefined || last === replica.version) continue;
+      this.#failed = withFirst(replica.version, this.#failed);
+      this.#assign(replica, last, replica.node);
+    }
   }
 
   recordProof(): void {

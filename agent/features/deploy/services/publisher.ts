@@ -189,8 +189,14 @@ export class Publisher {
         if (this.#nodes.find(node)?.liveness === 'suspect')
           return { node, http, state: 'pending', detail: 'not responding' };
         if (!this.#nodes.isOnline(node)) return { node, http, state: 'offline', detail: 'offline' };
-        const { state = 'starting', detail } =
-          this.#reports.get(node)?.replicas.find((each) => each.name === name && each.version === version) ?? {};
+        const status = this.#reports.get(node)?.replicas.find((each) => each.name === name);
+        const isUpdating = status !== undefined && (status.version !== version || status.isUpdating === true);
+        // The earlier version serves while the node loads the new images.
+        const earlier = versions[status?.runningVersion ?? ''];
+        if (!isUpdating && earlier?.containers !== undefined)
+          return { node, http: httpPortOf({ ...earlier, publish: spec.publish }), state: 'healthy', detail: 'healthy' };
+        if (isUpdating) return { node, http, state: 'pending', detail: 'being updated', isUpdating };
+        const { state = 'starting', detail } = status ?? {};
         return {
           node,
           http,

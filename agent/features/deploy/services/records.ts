@@ -40,6 +40,8 @@ const placement = z.object({
   proven: names.default([]),
   isProvisional: z.boolean().default(false),
   failed: names.default([]),
+  /** The last version that failed before clients reached it. */
+  rejection: z.object({ version: z.string(), reason: z.string() }).optional(),
   attempt: z.int().optional(),
   /** Nodes whose left-behind data the owner has acknowledged. */
   dismissed: names.default([]),

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import { Replica } from './replica.ts';
+import { idleUpdater } from '#test/kit/idle-updater.ts';
 
 vi.mock('#agent/platform/sandbox/execution.ts');
 vi.mock('#agent/platform/workloads/root-unit.ts', async (original) => ({
@@ -27,6 +28,7 @@ async function afterFailedStart(systemState) {
     { name: 'shop', version: '1', spec: {} },
     {
       supervisor,
+      updater: idleUpdater(),
       signal: stopped.signal,
       admit: vi.fn(),
       readSecrets: vi.fn(),

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Replica } from './replica.ts';
+import { idleUpdater } from '#test/kit/idle-updater.ts';
 
 test('a restart that somebody asked for is no failure', async () => {
   let running = { version: '1', pid: 8, restarts: 1, exit: '', unready: undefined };
@@ -7,7 +8,7 @@ test('a restart that somebody asked for is no failure', async () => {
   onTestFinished(() => stopped.abort());
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
-    { supervisor: { inspect: async () => running }, signal: stopped.signal },
+    { supervisor: { inspect: async () => running }, updater: idleUpdater(), signal: stopped.signal },
   );
   await vi.waitFor(() => expect(replica.status.restarts).toBe(1));
 
@@ -32,7 +33,7 @@ test('a crash loop is reported once', async () => {
   const supervisor = { inspect: async () => ({ version: '1', pid: 0, restarts, exit: 'exited with code 3' }) };
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
-    { supervisor, signal: stopped.signal, onFailing },
+    { supervisor, updater: idleUpdater(), signal: stopped.signal, onFailing },
   );
   await vi.waitFor(() => expect(replica.status.failures).toBe(1));
   restarts = 1;
@@ -48,6 +49,7 @@ test('unavailable volumes make a replica fail, but do not count against its vers
   const supervisor = { inspect: async () => undefined, prepare: vi.fn() };
   const host = {
     supervisor,
+    updater: idleUpdater(),
     signal: stopped.signal,
     admit: vi.fn(),
     readSecrets: vi.fn(),

@@ -11,9 +11,11 @@ import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { probe } from './probe.ts';
 import type { Assignment } from './records.ts';
 import type { ProcessState, Supervisor } from './supervisor.ts';
+import type { Updater } from './updater.ts';
 
 interface Host {
   readonly supervisor: Supervisor;
+  readonly updater: Updater;
   readonly signal: AbortSignal;
   /** Throws if it may not start here. */
   admit(assignment: Assignment): void;
@@ -56,6 +58,7 @@ export class Replica {
       version,
       ...(runningVersion !== version && runningVersion !== PARTLY_STOPPED && { runningVersion }),
       ...this.#health.status,
+      ...this.#host.updater.statusOf(version),
       ...this.#usage?.figures,
       ...(containers && { containers }),
       ...(this.#isWanted ? {} : { state: 'stopping' }),
@@ -89,6 +92,7 @@ export class Replica {
       return await (this.#isWanted ? this.#check(this.assignment, health) : this.#stop());
     } catch (error) {
       if (await isSystemStopping()) health.wait('the node is shutting down');
+      else if (this.#host.updater.reject(messageOf(error))) return 0;
       else health.fail(messageOf(error));
       return Math.max(LIMITS.checkMs, health.backoffMs);
     } finally {
@@ -110,42 +114,65 @@ export class Replica {
   }
 
   async #check(assignment: Assignment, health: Health): Promise<number> {
-    const { supervisor } = this.#host;
-    const { name, version, spec } = assignment;
-    const running = await supervisor.inspect(name);
+    const { supervisor, updater } = this.#host;
+    const running = await supervisor.inspect(assignment.name);
     this.#measure(running?.usage);
     this.#running = running;
-    if (running?.version === version) {
-      const failure =
-        running.pid === 0
-          ? null
-          : (running.unready ??
-            (await probe(assignment, supervisor, async () => {
-              this.#secrets ??= await this.#host.readSecrets(assignment);
-              return this.#secrets;
-            })));
-      if (health !== this.#health) return 0;
-      if (!health.observe(running, failure, systemClock.mono()))
-        return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
-      await supervisor.stopFailing(name);
-      return health.backoffMs;
+    const obstacle = await updater.review(assignment, running);
+    if (obstacle !== undefined) {
+      health.wait(obstacle);
+      return LIMITS.startingCheckMs;
     }
+    if (running?.version === assignment.version) return this.#watch(assignment, health, running);
+    return this.#start(assignment, health, running !== undefined);
+  }
+
+  async #watch(assignment: Assignment, health: Health, running: ProcessState): Promise<number> {
+    const { supervisor, updater } = this.#host;
+    const { name, spec } = assignment;
+    const readSecrets = async (): Promise<Record<string, string>> => {
+      this.#secrets ??= await this.#host.readSecrets(assignment);
+      return this.#secrets;
+    };
+    const failure = running.pid === 0 ? null : (running.unready ?? (await probe(assignment, supervisor, readSecrets)));
+    if (health !== this.#health) return 0;
+    if (updater.isOnTrial) {
+      if (await updater.judge(running, failure)) health.onPassedTrial(running, systemClock.mono());
+      return updater.isOnTrial ? LIMITS.startingCheckMs : 0;
+    }
+    const mustStop = health.observe(running, failure, systemClock.mono());
+    if (failure === null || health.status.state !== 'starting') await updater.admitClients(health.status.state);
+    if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
+    await supervisor.stopFailing(name);
+    return health.backoffMs;
+  }
+
+  async #start(assignment: Assignment, health: Health, isReplacing: boolean): Promise<number> {
+    const { supervisor, updater } = this.#host;
+    if (health.status.state === 'failing') await updater.admitClients('failing');
     this.#host.admit(assignment);
     const secrets = await this.#host.readSecrets(assignment);
     await supervisor.prepare(assignment);
     if (health !== this.#health) return 0;
-    if (running !== undefined) await supervisor.stopChanged(assignment, secrets);
+    const mustStopAll = await updater.beforeStop(assignment);
+    if (isReplacing)
+      await (mustStopAll ? supervisor.stop(assignment.name) : supervisor.stopChanged(assignment, secrets));
     this.#running = undefined;
-    const volumes = await this.#host.attachVolumes(assignment).catch((error: unknown) => new Error(messageOf(error)));
+    const volumes = await updater
+      .beforeStart(assignment)
+      .then(async (obstacle) => obstacle ?? this.#host.attachVolumes(assignment))
+      .catch((error: unknown) => new Error(messageOf(error)));
     if (health !== this.#health) return 0;
     if (volumes instanceof Error) {
       health.block(volumes.message);
+      updater.onBlocked(volumes.message);
       return LIMITS.checkMs;
     }
     if (typeof volumes === 'string') {
       health.wait(volumes);
       return LIMITS.startingCheckMs;
     }
+    updater.beginTrial();
     await supervisor.start(assignment, secrets, volumes);
     this.#secrets = secrets;
     health.onStarted();
@@ -169,6 +196,7 @@ export class Replica {
 
   async #stop(): Promise<number | null> {
     await this.#host.supervisor.stop(this.assignment.name);
+    await this.#host.updater.end();
     if (this.#isWanted) return 0;
     this.#host.onStopped();
     return null;

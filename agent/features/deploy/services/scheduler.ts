@@ -12,6 +12,8 @@ import { rankNodes } from './rank-nodes.ts';
 import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
 
+const REASON_CHARACTERS_MAX = 500;
+
 export class Scheduler {
   readonly #parts: Parts;
   /** When each node was last seen online. */
@@ -81,8 +83,12 @@ export class Scheduler {
       ({ version }) =>
         planned.proven.slice(0, 2).includes(version) || planned.replicas.some((replica) => replica.version === version),
     );
+    const [rejection] = observed.flatMap(({ version, rejection: reason }) =>
+      reason === undefined ? [] : [{ version, reason }],
+    );
     const next: Placement = {
       ...before,
+      ...(rejection && { rejection }),
       ...planned,
       versions: Object.fromEntries(kept.map((each) => [each.version, each.spec])),
       authors: Object.fromEntries(
@@ -128,6 +134,7 @@ export class Scheduler {
       ...replica,
       standing,
       condition: conditionOf(status),
+      rejection: status?.isRejected === true ? (status.detail ?? '').slice(0, REASON_CHARACTERS_MAX) : undefined,
       earlyFailures: status?.earlyFailures,
       hasData: this.#hasData(replica.node, running.name),
     };

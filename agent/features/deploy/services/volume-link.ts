@@ -42,6 +42,11 @@ export class VolumeLink {
     return attached;
   }
 
+  /** Undefined unless a version of the service that is in use has volumes. */
+  async featureFor({ name, spec }: Assignment): Promise<Volumes | undefined> {
+    return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#use() : undefined;
+  }
+
   /** An update may have turned a folder into a volume. The version that replaces a failed update still needs that data. */
   #withCurrentVolumes(name: string, spec: ServiceSpec): ServiceSpec {
     return { ...spec, volumes: { ...spec.volumes, ...this.#records.definitions.local.get(name)?.value.spec.volumes } };

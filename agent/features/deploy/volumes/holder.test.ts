@@ -25,6 +25,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
   const platform = {
     members: { list: () => members, online: () => members },
     rpc: { call: async () => ({ isPromised: true, snapshots: standby, failure: null }) },
+    node: { ownStatus: () => ({}) },
     streams: { open },
     workloads: { services: { stop: vi.fn() } },
     clock: { now: () => ({ wall: 0 }) },

@@ -1,0 +1,80 @@
+/** Decides whether a new version of containers works, before clients reach it. Pure. */
+import { containerChanges } from '#agent/lib/services/container-changes.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { effectiveContainers, startPeriodOf } from '#agent/lib/services/containers.ts';
+import type { ServiceSpec } from './contract.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { ProcessState } from './supervisor.ts';
+
+export type Verdict = { readonly state: 'passed' } | { readonly state: 'waiting' | 'failed'; readonly detail: string };
+
+const MORE_TIME = 'if it needs more time, raise start_period in x-robonet, or --start-period';
+
+export class Trial {
+  readonly #spec: ServiceSpec;
+  /** The containers that differ from the earlier version. */
+  readonly #changed: readonly string[];
+  readonly #startedAt: number;
+  /** Restarts that the containers had at the first look, which may be from before the update. */
+  #earlierRestarts: number | undefined;
+  #firstExit: { readonly at: number; readonly text: string } | undefined;
+  #ready: { readonly since: number; readonly restarts: number } | undefined;
+
+  constructor(spec: ServiceSpec, earlier: ServiceSpec, now: number) {
+    const { kept } = containerChanges(earlier, spec);
+    this.#spec = spec;
+    this.#changed = Object.keys(spec.containers ?? {}).filter((name) => !kept.includes(name));
+    this.#startedAt = now;
+  }
+
+  /** `failure` is why the service is not ready, or null. */
+  observe(running: ProcessState, failure: string | null, now: number): Verdict {
+    const { pid, restarts, exit, containers = [] } = running;
+    const isDown = pid === 0;
+    this.#earlierRestarts ??= restarts;
+    const exits = restarts - this.#earlierRestarts + Number(isDown);
+    const exitText = isDown ? `the command ${exit}` : (this.#firstExit?.text ?? 'a container exited');
+    if (exits > 0) this.#firstExit = { at: this.#firstExit?.at ?? now, text: exitText };
+    const problem = isDown ? exitText : failure;
+    if (problem !== null) this.#ready = undefined;
+    else if (this.#ready?.restarts !== restarts) this.#ready = { since: now, restarts };
+    if (this.#ready !== undefined && now - this.#ready.since >= this.#steadyMs(running, exits))
+      return { state: 'passed' };
+    if (problem === null) return { state: 'waiting', detail: 'checking that the new version stays up' };
+
+    const hasEnded = containers.some(
+      ({ name, state }) => state === 'failed' || (state === 'completed' && this.#hasPorts(name)),
+    );
+    if (hasEnded) return { state: 'failed', detail: problem };
+    if (isDown && exits >= LIMITS.trialExits && !this.#mayAwaitOthers(running, now))
+      return { state: 'failed', detail: problem };
+    // The owner's start period overrules an image's check, which knows nothing of a long migration.
+    const isUnhealthy = this.#spec.startPeriodMs === undefined && containers.some(({ state }) => state === 'unhealthy');
+    if (isUnhealthy) return { state: 'failed', detail: `${problem}; ${MORE_TIME}` };
+    const limitMs = startPeriodOf(this.#spec);
+    if (now - this.#startedAt >= limitMs)
+      return { state: 'failed', detail: `after ${formatLimit(limitMs)}, ${problem}; ${MORE_TIME}` };
+    return { state: 'waiting', detail: problem };
+  }
+
+  /** Many containers exit until their database accepts connections. */
+  #mayAwaitOthers({ containers = [] }: ProcessState, now: number): boolean {
+    const isOnlyChange =
+      this.#changed.length === 1 &&
+      containers.some(({ name, state }) => name === this.#changed[0] && state === 'restarting');
+    if (containers.length === 1) return false;
+    const isAnotherStarting = containers.some(({ state }) => state === 'starting');
+    return isAnotherStarting || (!isOnlyChange && now - (this.#firstExit?.at ?? now) < LIMITS.trialExitsMs);
+  }
+
+  /** The less there is to check, the longer it must stay up. */
+  #steadyMs({ containers = [] }: ProcessState, exits: number): number {
+    const unchecked = containers.filter(({ name, state }) => state === 'running' && this.#changed.includes(name));
+    if (exits > 0 || unchecked.some(({ name }) => !this.#hasPorts(name))) return LIMITS.trialUptimeMs;
+    return LIMITS.minUptimeMs;
+  }
+
+  #hasPorts(name: string): boolean {
+    return (effectiveContainers(this.#spec)[name]?.ports?.length ?? 0) > 0;
+  }
+}

@@ -1,0 +1,159 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Fault } from '#core/errors/fault.ts';
+import { serviceSpec } from './contract.ts';
+import { plan } from './plan.ts';
+import { Replica } from './replica.ts';
+import { Trial } from './trial.ts';
+import { Updater } from './updater.ts';
+
+const specOf = (image, db = 'db:1', more = {}) =>
+  serviceSpec.parse({
+    containers: { web: { image, ports: [{ host: 80, container: 80 }] }, db: { image: db } },
+    ...more,
+  });
+const OLD = { name: 'shop', version: 'old', spec: specOf('web:1') };
+const NEW = { name: 'shop', version: 'new', spec: specOf('web:2') };
+const stateOf = (web, restarts = 0) => ({
+  pid: ['failed', 'restarting'].includes(web) ? 0 : 1,
+  restarts,
+  exit: 'exited with code 1',
+  unready: web === 'running' ? undefined : `web is ${web}`,
+  containers: [
+    { name: 'web', state: web },
+    { name: 'db', state: 'healthy' },
+  ],
+});
+
+/** A replica that is assigned the new version. `steps` lists what it does to its node. */
+function update(given) {
+  const node = {
+    running: 'old',
+    web: 'running',
+    committed: 'old',
+    isHeld: false,
+    hasNft: true,
+    hasQuorum: true,
+    now: 0,
+    ...given,
+  };
+  const steps = [];
+  const step = (name, change) => {
+    if (!steps.includes(name)) steps.push(name);
+    Object.assign(node, change);
+  };
+  const volumes = {
+    versionsOf: () => node,
+    attach: async () => ({}),
+    beginUpdate: async (_, { to, isTrial }) => step('mark', isTrial ? { onTrial: to } : { committed: to }),
+    commitUpdate: async (_, committed) => {
+      if (!node.hasQuorum) throw new Fault('RN-CLI-001', 'no quorum');
+      step('commit', { committed, onTrial: undefined });
+    },
+    undoUpdate: async () => step('undo', { onTrial: undefined, running: undefined }),
+  };
+  const hold = {
+    get isActive() {
+      return node.isHeld;
+    },
+    apply: async ({ connections }) =>
+      node.hasNft ? step(`hold ${connections}`, { isHeld: true }) : Promise.reject(new Error('no nft')),
+    release: async () => node.isHeld && step('release', { isHeld: false }),
+  };
+  const parts = {
+    volumes: { featureFor: () => volumes },
+    records: {
+      placementOf: () => ({ proven: ['old'], versions: { old: OLD.spec }, authors: {} }),
+      definitions: { local: new Map() },
+    },
+    permissions: { refusal: () => null },
+    platform: { clock: { mono: () => node.now }, log: vi.fn() },
+  };
+  const supervisor = {
+    inspect: async () =>
+      node.running && { version: node.running, ...stateOf(node.running === 'new' ? node.web : 'running') },
+    prepare: vi.fn(),
+    stopChanged: async () => step('stop', { running: undefined }),
+    start: async ({ version }) => step(`start ${version}`, { running: version }),
+  };
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const callbacks = { admit: vi.fn(), readSecrets: vi.fn(), attachVolumes: vi.fn(), onFailing: vi.fn() };
+  const replica = new Replica(NEW, {
+    supervisor,
+    updater: new Updater(parts, 'shop', hold),
+    signal: stopped.signal,
+    ...callbacks,
+  });
+  const settle = async () => {
+    for (let round = 0; round < 10; round += 1) {
+      node.now += 1_000;
+      replica.loop.wake();
+      await new Promise((resolve) => setTimeout(resolve, 2));
+    }
+    return steps;
+  };
+  return { node, replica, settle };
+}
+
+const STARTED = ['hold new', 'stop', 'hold all', 'mark', 'start new'];
+
+test('clients are held from before the snapshot until the commit has succeeded', async () => {
+  const { node, replica, settle } = update({ hasQuorum: false });
+  expect(await settle()).toEqual(STARTED);
+  expect(replica.status).toMatchObject({ state: 'starting', isUpdating: true });
+  node.hasQuorum = true;
+  expect(await settle()).toEqual([...STARTED, 'commit', 'release']);
+  node.web = 'failed';
+  await settle();
+  replica.assign(OLD);
+  expect(await settle()).not.toContain('undo');
+});
+
+test.each(['failed', 'unhealthy', 'completed'])('a new container that is %s is undone with its data', async (web) => {
+  const { replica, settle } = update({ web });
+  await settle();
+  expect(replica.status.isRejected).toBe(true);
+  replica.assign(OLD);
+  expect(await settle()).toEqual([...STARTED, 'undo', 'start old', 'release']);
+});
+
+test('data that clients could reach is not restored', async () => {
+  const { replica, settle } = update({ web: 'failed', hasNft: false });
+  expect(await settle()).not.toContain('undo');
+  expect(replica.status.detail).toContain('its data was not restored');
+});
+
+test('a trial continues after a restart of the agent, and is undone after a power cut', async () => {
+  expect(await update({ running: 'new', onTrial: 'new', isHeld: true }).settle()).toEqual([
+    'hold all',
+    'commit',
+    'release',
+  ]);
+  const { replica, settle } = update({ running: undefined, onTrial: 'new' });
+  expect(await settle()).toEqual(['undo']);
+  expect(replica.status).toMatchObject({ isRejected: true, detail: expect.stringContaining('interrupted') });
+});
+
+test('the start period overrules a health check, and ends a hang', () => {
+  const trial = new Trial(specOf('web:2', 'db:1', { startPeriodMs: 3_600_000 }), OLD.spec, 0);
+  expect(trial.observe(stateOf('unhealthy'), 'unhealthy', 3_599_000).state).toBe('waiting');
+  expect(trial.observe(stateOf('starting'), 'starting', 3_600_000)).toEqual({
+    state: 'failed',
+    detail: expect.stringContaining('start_period'),
+  });
+});
+
+test('a container may exit for a while if its database restarts too', () => {
+  const verdicts = (spec) => {
+    const trial = new Trial(spec, OLD.spec, 0);
+    return [0, 3_000, 15_000].map((now, restarts) => trial.observe(stateOf('restarting', restarts), null, now).state);
+  };
+  expect(verdicts(NEW.spec)).toEqual(['waiting', 'failed', 'failed']);
+  expect(verdicts(specOf('web:2', 'db:2'))).toEqual(['waiting', 'waiting', 'failed']);
+});
+
+test('a rejected version is replaced on its node, even if that takes no new replicas', () => {
+  const replicas = [{ node: 'a', version: 'new', standing: 'up', condition: 'looping', rejection: 'it exited' }];
+  const next = plan({ count: 1, version: 'new', proven: ['old'], failed: [], replicas, candidates: () => [] });
+  expect(next).toMatchObject({ replicas: [{ node: 'a', version: 'old' }], failed: ['new'] });
+});
