@@ -5,6 +5,7 @@ import { alerts } from './features/monitoring/alerts/feature.ts';
 import { apply } from './features/maintenance/apply/feature.ts';
 import { approvals } from './features/security/approvals/feature.ts';
 import { apps } from './features/deploy/apps/feature.ts';
+import { autoupdate } from './features/maintenance/autoupdate/feature.ts';
 import { backups } from './features/maintenance/backups/feature.ts';
 import { catalog } from './features/deploy/catalog/feature.ts';
 import { config } from './features/cluster/config/feature.ts';
@@ -79,6 +80,7 @@ export const features: readonly Feature[] = [
   files,
   actions,
   workflows,
+  autoupdate,
   backups,
   apply,
   language,

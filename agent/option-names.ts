@@ -42,6 +42,7 @@ declare module '#core/node/command-line/invocation.ts' {
     microphoneOnly: true;
     mirror: true;
     missing: true;
+    now: true;
     null: true;
     off: true;
     oldVersions: true;
@@ -94,6 +95,7 @@ declare module '#core/node/command-line/invocation.ts' {
     wait: true;
     watch: true;
     why: true;
+    withData: true;
     witness: true;
     yes: true;
   }
@@ -110,6 +112,7 @@ declare module '#core/node/command-line/invocation.ts' {
     confirm: true;
     context: true;
     copy: true;
+    cron: true;
     dns: true;
     dnsEndpoint: true;
     email: true;
@@ -145,6 +148,7 @@ declare module '#core/node/command-line/invocation.ts' {
     place: true;
     priority: true;
     reason: true;
+    reboots: true;
     record: true;
     redirect: true;
     replacedBy: true;
@@ -211,6 +215,7 @@ declare module '#core/node/command-line/invocation.ts' {
     maxTime: true;
     maxTokens: true;
     memory: true;
+    minAge: true;
     nodes: true;
     pause: true;
     ping: true;

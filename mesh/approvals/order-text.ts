@@ -22,6 +22,7 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, { readonly text: string; readonly 
 
 const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^\S+ config\/approved\/.*$/, 'change the configuration'],
+  [/^put services\/approved\/_updaters\/([^/]+).*$/, 'change the unattended updates of $1'],
   [/^put secrets\/approved\/(.+)$/, 'set the secret $1'],
   [/^delete(?:-prefix)? secrets\/(?:approved|nodes\/[^/]+)\/([^/]+)\/?$/, 'revoke the secret $1'],
   [

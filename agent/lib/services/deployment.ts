@@ -36,6 +36,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('rollback'),
     version: versionPrefix.optional().describe('default: the last healthy one'),
+    withData: z.boolean().optional().describe('the volumes return to the snapshot from when that version last ran'),
   }),
   z.strictObject({ kind: z.enum(['restart', 'stop', 'start']) }),
 ]);
@@ -45,7 +46,6 @@ export const deployRequest = z.strictObject({
   name: serviceName,
   target: deployTarget.optional().describe('required; above 1 MiB, send it as JSON in the request body'),
   ifRevision: z.int().min(0).optional().describe("the plan's `revision`; refuses if the service has changed since"),
-  restore: z.string().max(100).optional().describe('a snapshot that the volumes return to'),
   reason: approvalReason.optional(),
   skipPlacement: z.boolean().optional().describe('accept it even if no node can run it now'),
   adopt: z.boolean().optional().describe('become its author, even if nothing else changes'),
@@ -64,11 +64,14 @@ export type FieldDiff = z.infer<typeof fieldDiff>;
 const effect = z.object({
   kind: z.enum([
     'author',
+    'data-stays',
     'file-kept',
     'file-sent',
     'grant',
     'host-path',
     'no-fallback',
+    'no-snapshots',
+    'other-origin',
     'outside-file',
     'port',
     'private-values',
@@ -77,7 +80,10 @@ const effect = z.object({
     'restore',
     'retry',
     'source',
+    'volume-empty',
     'volume-filled',
+    'volume-unused',
+    'writes-set-aside',
   ]),
   level: z
     .enum(['change', 'notice', 'confirm'])

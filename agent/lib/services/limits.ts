@@ -50,8 +50,7 @@ export const SERVICE_LIMITS = {
   stableUptimeMs: MINUTE,
   /** An update replaces a second healthy replica only after the first has been up this long without a failure. */
   trialUptimeMs: 10 * SECOND,
-  /** An update of containers is undone after this many exits; if several containers changed, not before this time. */
-  trialExits: 2,
+  /** In an update of several containers, one may keep exiting this long, as while it waits for its database. */
   trialExitsMs: 12 * SECOND,
   /** Until a new version has been up this long, the last healthy one returns if it keeps failing. */
   probationMs: 10 * MINUTE,

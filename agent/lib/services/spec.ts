@@ -41,7 +41,7 @@ export const serviceSpec = z.strictObject({
   startPeriodMs: z
     .int()
     .min(SECOND, { error: 'expected at least 1s' })
-    .max(HOUR, { error: 'expected at most 1h' })
+    .max(24 * HOUR, { error: 'expected at most 24h' })
     .optional()
     .describe('time for a new process to pass its first health check'),
   stopTimeoutMs: z

@@ -6,6 +6,9 @@ import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms, RESOURCES, type Term } from '#mesh/routing/terms.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 
+/** A node that announces it gives up its workloads as in a drain, but keeps its vote and its stored files. */
+export const MAINTENANCE_SKILL = 'in-maintenance';
+
 /** All members, or just this node if it has no mesh. */
 export function membersOf({ nodes, self }: Pick<StatusView, 'nodes' | 'self'>): readonly NodeView[] {
   return nodes.length === 0 ? [self] : nodes;
@@ -61,6 +64,7 @@ export function factsOf({ aid, name, self, liveness, trust, access, capabilities
     remedy: access?.remedy ?? null,
     troubles: [
       ...(capabilities?.drain === undefined ? [] : [{ kind: 'out of service', critical: true }]),
+      ...(capabilities?.skills.includes(MAINTENANCE_SKILL) === true ? [{ kind: 'being updated', critical: true }] : []),
       ...conditions.flatMap(({ kind, severity, until }) =>
         until !== null || severity === 'notice' ? [] : [{ kind, critical: severity === 'critical' }],
       ),

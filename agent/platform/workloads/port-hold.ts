@@ -21,6 +21,18 @@ export interface Hold {
 const tableOf = (service: string): string => `inet robonet_hold_${service.replaceAll('-', '_')}`;
 const removalOf = (service: string): string => `table ${tableOf(service)}\ndelete table ${tableOf(service)}\n`;
 
+/** nft 1.0 cannot print a set of `ct` ports back, which would spoil `nft list ruleset`. */
+function rangesOf(published: readonly PublishedPort[]): readonly string[] {
+  const ports = new Set(published.map(({ port }) => port));
+  return [...ports]
+    .filter((port) => !ports.has(port - 1))
+    .map((first) => {
+      let last = first;
+      while (ports.has(last + 1)) last += 1;
+      return first === last ? String(first) : `${String(first)}-${String(last)}`;
+    });
+}
+
 /** The service's own containers, behind `gateway` or on loopback, still reach each other. */
 function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gateway: string): string {
   const { connections, published, probedPort } = hold;
@@ -35,14 +47,13 @@ function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gate
     ...(probedPort === undefined
       ? []
       : [`meta l4proto tcp ct original ip daddr 127.0.0.1 ct original proto-dst ${String(probedPort)} accept`]),
-    ...[...groups].flatMap(([match, ports]) => {
-      const connection = `${match} ct original proto-dst ${setOf(ports.map(({ port }) => port))}`;
-      // A reply would acknowledge a request that arrived before the hold.
-      return [
+    ...[...groups]
+      .flatMap(([match, ports]) => rangesOf(ports).map((range) => `${match} ct original proto-dst ${range}`))
+      .flatMap((connection) => [
         `${connection} ct direction original fib daddr type local ${drop}`,
+        // A reply would acknowledge a request that arrived before the hold.
         `${connection} ct direction reply ct status dnat ${drop}`,
-      ];
-    }),
+      ]),
   ];
   const onHost = (match: string): string => (hostPorts.length === 0 ? '' : `${match} ${setOf(hostPorts)} ${drop};`);
   // The priority is after connection tracking, and before Podman's translation of addresses.

@@ -173,11 +173,28 @@ const verbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./deploy-command.ts')).change('update', invocation, context),
   },
   {
-    name: 'rollback',
-    summary: 'return to the previous healthy version; the data stays as it is',
+    name: 'history',
+    summary: "list an app's versions, with the snapshots of their data",
     arguments: [app],
-    options: deployOptions,
-    examples: [['robonet app rollback wiki', 'needs neither the file nor a registry']],
+    examples: [['robonet app history wiki', 'what `app rollback` can return to']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./history-command.ts')).showHistory(invocation, context),
+  },
+  {
+    name: 'rollback',
+    summary: 'return to an earlier version, with or without its data',
+    arguments: [app, { form: '[version]', text: 'from `app history` (default: the previous healthy one)' }],
+    options: [
+      {
+        flags: '--with-data',
+        text: 'also return the volumes to how that version left them; later writes are set aside',
+      },
+      ...deployOptions,
+    ],
+    examples: [
+      ['robonet app rollback wiki', 'the data stays as it is'],
+      ['robonet app rollback wiki --with-data', 'also undoes a migration; prints how to undo this'],
+    ],
     exits: [unknown, ...deployExits],
     run: async (invocation, context) => (await import('./deploy-command.ts')).rollBack(invocation, context),
   },

@@ -34,11 +34,13 @@ export async function change(
 export async function rollBack(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const client = clientFor(invocation);
   const { name, previous } = await findApp(client, invocation.argument(0), context);
-  if (previous === null)
+  const version = invocation.argument(1);
+  const withData = invocation.flag('withData');
+  if (previous === null && version === undefined && !withData)
     throw new Fault(errors['RN-APP-002'], `${name} has no earlier healthy version`, {
       next: 'Correct the Compose file, and run `robonet app up`.',
     });
-  return runDeployment(client, { name, target: { kind: 'rollback' } }, invocation, context);
+  return runDeployment(client, { name, target: { kind: 'rollback', version, withData } }, invocation, context);
 }
 
 export async function restart(invocation: Invocation, context: VerbContext): Promise<number | undefined> {

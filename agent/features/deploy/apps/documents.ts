@@ -1,6 +1,6 @@
 /** What the app commands print with `--json`. */
 import * as z from 'zod';
-import { nodeLogLine, serviceView } from '#agent/features/deploy/services/contract.ts';
+import { nodeLogLine, serviceView, versionView } from '#agent/features/deploy/services/contract.ts';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 
 const section = z.record(z.string(), z.record(z.string(), z.unknown()));
@@ -17,6 +17,9 @@ export const documents = {
     .describe('`app config`; without `v` and `type`, the output of `docker compose config --format json`'),
   'app-status': documentOf('app-status', serviceView.shape).describe(
     '`app up`, `app update`, `app rollback`, `app restart`, `app stop`, `app start`',
+  ),
+  'app-history': documentOf('app-history', { name: z.string(), versions: z.array(versionView) }).describe(
+    '`app history`',
   ),
   'app-list': documentOf('app-list', { apps: z.array(serviceView) }).describe('`app list`'),
   'app-log': documentOf('app-log', nodeLogLine.shape).describe('`app logs`, one for each line'),

@@ -74,6 +74,13 @@ export const contract = {
       input: query,
       output: imagePin,
     },
+    'images.inspect': {
+      summary: 'As `images.resolve`, with the time of the build that the image states.',
+      role: 'user',
+      risk: 'read',
+      input: query,
+      output: imagePin.extend({ createdAt: z.number().nullable() }),
+    },
     'images.pull': {
       summary: 'Fetch an image into the mesh, unless it is there.',
       role: 'user',

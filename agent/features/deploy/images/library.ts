@@ -90,12 +90,24 @@ export class Library {
     const known = this.find(image);
     if (known !== undefined && isEnough(known.value, freshness))
       return { digest: known.key, architectures: known.value.architectures };
+    const { digest, architectures } = await this.inspect(image, freshness, signal);
+    return { digest, architectures };
+  }
+
+  async inspect(
+    image: string,
+    freshness: Freshness,
+    signal: AbortSignal,
+  ): Promise<ImagePin & { createdAt: number | null }> {
+    const known = this.find(image);
     const client = new ImageSource(this.#platform, parseReference(image), signal);
-    const digest = await client.resolve(known?.key);
+    const digest =
+      known !== undefined && isEnough(known.value, freshness) ? known.key : await client.resolve(known?.key);
     const objects = digest === known?.key ? await this.objects() : undefined;
     const read: ReadDocument = (each, kind) =>
       objects?.has(objectOf(each)) === true ? this.document(objects, each) : client.document(each, kind);
-    return this.#pinOf(digest, await this.#variantsFor(image, digest, read));
+    const variants = await this.#variantsFor(image, digest, read);
+    return { ...this.#pinOf(digest, variants), createdAt: variants[0]?.createdAt ?? null };
   }
 
   async *pull(image: string, freshness: Freshness, signal: AbortSignal): AsyncGenerator<PullProgress, void, void> {

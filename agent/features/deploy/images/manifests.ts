@@ -30,6 +30,7 @@ const manifest = z.object({ config: descriptor, layers: z.array(descriptor) });
 export const manifestOrIndex = z.union([manifest, z.object({ manifests: z.array(descriptor) })]);
 
 const configuration = platform.extend({
+  created: z.string().catch(''),
   config: z
     .object({
       Volumes: z.record(z.string(), z.unknown()).nullish(),
@@ -101,6 +102,8 @@ function architectureOf({ os, architecture }: z.infer<typeof platform>): string 
 export interface Variant extends z.infer<typeof manifest> {
   readonly architecture: string;
   readonly digest: string;
+  /** As the image states it. */
+  readonly createdAt: number | null;
   readonly settings: Omit<LoadedImage, 'digest'>;
 }
 
@@ -116,7 +119,7 @@ export async function variantsOf(
 ): Promise<{ readonly variants: readonly Variant[]; readonly offered: readonly string[] }> {
   const document = parseDocument(manifestOrIndex, await read(digest, 'manifests'), 'the manifest');
   if ('config' in document) {
-    const { config, ...built } = parseDocument(
+    const { config, created, ...built } = parseDocument(
       configuration,
       await read(document.config.digest, 'blobs'),
       "the image's configuration",
@@ -124,7 +127,7 @@ export async function variantsOf(
     const architecture = architectureOf(built);
     return {
       variants: wanted.includes(architecture)
-        ? [{ ...document, architecture, digest, settings: settingsOf(config) }]
+        ? [{ ...document, architecture, digest, createdAt: Date.parse(created) || null, settings: settingsOf(config) }]
         : [],
       offered: [architecture],
     };

@@ -31,6 +31,7 @@ export function start(platform: Platform): Service<'images'> {
   platform.loop('removing partly fetched layers', { every: LIMITS.collectMs }, () => library.downloads.collect());
   return {
     api: {
+      'images.inspect': ({ image, ...freshness }, { signal }) => library.inspect(image, freshness, signal),
       'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),
       'images.pull': ({ image, ...freshness }, { signal }) => library.pull(image, freshness, signal),
       'images.list': () => collector.list(),

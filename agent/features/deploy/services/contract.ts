@@ -88,6 +88,16 @@ const applied = z.object({
 });
 export type Applied = z.infer<typeof applied>;
 
+export const versionView = z.object({
+  version: z.string(),
+  at: z.number().nullable().describe('when it was last deployed'),
+  author: z.string().nullable(),
+  state: z.enum(['current', 'replaced', 'failed', 'unproven']).describe('`unproven`: not known to have been healthy'),
+  images: z.array(z.object({ container: z.string(), image: z.string(), digest: z.string().nullable() })),
+  snapshot: z.object({ id: z.string(), at: z.number() }).nullable().describe('the data as this version last left it'),
+});
+export type VersionView = z.infer<typeof versionView>;
+
 export const changeAction = z.enum(['created', 'updated', 'scaled', 'stopped', 'restored', 'undone']);
 export type ChangeAction = z.infer<typeof changeAction>;
 export const historyEntry = z.object({
@@ -266,6 +276,25 @@ export const contract = {
         replicas: z.union([z.int(), z.string().trim().regex(/^\d+$/, { error: 'expected a whole number' })]),
       }),
       output: applied,
+    },
+    'services.versions': {
+      summary: "A service's versions with the snapshots of their data, oldest first.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ name: serviceName }),
+      output: z.array(versionView),
+    },
+    'services.delegate-updates': {
+      summary: "Let this node deploy newer images under a service's tags without further approvals.",
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({
+        name: serviceName,
+        isOff: z.boolean().default(false),
+        reason: approvalReason.optional(),
+        dryRun: z.boolean().default(false),
+      }),
+      output: z.object({ request: z.string().nullable(), warnings: z.array(z.string()) }),
     },
     'services.history': {
       summary: 'The changes of a service, oldest first; without a name, those of all services, also stopped ones.',

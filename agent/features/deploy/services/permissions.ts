@@ -11,6 +11,7 @@ import type { ServiceSpec } from './contract.ts';
 import type { Records } from './records.ts';
 import { isPrivileged, versionOf, withdraws } from '#agent/lib/services/versions.ts';
 import { hasVolumes } from './volume-link.ts';
+import { Delegations } from './delegations.ts';
 
 /**
  * Each is followed by `NAME/VERSION`, and one approved transaction writes all three. Any trusted member can delete the `active` key,
@@ -29,6 +30,7 @@ export const subjectOf = (name: string, spec: ServiceSpec | null): string =>
   `service ${name} ${spec === null ? 'stopped' : versionOf(spec)}`;
 
 export class Permissions {
+  readonly delegations: Delegations;
   readonly #platform: Pick<Platform, 'store' | 'authority'>;
   readonly #records: Records;
   readonly #scopes: FeatureStore<z.infer<typeof scope>>;
@@ -36,19 +38,21 @@ export class Permissions {
   constructor(platform: Pick<Platform, 'store' | 'authority'>, records: Records) {
     this.#platform = platform;
     this.#records = records;
+    this.delegations = new Delegations(platform.store);
     this.#scopes = platform.store.at(APPROVAL_KEYS.scopes, scope);
   }
 
   /** Why its replicas must stop, or null. */
   revocation(name: string, spec: ServiceSpec, author: Author | undefined): string | null {
-    return this.#ended(name, spec, author) ?? this.#ended(name, spec, this.#scopeOf(name, spec)?.value.author);
+    const base = this.#baseOf(name, spec);
+    return this.#ended(name, spec, author) ?? this.#ended(name, base, this.#scopeOf(name, base)?.value.author);
   }
 
   /** Why no replica may start, or null. */
   refusal(name: string, spec: ServiceSpec, author: Author | undefined, replicas: number): string | null {
     return (
       this.revocation(name, spec, author) ??
-      (this.#isApproved(name, spec, replicas) ? null : 'its grant or secrets are not approved')
+      (this.#isApproved(name, this.#baseOf(name, spec), replicas) ? null : 'its grant or secrets are not approved')
     );
   }
 
@@ -57,7 +61,7 @@ export class Permissions {
     return this.#records
       .all()
       .filter(({ key: name, value: { spec, author } }) =>
-        [author, this.#scopeOf(name, spec)?.value.author].some((each) => dependsOn(each, holder)),
+        [author, this.#scopeOf(name, this.#baseOf(name, spec))?.value.author].some((each) => dependsOn(each, holder)),
       )
       .map(({ key: name }) => ({
         what: `service ${name}`,
@@ -94,7 +98,7 @@ export class Permissions {
   needsApproval(name: string, spec: ServiceSpec): boolean {
     if (!isPrivileged(spec)) return false;
     if (this.refusal(name, spec, undefined, spec.replicas) !== null) return true;
-    if (this.#scopeOf(name, spec) !== undefined) return false;
+    if (this.#scopeOf(name, this.#baseOf(name, spec)) !== undefined) return false;
     // An older agent's approval records neither a replica count nor a withdrawal.
     const current = this.#records.definitions.local.get(name)?.value.spec;
     return current === undefined || spec.replicas > current.replicas || withdraws(current, spec);
@@ -122,15 +126,36 @@ export class Permissions {
   /** Ends the approval of each version that has a privilege which `next` lacks. Null ends all. */
   withdraw(name: string, next: ServiceSpec | null): readonly Write<unknown>[] {
     const kept =
-      next === null ? [] : [next, ...this.#versionsInUse(name).filter((earlier) => !withdraws(next, earlier))];
+      next === null
+        ? []
+        : [next, this.#baseOf(name, next), ...this.#versionsInUse(name).filter((earlier) => !withdraws(next, earlier))];
     const keys = kept.map((spec) => `${APPROVAL_KEYS.active}${name}/${versionOf(spec)}`);
     const { entries } = this.#platform.store.local.list(`${APPROVAL_KEYS.active}${name}/`);
     return entries.filter(({ key }) => !keys.includes(key)).map(({ key }) => ({ kind: 'delete', key }));
   }
 
+  /** The writes by which `node` deploys `spec` without a new approval, if it may. Only its digests may differ from `current`'s. */
+  delegatedUpdate(
+    node: string,
+    name: string,
+    current: ServiceSpec,
+    spec: ServiceSpec,
+  ): readonly Write<unknown>[] | undefined {
+    if (!this.delegations.has(name, node) || this.needsApproval(name, current)) return undefined;
+    return isPrivileged(spec)
+      ? this.delegations.record(node, name, spec, this.#baseOf(name, current), this.#versionsInUse(name))
+      : [];
+  }
+
+  /** The definition whose approval counts for `spec`. */
+  #baseOf(name: string, spec: ServiceSpec): ServiceSpec {
+    return this.#isApproved(name, spec, 0) ? spec : (this.delegations.baseOf(name, spec) ?? spec);
+  }
+
   #versionsInUse(name: string): readonly ServiceSpec[] {
     const current = this.#records.definitions.local.get(name)?.value.spec;
-    return current === undefined ? [] : [current, ...Object.values(this.#records.placementOf(name).versions)];
+    const specs = current === undefined ? [] : [current, ...Object.values(this.#records.placementOf(name).versions)];
+    return specs.flatMap((spec) => [spec, this.#baseOf(name, spec)]);
   }
 
   /** An approval covers one version, up to a number of replicas, and ends when the service is stopped. */

@@ -34,6 +34,7 @@ import { hasVolumes } from './volume-link.ts';
 interface Request extends Omit<DeployRequest, 'target'> {
   readonly spec: ServiceSpec;
   readonly dryRun?: boolean;
+  readonly restore?: string | undefined;
   readonly action?: ChangeAction;
   /** Of the deployment. */
   readonly id?: string | undefined;
@@ -102,13 +103,18 @@ export class Registry {
       ...diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec)),
       ...effects.map(({ text }) => text),
     ];
-    const needsGrant = permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec));
+    const changesOnlyDigests = request.kind === 'update' && before !== undefined && isNewVersion;
+    const delegated = changesOnlyDigests
+      ? permissions.delegatedUpdate(platform.members.self().aid, name, before, spec)
+      : undefined;
+    const needsGrant =
+      delegated === undefined && (permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec)));
     const revision = existing?.revision ?? 0;
     if (diff.length === 0 && !needsGrant) {
       if (!dryRun && !permissions.isClosedTo(name, by)) await this.#noteUnchanged(request, spec, revision);
       return { change: 'unchanged', diff, version, needsApproval: false, request: null, spec, effects };
     }
-    const needsApproval = needsGrant || permissions.isClosedTo(name, by);
+    const needsApproval = needsGrant || (delegated === undefined && permissions.isClosedTo(name, by));
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0
         ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
@@ -122,6 +128,8 @@ export class Registry {
     this.#parts.publisher.checkRights(name, spec, by);
     await this.#parts.publisher.check(name, spec);
     const pushed = await checkPushers(this.#parts, name, spec, by);
+    if (delegated !== undefined && pushed !== '')
+      throw refused(`an image of ${name} was pushed without an admin's key`, 'Push it again as an admin.');
     if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, withoutSecret(spec, pendingSecret));
 
     const author = platform.authority.sign(by, subjectOf(name, spec));
@@ -134,6 +142,7 @@ export class Registry {
     };
     const { checks, writes } = this.#record(name, existing, action ?? this.#actionOf(name, before, spec), spec, author);
     writes.push(
+      ...(delegated ?? []),
       ...permissions.protect(name, spec, by),
       this.#putDeployment(request, spec),
       putDefinition(name, definition),

@@ -17,6 +17,7 @@ import {
 import { PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import { APPROVAL_KEYS } from './permissions.ts';
 import { definition, type Definition, deployments, KEYS } from './records.ts';
+import { DELEGATION_KEYS } from './delegations.ts';
 
 const specIn = (stored: unknown): ServiceSpec | undefined => definition.safeParse(stored).data?.spec;
 const isChanged = (name: string, { names }: WriteContext): boolean => names(KEYS.definitions).includes(name);
@@ -80,6 +81,16 @@ export const rules: readonly WriteRule[] = [
       ? approval(key, context)
       : undefined,
   ),
+  onPut(DELEGATION_KEYS, z.boolean(), (key, isActive, { nameOf }) => {
+    const [name = '', node = ''] = key.split('/');
+    return isActive
+      ? [
+          access(
+            `let ${nameOf(node)} choose new images for ${name} without further approval; they get its data, grants and secrets`,
+          ),
+        ]
+      : [change(`stop letting ${nameOf(node)} choose new images for ${name}`)];
+  }),
   onPut(APPROVAL_KEYS.active, z.literal(true), (key, _, context) => approval(key, context)),
   onPut(APPROVAL_KEYS.scopes, z.object({ replicas: z.int(), author: authorSchema }), (key, { replicas }, context) =>
     approval(key, context, replicas),

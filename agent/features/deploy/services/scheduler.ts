@@ -7,7 +7,7 @@ import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
-import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
+import { conditionOf, earlyFailuresOf, type ObservedReplica, plan, type Standing } from './plan.ts';
 import { rankNodes } from './rank-nodes.ts';
 import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
@@ -96,6 +96,7 @@ export class Scheduler {
       ),
       dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
     };
+    if (!planned.failed.includes(next.rejection?.version ?? '')) delete next.rejection;
     if (isDeepStrictEqual(next, before)) return;
     const packed = Object.fromEntries(kept.map((each) => [each.version, packSpec(each.spec)]));
     const { succeeded } = await platform.store.transact({
@@ -135,7 +136,7 @@ export class Scheduler {
       standing,
       condition: conditionOf(status),
       rejection: status?.isRejected === true ? (status.detail ?? '').slice(0, REASON_CHARACTERS_MAX) : undefined,
-      earlyFailures: status?.earlyFailures,
+      earlyFailures: earlyFailuresOf(status),
       hasData: this.#hasData(replica.node, running.name),
     };
   }

@@ -34,6 +34,8 @@ import { VolumeLink } from './volume-link.ts';
 import { availabilityOf } from './availability.ts';
 import { MemoryKills } from './memory-kills.ts';
 import { Preparation } from './preparation.ts';
+import { listVersions } from './version-history.ts';
+import { delegateUpdates } from './deployment/delegate-updates.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -143,6 +145,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.revert-node': (input, { principal }) => changes.revert(input, principal),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
       'services.list': ({ name }) => listServices(parts, name),
+      'services.versions': ({ name }) => listVersions(parts, name),
+      'services.delegate-updates': (input) => delegateUpdates(parts, input),
       'services.history': ({ name }) => listHistory(parts, changes, name),
       async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];

@@ -46,8 +46,10 @@ export class Trial {
       ({ name, state }) => state === 'failed' || (state === 'completed' && this.#hasPorts(name)),
     );
     if (hasEnded) return { state: 'failed', detail: problem };
-    if (isDown && exits >= LIMITS.trialExits && !this.#mayAwaitOthers(running, now))
-      return { state: 'failed', detail: problem };
+    // Some programs exit once after a migration, and rely on being restarted.
+    const mayRestart = exit.endsWith('exited with code 0') || this.#spec.startPeriodMs !== undefined;
+    const exitsMax = mayRestart ? LIMITS.crashLoopFailures : 1;
+    if (isDown && exits >= exitsMax && !this.#mayAwaitOthers(running, now)) return { state: 'failed', detail: problem };
     // The owner's start period overrules an image's check, which knows nothing of a long migration.
     const isUnhealthy = this.#spec.startPeriodMs === undefined && containers.some(({ state }) => state === 'unhealthy');
     if (isUnhealthy) return { state: 'failed', detail: `${problem}; ${MORE_TIME}` };

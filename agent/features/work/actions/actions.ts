@@ -72,8 +72,12 @@ export class Actions {
           ? 'its arguments cannot be decoded'
           : wordsFault(action, words);
     if (action === undefined || words === undefined || fault !== undefined) throw new Fault('RN-ACT-003', fault ?? '');
-    const performer = this.#performers[action.name];
-    return utf8(isAfter && performer.after !== undefined ? await performer.after() : await performer.act(words, from));
+    return utf8(await this.perform(action.name, words, isAfter, from));
+  }
+
+  perform(name: ActionName, words: readonly string[], isAfter: boolean, from: string): Promise<string> {
+    const performer = this.#performers[name];
+    return isAfter && performer.after !== undefined ? performer.after() : performer.act(words, from);
   }
 
   /** Previews an action on this node, before approval is requested. */

@@ -4,6 +4,12 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { ActAnswer } from '#agent/lib/actions/request.ts';
 
+/** For a feature that has verified an approval of its own. */
+export interface LocalActions {
+  /** With `isResumed`, it reports on the action that an earlier agent started. */
+  perform(action: 'update-packages' | 'reboot', isResumed: boolean): Promise<string>;
+}
+
 export const contract = {
   api: {
     act: {
@@ -31,5 +37,8 @@ export const contract = {
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     actions: typeof contract;
+  }
+  interface Provided {
+    actions: LocalActions;
   }
 }

@@ -26,5 +26,12 @@ export async function start({
     wire[`turn.${operation}.after`] = (args, from) =>
       workloads.track({ kind: 'action', name }, actions.act(operation, args.slice(), true, from));
   }
-  return { api: { act: (request) => order(node, actions, request) }, wire };
+  return {
+    api: { act: (request) => order(node, actions, request) },
+    wire,
+    provides: {
+      perform: (name, isResumed) =>
+        workloads.track({ kind: 'action', name }, actions.perform(name, [], isResumed, node.ownStatus().self.aid)),
+    },
+  };
 }

@@ -286,7 +286,11 @@ export class Mounts {
   }
 
   #volumeName(origin: string, prefix = ''): string {
-    const name = volumeNameOf(origin, prefix);
+    const own = volumeNameOf(origin, prefix);
+    const earlier = this.#settings.renamed.get(own);
+    const name = earlier === undefined ? own : textOf(earlier);
+    if (earlier !== undefined && !/^[a-z\d][\w.-]{0,62}$/i.test(name))
+      throw new FieldError(earlier.at, "expected a volume's name as in `robonet volume list`, without the app's");
     this.volumes.add(name);
     return name;
   }

@@ -33,6 +33,7 @@ const form = record({
   ...Object.fromEntries(APP_FIELDS.map((each) => [fileKeyOf(each), KINDS[each.kind].form])),
   copies: integer,
   publish: anything,
+  renamed: dictionary(text),
   volumes: dictionary(record({ copies: integer, empty: flag })),
 });
 
@@ -49,6 +50,8 @@ export interface Settings {
   readonly needs: string;
   readonly fields: Partial<ServiceSpec>;
   readonly copies: number | undefined;
+  /** By the name that a volume would get, the earlier name under which it keeps its data. */
+  readonly renamed: ReadonlyMap<string, Field>;
   readonly volumes: ReadonlyMap<string, VolumeSettings>;
 }
 
@@ -77,6 +80,7 @@ export function readSettings(model: Field, findings: Findings): Settings {
       return given && KINDS[each.kind].read(given);
     }),
     copies: numberOf(child(field, 'copies')),
+    renamed: new Map(entriesOf(child(field, 'renamed'))),
     volumes: new Map(entriesOf(child(field, 'volumes')).map(([name, entry]) => [name, volume(entry)])),
   };
 }

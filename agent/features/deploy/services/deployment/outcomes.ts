@@ -4,6 +4,7 @@ import type { Parts } from '../parts.ts';
 import type { Assignment } from '../records.ts';
 import type { Registry } from '../registry.ts';
 import { listServices } from '../views.ts';
+import { hasVolumes } from '../volume-link.ts';
 
 /** The version that an app returns to if its last deployment fails. */
 export function fallbackOf({ records, permissions }: Parts, name: string): Assignment | undefined {
@@ -29,9 +30,13 @@ async function recordOutcome(parts: Parts, registry: Registry, name: string): Pr
   const entry = records.deployments.local.get(name);
   const last = entry?.value.last;
   if (entry === undefined || last === undefined) return;
-  const { failed } = records.placementOf(name);
+  const { failed, rejection } = records.placementOf(name);
   const fallback = failed.includes(last.version) ? fallbackOf(parts, name) : undefined;
-  if (fallback !== undefined) return registry.undo(fallback, last, 'it kept failing');
+  if (fallback !== undefined) {
+    const ofData = `; clients may have written to it, so its data stays unless you run \`robonet app rollback ${name} --with-data\``;
+    const lateReason = `it kept failing${hasVolumes(fallback.spec) ? ofData : ''}`;
+    return registry.undo(fallback, last, rejection?.version === last.version ? rejection.reason : lateReason);
+  }
   if (last.isComplete) return;
   const [view] = await listServices(parts, name);
   if (view?.state !== 'healthy') return;

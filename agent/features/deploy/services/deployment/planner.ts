@@ -13,6 +13,7 @@ import type { Parts } from '../parts.ts';
 import { preferredNodes, withoutSecret } from '../rank-nodes.ts';
 import type { Registry } from '../registry.ts';
 import { loadSource } from '../stored-source.ts';
+import { dataEffects } from './data-effects.ts';
 import type { Draft } from './draft.ts';
 import { effectsOf } from './effects.ts';
 import { sourceOf, wantedSpec } from './targets.ts';
@@ -37,17 +38,19 @@ export async function makePlan(parts: Parts, registry: Registry, input: Input, c
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(await wantedSpec(draft, target))));
   await parts.volumes.connect(wanted);
   const { by, current, pendingSecret } = draft;
-  const request = { ...options, kind: target.kind, ifRevision: options.ifRevision ?? revision };
+  const request = { ...options, kind: target.kind, restore: draft.restore, ifRevision: options.ifRevision ?? revision };
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 
   const { spec, change, version } = preview;
   const needsApproval = preview.needsApproval || pendingSecret !== undefined;
   const source = target.kind === 'compose' ? target.source : undefined;
   const earlierSource = source && (await earlierSourceOf(draft));
+  const planned = { spec, isUnchanged: change === 'unchanged', needsApproval, source, earlierSource };
   const effects = [
     ...draft.effects,
     ...preview.effects,
-    ...effectsOf(draft, { spec, isUnchanged: change === 'unchanged', needsApproval, source, earlierSource }),
+    ...(await dataEffects(draft, planned)),
+    ...effectsOf(draft, planned),
   ];
   const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec));
   const lines = [

@@ -11,6 +11,8 @@ import { Fault } from '#core/errors/fault.ts';
 import { wholeSource } from '../stored-source.ts';
 import type { Draft } from './draft.ts';
 import { movedTag, planImages } from './images.ts';
+import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
+import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 
@@ -31,7 +33,7 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
     case 'update':
       return updated(draft, present(), target.pins);
     case 'rollback':
-      return rolledBack(present(), await earlierSpec(draft, target.version));
+      return rollback(draft, present(), target);
     case 'restart':
       return { ...present(), generation: parts.records.find(name).revision };
     case 'stop':
@@ -67,8 +69,10 @@ async function updated(
     if (containers[container]?.pin?.digest !== digest) throw movedTag(containers[container]?.image ?? container);
 
   const wanted = { ...spec, containers };
+  const { failed, rejection } = parts.records.placementOf(name);
+  const wasInterrupted = rejection?.version === versionOf(wanted) && rejection.reason.startsWith(INTERRUPTED_UPDATE);
   // A retry would stop the healthy version at every scheduled update.
-  if (parts.records.placementOf(name).failed.includes(versionOf(wanted)))
+  if (failed.includes(versionOf(wanted)) && !wasInterrupted)
     throw new Fault(errors['RN-SERVICE-003'], `${name} has no newer images than those of the version that failed`, {
       effect: 'Nothing was changed.',
       changedNothing: true,
@@ -80,6 +84,27 @@ async function updated(
     const text = `${image} was pushed, so no registry is asked. Push a newer one, or run \`robonet image pull ${image}\`.`;
     effects.push({ kind: 'pushed-image', level: 'notice', subject: image, text });
   }
+  return wanted;
+}
+
+async function rollback(
+  draft: Draft,
+  present: ServiceSpec,
+  target: Extract<Target, { kind: 'rollback' }>,
+): Promise<ServiceSpec> {
+  const { name } = draft;
+  const { withData = false } = target;
+  const version = target.version ?? (withData ? await versionWithoutItsData(draft) : undefined);
+  const earlier = await earlierSpec(draft, version);
+  const wanted = rolledBack(present, earlier);
+  const isUndoneAlready = version === undefined && versionOf(earlier) === versionOf(present);
+  if (withData && isUndoneAlready)
+    throw refused(
+      `the last update of ${name} has been undone already`,
+      `To go further back, name a version from \`robonet app history ${name}\`.`,
+    );
+  if (withData) await planRestoredData(draft, versionOf(earlier), wanted);
+  else planKeptData(draft, wanted);
   return wanted;
 }
 

@@ -1,0 +1,101 @@
+/** What a change means for an app's data. */
+import { effectiveContainers } from '#agent/lib/services/containers.ts';
+import type { Effect } from '#agent/lib/services/deployment.ts';
+import type { AppSource } from '#agent/lib/services/source.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import { versionOf } from '#agent/lib/services/versions.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Draft } from './draft.ts';
+import type { PlannedChange } from './effects.ts';
+
+type Existing = ReadonlyMap<string, 'local' | 'replicated'>;
+
+export async function existingVolumes(
+  { api }: Platform,
+  name: string,
+  specs: readonly (ServiceSpec | undefined)[],
+): Promise<Existing> {
+  // Asking would start the volumes feature.
+  if (specs.every((spec) => spec?.volumes === undefined)) return new Map();
+  const { volumes } = await api.call('volumes.inventory', {});
+  return new Map(volumes.filter(({ service }) => service === name).map((volume) => [volume.name, volume.kind]));
+}
+
+export async function dataEffects(draft: Draft, change: PlannedChange): Promise<readonly Effect[]> {
+  const { acting, name, current } = draft;
+  const { spec } = change;
+  if (spec.containers === undefined || (current !== undefined && versionOf(current) === versionOf(spec))) return [];
+  const existing = await existingVolumes(acting, name, [current, spec]);
+  return [
+    ...otherOrigin(name, change),
+    ...changedVolumes(draft, change, existing),
+    ...(current === undefined ? [] : withoutSnapshots(spec, existing)),
+  ];
+}
+
+export function withoutSnapshots(spec: ServiceSpec, existing: Existing): readonly Effect[] {
+  const isLocal = (volume: string): boolean => spec.volumes?.[volume]?.copies === 1 || existing.get(volume) === 'local';
+  const subjects = Object.values(effectiveContainers(spec))
+    .flatMap(({ mounts = [] }) => mounts)
+    .flatMap((mount) => {
+      const hasNone = mount.type === 'host' || (mount.type === 'volume' && isLocal(mount.source));
+      return hasNone && mount.readOnly !== true ? [mount.source] : [];
+    });
+  return [...new Set(subjects)].map((subject) => ({
+    kind: 'no-snapshots',
+    level: 'notice',
+    subject,
+    text: `${subject.startsWith('/') ? 'The host path' : 'The local volume'} ${subject} has no snapshots, so its contents stay if an update is undone.`,
+  }));
+}
+
+/** By volume, a path at which it is mounted. */
+function mountedBy({ containers = {} }: ServiceSpec): ReadonlyMap<string, string> {
+  const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
+  return new Map(mounts.flatMap((mount) => (mount.type === 'volume' ? [[mount.source, mount.target] as const] : [])));
+}
+
+function changedVolumes(
+  { name, current, imports, parts }: Draft,
+  { spec, source }: PlannedChange,
+  existing: Existing,
+): readonly Effect[] {
+  const earlier = current ?? parts.records.historyOf(name).findLast((each) => each.spec !== null)?.spec;
+  if (earlier == null) return [];
+  const before = mountedBy(earlier);
+  const after = mountedBy(spec);
+  const added = [...after.keys()].filter((volume) => !existing.has(volume) && !before.has(volume));
+  const unused = [...before.keys()].filter((volume) => existing.has(volume) && !after.has(volume));
+  const ofAdded = added
+    .filter((volume) => !imports.some((each) => each.volume === volume))
+    .map((subject): Effect => ({
+      kind: 'volume-empty',
+      level: 'notice',
+      subject,
+      text: `The volume ${subject} starts empty.`,
+    }));
+  const ofUnused = unused.map((subject): Effect => {
+    const onlyOther = added.length === 1 && unused.length === 1 ? added[0] : undefined;
+    const successor = added.find((volume) => after.get(volume) === before.get(subject)) ?? onlyOther;
+    const isRenamed = successor !== undefined && source !== undefined;
+    const advice = isRenamed
+      ? `To keep its data in use, add \`x-robonet: {renamed: {${successor}: ${subject}}}\` to the Compose file.`
+      : `Its data stays until \`robonet volume remove ${name}/${subject}\`.`;
+    return {
+      kind: 'volume-unused',
+      level: isRenamed ? 'confirm' : 'notice',
+      subject,
+      text: `The volume ${subject} is no longer used. ${advice}`,
+    };
+  });
+  return [...ofAdded, ...ofUnused];
+}
+
+const originOf = ({ host, directory }: AppSource): string =>
+  directory === undefined ? 'the web page or the API' : `${directory}${host === undefined ? '' : ` on ${host}`}`;
+
+function otherOrigin(name: string, { source, earlierSource }: PlannedChange): readonly Effect[] {
+  if (source === undefined || earlierSource === undefined || originOf(source) === originOf(earlierSource)) return [];
+  const text = `This replaces the app deployed from ${originOf(earlierSource)}, and takes over its data. To keep both, choose another name with --name.`;
+  return [{ kind: 'other-origin', level: 'confirm', subject: name, text }];
+}

@@ -1,0 +1,69 @@
+/** Plans what a rollback does with the volumes. */
+import { errors } from '#agent/lib/services/errors.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import { versionOf } from '#agent/lib/services/versions.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { snapshotOf, snapshotsOf } from '../version-history.ts';
+import { hasVolumes } from '../volume-link.ts';
+import type { Draft } from './draft.ts';
+import { listServices } from '../views.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+
+const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
+
+/** The present version, if it returned without its data after an update that failed once clients had reached it. */
+export async function versionWithoutItsData({ parts, name }: Draft): Promise<string | undefined> {
+  const last = (await snapshotsOf(parts, name)).flatMap(({ updates = [] }) => updates).at(-1);
+  const version = versionOf(parts.records.find(name).value.spec);
+  return last?.to === version && parts.records.placementOf(name).failed.includes(last.from ?? '') ? version : undefined;
+}
+
+export function planKeptData({ name, effects }: Draft, wanted: ServiceSpec): void {
+  if (!hasVolumes(wanted) || wanted.containers === undefined) return;
+  const text = `The data stays as it is. To take it back too, run \`robonet app rollback ${name} --with-data\` instead.`;
+  effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
+}
+
+/** `earlier` is the version whose data returns, and `wanted` the definition that will run on it. */
+export async function planRestoredData(draft: Draft, earlier: string, wanted: ServiceSpec): Promise<void> {
+  const { parts, name, acting, effects } = draft;
+  const snapshot = snapshotOf(earlier, await snapshotsOf(parts, name));
+  if (snapshot === undefined)
+    throw refused(
+      `no reachable node has a snapshot of the data of version ${earlier.slice(0, 7)}`,
+      `Choose a version from \`robonet app history ${name}\`, or leave out --with-data.`,
+    );
+  if (wanted.replicas === 0) throw refused(`${name} is stopped`, `Run \`robonet app start ${name}\` first.`);
+  const { committed } = (await acting.use('volumes')).versionsOf(name) ?? {};
+  const running = committed ?? parts.records.placementOf(name).proven[0] ?? '';
+  const isSameVersion = running === versionOf(wanted);
+  if (isSameVersion) {
+    // The node restores only when the version changes.
+    const input = { volume: name, snapshot: snapshot.id };
+    await acting.api.call('volumes.restore', { ...input, dryRun: true });
+    draft.steps.push(async ({ signal }) => {
+      await acting.api.call('volumes.restore', input, { signal });
+      await restarted(draft, signal);
+    });
+    effects.push({
+      kind: 'restore',
+      level: 'change',
+      subject: name,
+      text: `volumes: return to the snapshot ${snapshot.id}`,
+    });
+  } else draft.restore = snapshot.id;
+  const undo = isSameVersion
+    ? `restore it from \`robonet volume snapshots ${name}\``
+    : `run \`robonet app rollback ${name} ${running.slice(0, 7)} --with-data\``;
+  const text = `Everything that ${name} has written since ${formatTimestamp(snapshot.at)} is set aside as a snapshot. To get it back, ${undo}.`;
+  effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: snapshot.id, text });
+}
+
+/** The replica's state is from before the restore until its next check, or the end of its backoff. */
+async function restarted({ parts, name }: Draft, signal: AbortSignal): Promise<void> {
+  const { clock } = parts.platform;
+  const deadline = clock.mono() + 2 * LIMITS.backoffMsMax;
+  do await clock.sleep(LIMITS.checkMs + LIMITS.startingCheckMs, { signal });
+  while (clock.mono() < deadline && (await listServices(parts, name))[0]?.state !== 'healthy');
+}

@@ -1,0 +1,55 @@
+/** A service's versions, each with the snapshot of its data. */
+import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
+import { versionOf } from '#agent/lib/services/versions.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { VersionView } from './contract.ts';
+import type { Parts } from './parts.ts';
+import { hasVolumes } from './volume-link.ts';
+
+/** Oldest first. */
+export async function snapshotsOf({ platform, records }: Parts, name: string): Promise<readonly SnapshotView[]> {
+  const specs = [records.find(name).value.spec, ...records.historyOf(name).flatMap(({ spec }) => spec ?? [])];
+  if (!specs.some(hasVolumes)) return [];
+  return platform.api
+    .call('volumes.snapshots', { volume: name })
+    .catch((error: unknown) => (isFault(error, 'RN-VOLUME-001') ? [] : Promise.reject(error)));
+}
+
+/** The data as that version last left it. */
+export function snapshotOf(version: string, snapshots: readonly SnapshotView[]): SnapshotView | undefined {
+  return snapshots.findLast(({ updates = [] }) => updates.some(({ from }) => from === version));
+}
+
+/** Oldest first, by when each was last deployed. */
+export async function listVersions(parts: Parts, name: string): Promise<VersionView[]> {
+  const { records } = parts;
+  const current = records.find(name).value;
+  const { failed, proven, versions } = records.placementOf(name);
+  const snapshots = await snapshotsOf(parts, name);
+  // The history of a large definition is short, and an older agent kept none.
+  const undated = [...Object.values(versions), current.spec].map((spec) => ({ spec, at: 0, author: undefined }));
+  const views = new Map<string, VersionView>();
+  for (const { spec, at, author } of [
+    ...undated,
+    ...records.historyOf(name).filter(({ action }) => action !== 'scaled' && action !== 'undone'),
+  ]) {
+    if (spec === null) continue;
+    const version = versionOf(spec);
+    const snapshot = snapshotOf(version, snapshots);
+    const earlierState = proven.includes(version) ? 'replaced' : 'unproven';
+    views.delete(version);
+    views.set(version, {
+      version,
+      at: at || null,
+      author: author?.name ?? null,
+      state: failed.includes(version) ? 'failed' : version === versionOf(current.spec) ? 'current' : earlierState,
+      images: Object.entries(spec.containers ?? {}).map(([container, { image, pin }]) => ({
+        container,
+        image,
+        digest: pin?.digest ?? null,
+      })),
+      snapshot: snapshot === undefined ? null : { id: snapshot.id, at: snapshot.at },
+    });
+  }
+  return [...views.values()];
+}

@@ -1,0 +1,114 @@
+/** One unattended update of an app. It is an ordinary deployment, so a version that fails is undone with its data. */
+import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Containers, ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import type { RunResult } from './contract.ts';
+import { stopped } from './errors.ts';
+import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
+import { type AppRecord, type Records, UNCHECKED } from './records.ts';
+
+type Candidate = AppRecord['available'][number] & ImagePin;
+type Deployment = NonNullable<OutputOf<Api['services.deployment']>>;
+
+/** Reproducible builds state a date from before there were images. */
+const EARLIEST_BUILD = Date.UTC(2013, 0);
+
+const describe = (images: readonly Candidate[]): string =>
+  images.map(({ container, image, digest }) => `${container} to ${image} (${digest.slice(7, 19)})`).join(', ');
+
+/** `platform` acts for the admin who asked for the schedule. */
+export async function updateApp(
+  platform: Platform,
+  { apps }: Records,
+  { name, minAgeMs }: ParsedInputOf<Api['autoupdate.run-app']>,
+  signal: AbortSignal,
+): Promise<RunResult> {
+  const { api, clock } = platform;
+  const before = (await apps.get(name))?.value ?? UNCHECKED;
+  const view = (await api.call('services.list', {})).find((each) => each.name === name);
+  if (view === undefined || view.spec.replicas === 0) return { text: `${name} is not running` };
+  const now = await clock.agreedWall();
+  const available = await newerImages(platform, view.spec.containers ?? {}, before, now);
+  const refused = [...before.failed, ...(await earlierDigests(platform, name))];
+  const due = available.filter(({ digest, since }) => !refused.includes(digest) && now - since >= minAgeMs);
+  const checked = { ...before, checkedAt: now, available };
+  await apps.put(name, checked);
+  if (available.length === 0) return { text: `${name} is up to date` };
+  if (due.length === 0)
+    return { text: `${name} stays as it is: its newer images are too young, have failed, or were rolled back` };
+  if (view.state !== 'healthy')
+    throw stopped(`${name} was not updated, because it is not healthy`, `Run \`robonet app list ${name}\`.`);
+
+  const pins = Object.fromEntries(
+    due.map(({ container, digest, architectures }) => [container, { digest, architectures }]),
+  );
+  const { id } = await api.call('services.deploy', {
+    name,
+    target: { kind: 'update', pins },
+    ifRevision: view.revision,
+  });
+  const { phase, error, version } = await endOf(platform, name, id, signal);
+  const outcome = phase === 'done' ? 'updated' : phase === 'undone' ? 'undone' : 'failed';
+  const text = (
+    outcome === 'updated'
+      ? `${name} was updated: ${describe(due)}`
+      : `the update of ${name} (${describe(due)}) ${outcome === 'undone' ? 'was undone' : 'failed'}: ${error?.message ?? ''}`
+  ).slice(0, 1_000);
+  const hasFailed = (await api.call('services.versions', { name })).some(
+    (each) => each.version === version && each.state === 'failed',
+  );
+  const isImageAtFault = hasFailed && error?.message.includes(INTERRUPTED_UPDATE) !== true;
+  await apps.put(name, {
+    ...checked,
+    available: outcome === 'updated' ? available.filter((each) => !due.includes(each)) : available,
+    failed: [...before.failed, ...(isImageAtFault ? due.map(({ digest }) => digest) : [])].slice(
+      -LIMITS.failedDigestsMax,
+    ),
+    last: { at: now, outcome, text },
+  });
+  // The workflow notifies the owner of a failed run.
+  if (outcome === 'failed') throw stopped(text, `Read \`robonet app logs ${name}\`.`);
+  await api.call('alerts.notify', { source: 'auto-update', summary: text, severity: 'warning', key: `${name} ${id}` });
+  return { text, isUndone: outcome === 'undone' };
+}
+
+async function newerImages(
+  { api }: Platform,
+  containers: Containers,
+  { available }: AppRecord,
+  now: number,
+): Promise<Candidate[]> {
+  const found: Candidate[] = [];
+  for (const [container, { image, pin }] of Object.entries(containers)) {
+    const { createdAt, ...newest } = await api.call('images.inspect', { image, refresh: true });
+    if (newest.digest === pin?.digest) continue;
+    const seenAt = available.find(({ digest }) => digest === newest.digest)?.since ?? now;
+    const since = createdAt !== null && createdAt > EARLIEST_BUILD ? Math.min(createdAt, seenAt) : seenAt;
+    found.push({ container, image, ...newest, since });
+  }
+  return found;
+}
+
+/** The images of versions that ran and were replaced. Installing one again would undo the owner's rollback. */
+async function earlierDigests({ api }: Platform, name: string): Promise<readonly string[]> {
+  const versions = await api.call('services.versions', { name });
+  const replaced = versions.filter(
+    ({ state, snapshot }) => state === 'replaced' || (state === 'failed' && snapshot !== null),
+  );
+  return replaced.flatMap(({ images }) => images.flatMap(({ digest }) => digest ?? []));
+}
+
+async function endOf(
+  { api, clock }: Platform,
+  name: string,
+  id: Deployment['id'],
+  signal: AbortSignal,
+): Promise<Deployment> {
+  for (;;) {
+    await clock.sleep(LIMITS.pollMs, { signal });
+    const deployment = await api.call('services.deployment', { name, id });
+    if (deployment === null) throw stopped(`another change of ${name} has replaced the update`);
+    if (['done', 'failed', 'undone'].includes(deployment.phase)) return deployment;
+  }
+}

@@ -1,0 +1,64 @@
+/** The auto-update commands. Their handlers load only when they run. */
+import { nodeNames } from '#agent/cli/connection.ts';
+import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import type { OptionSpec, VerbSpec } from '#core/node/command-line/verb.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
+
+const scheduleOptions = (first: string): readonly OptionSpec[] => [
+  { flags: '--cron <pattern>', text: `minute, hour, day, month and weekday (a new schedule: ${first})` },
+  { flags: '--now', text: 'also run it now, and wait for the result' },
+  { flags: '--off', text: 'end the schedule', conflicts: ['cron', 'now'] },
+  ...operationOptions,
+];
+const exits = [[EXIT.failed, 'with --now: the update failed or was undone'], notApproved, agentSilent] as const;
+
+const verbs: readonly VerbSpec[] = [
+  {
+    name: 'list',
+    summary: 'show the schedules and their last results',
+    examples: [['robonet auto-update list', 'asks no registry']],
+    exits: [agentSilent],
+    run: async (invocation, context) => (await import('./auto-update-command.ts')).listSchedules(invocation, context),
+  },
+  {
+    name: 'app',
+    summary: "follow the tags of an app's images on a schedule",
+    description: 'An update that fails is undone with its data, and its images are not tried again.',
+    arguments: [{ form: '<app>', text: 'the name of the app' }],
+    options: [
+      { flags: '--min-age <duration>', text: 'install only images that are this old', parse: parseDuration },
+      ...scheduleOptions('daily at 04:00'),
+    ],
+    examples: [['robonet auto-update app feeds --min-age 3d', 'every night, with images that are three days old']],
+    exits,
+    run: async (invocation, context) => (await import('./auto-update-command.ts')).scheduleApp(invocation, context),
+  },
+  {
+    name: 'nodes',
+    summary: "update the nodes' packages on a schedule",
+    description:
+      'One node at a time moves its services away, updates, reboots if needed, and is checked. The first failure ends the run.',
+    options: [
+      { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },
+      { flags: '--all', text: 'all nodes that do not sleep (the default of a new schedule)', conflicts: ['on'] },
+      {
+        flags: '--reboots <when>',
+        text: 'whether a node may reboot (a new schedule: needed)',
+        choices: ['needed', 'never'],
+      },
+      ...scheduleOptions('Sundays at 02:00'),
+    ],
+    examples: [['robonet auto-update nodes --cron "30 3 * * 6"', 'on Saturdays at 03:30']],
+    exits,
+    run: async (invocation, context) => (await import('./auto-update-command.ts')).scheduleNodes(invocation, context),
+  },
+];
+
+export const commands: readonly CommandGroup[] = [
+  {
+    topic: 'Manage machines',
+    commands: [{ name: 'auto-update', summary: 'update apps and packages on a schedule', verbs }],
+  },
+];

@@ -1,0 +1,130 @@
+/** What the autoupdate feature offers to clients. */
+import * as z from 'zod';
+import { serviceName } from '#agent/features/deploy/services/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import { errors } from './errors.ts';
+
+export const cron = z.string().min(1).max(100).describe('minute, hour, day, month and weekday');
+export const timezone = z.string().min(1).max(64);
+const minAgeMs = z.int().min(0).describe('how old an image must be');
+const run = z.string().min(1).max(100).describe('a repeated call with the same value continues the first');
+
+export const nodeProgress = z.object({
+  at: z.number(),
+  phase: z.enum(['draining', 'installing', 'rebooting', 'checking', 'done', 'failed']),
+  text: z.string(),
+});
+export type NodeProgress = z.infer<typeof nodeProgress>;
+
+export const appUpdates = z.object({
+  minAgeMs,
+  checkedAt: z.number().nullable(),
+  available: z
+    .array(
+      z.object({
+        container: z.string(),
+        image: z.string(),
+        digest: z.string(),
+        since: z.number().describe('when it was built or first seen'),
+      }),
+    )
+    .describe('newer images that were not installed'),
+  last: z.object({ at: z.number(), outcome: z.enum(['updated', 'undone', 'failed']), text: z.string() }).nullable(),
+});
+
+const schedule = z.object({ workflow: z.string(), schedule: z.string(), nextAt: z.number().nullable() });
+export const overview = z.object({
+  apps: z.array(schedule.extend({ name: z.string(), ...appUpdates.shape })),
+  nodes: schedule
+    .extend({ progress: z.array(z.object({ node: z.string(), last: nodeProgress.nullable() })) })
+    .nullable(),
+});
+export type Overview = z.infer<typeof overview>;
+
+const scheduling = {
+  isOff: z.boolean().default(false),
+  cron: cron.optional(),
+  timezone: timezone.optional(),
+  reason: approvalReason.optional(),
+  dryRun: z.boolean().default(false),
+};
+export const scheduled = z.object({
+  workflow: z.string(),
+  description: z.string(),
+  nextAt: z.number().nullable(),
+  warnings: z.array(z.string()),
+  request: z.string().nullable().describe('the request that awaits approval'),
+});
+export type Scheduled = z.infer<typeof scheduled>;
+
+export const runResult = z.object({ text: z.string(), isUndone: z.boolean().optional() });
+export type RunResult = z.infer<typeof runResult>;
+
+export const contract = {
+  api: {
+    'autoupdate.list': {
+      summary: 'The schedules of unattended updates, and their last results. Asks no registry.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: overview,
+    },
+    'autoupdate.schedule-app': {
+      summary: "Let this node update an app's images on a schedule. Omitted fields keep their values.",
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ name: serviceName, minAgeMs: minAgeMs.optional(), ...scheduling }),
+      output: scheduled,
+    },
+    'autoupdate.schedule-nodes': {
+      summary: "Update the nodes' packages on a schedule. Omitted fields keep their values.",
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({
+        on: z.array(nodeReference).max(100).optional(),
+        mayReboot: z.boolean().optional(),
+        ...scheduling,
+      }),
+      output: scheduled,
+    },
+    'autoupdate.run-app': {
+      summary: "Install an app's newer images that are old enough and have not failed, and notify the owner.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ name: serviceName, minAgeMs: minAgeMs.default(0) }),
+      output: runResult,
+    },
+    'autoupdate.run-nodes': {
+      summary: 'Update the nodes one at a time, if their approved schedule allows it now.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ run }),
+      output: runResult,
+    },
+  },
+  rpc: {
+    'autoupdate.progress': {
+      summary: "This node's last update of packages.",
+      access: 'read',
+      input: z.object({}),
+      output: nodeProgress.nullable(),
+    },
+    'autoupdate.update-here': {
+      summary: "Begin this node's update, if its approved schedule allows it, or report on it.",
+      access: 'work',
+      input: z.object({ run }),
+      output: nodeProgress,
+    },
+  },
+  errors,
+  events: {
+    AUTOUPDATE_FAILED: 'an unattended update of packages failed on this node, and no further node was updated',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract/contract.ts' {
+  interface Contracts {
+    autoupdate: typeof contract;
+  }
+}

@@ -1,0 +1,16 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors, Fault } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-AUTOUPDATE-001': {
+    title: 'the unattended update was refused or has stopped',
+    why: 'No approved schedule allows it now, or one of its steps failed.',
+    effect: 'Nothing further is updated in this run.',
+    next: 'Run `robonet auto-update list`.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+});
+
+export const stopped = (text: string, next?: string): Fault =>
+  new Fault(errors['RN-AUTOUPDATE-001'], text, next === undefined ? {} : { next });

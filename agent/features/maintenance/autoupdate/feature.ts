@@ -1,0 +1,20 @@
+/** Unattended updates of apps and of the nodes' packages. Workflows start them on a schedule. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const autoupdate: Feature = {
+  name: 'autoupdate',
+  requires: ['actions', 'alerts', 'approvals', 'images', 'services', 'workflows'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  requestText: () => import('./request-text.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: ({ store }, wake) => {
+    const check = (): void => {
+      if (store.local.list('approved/', { limit: 1 }).entries.length > 0) wake();
+    };
+    check();
+    return store.onChange('approved/', check);
+  },
+};

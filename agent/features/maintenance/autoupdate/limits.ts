@@ -1,0 +1,19 @@
+/** Limits and timing of unattended updates. */
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+
+export const AUTOUPDATE_LIMITS = {
+  /** A node begins an update only within this time after a scheduled time, or after the schedule was set. */
+  windowMs: 12 * HOUR,
+  /** The clock that starts a run may be this far ahead of a node's. */
+  clockSkewMs: MINUTE,
+  /** A node updates with its remaining workloads in place once none has left for this time. */
+  drainMs: 2 * MINUTE,
+  /** Time for the services that were healthy before a node's update to be healthy again. */
+  recoveryMs: 10 * MINUTE,
+  /** A node may be unreachable this long, as for its reboot. */
+  absenceMs: 15 * MINUTE,
+  /** Time between checks of a step's progress. */
+  pollMs: 2 * SECOND,
+  /** Digests that are remembered as failed for one app. */
+  failedDigestsMax: 50,
+} as const;

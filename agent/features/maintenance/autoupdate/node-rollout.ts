@@ -1,0 +1,49 @@
+/** Updates the nodes one after another. Each node remembers its part of a run, so any node can repeat this. */
+import type { Platform } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { stopped } from './errors.ts';
+import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
+import { isCovered, type Records } from './records.ts';
+
+/** Returns a summary. Throws at the first node that fails. */
+export async function updateNodes(
+  platform: Platform,
+  records: Records,
+  run: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const policy = records.nodePolicy.local.get('nodes')?.value;
+  if (policy === undefined) throw stopped('no schedule for updating nodes is approved');
+  const nodes = platform.members
+    .list()
+    .filter((node) => isCovered(policy, node))
+    .toSorted((a, b) => Number(a.voter) - Number(b.voter) || (a.name < b.name ? -1 : 1));
+  const lines: string[] = [];
+  for (const { aid, name } of nodes) {
+    const { isDone, text } = await updateNode(platform, aid, run, signal);
+    if (!isDone) throw stopped([`the update stopped at ${name}: ${text}`, ...lines].join('. '));
+    lines.push(`${name}: ${text}`);
+  }
+  return lines.join('. ') || 'no node is covered';
+}
+
+async function updateNode(
+  { rpc, clock }: Platform,
+  node: string,
+  run: string,
+  signal: AbortSignal,
+): Promise<{ readonly isDone: boolean; readonly text: string }> {
+  let answeredAt = clock.mono();
+  for (;;) {
+    try {
+      const { phase, text } = await rpc.call(node, 'autoupdate.update-here', { run }, { signal });
+      if (phase === 'done' || phase === 'failed') return { isDone: phase === 'done', text };
+      answeredAt = clock.mono();
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      const isFinal = error.code === 'RN-AUTOUPDATE-001' || clock.mono() - answeredAt > LIMITS.absenceMs;
+      if (isFinal) return { isDone: false, text: error.message };
+    }
+    await clock.sleep(LIMITS.pollMs, { signal });
+  }
+}

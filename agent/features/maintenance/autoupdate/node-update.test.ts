@@ -1,0 +1,46 @@
+import { expect, test, vi } from 'vitest';
+import { DAY, HOUR } from '#core/time/time.ts';
+import { updateNodes } from './node-rollout.ts';
+import { NodeUpdate } from './node-update.ts';
+
+const POLICY = { cron: '0 2 * * *', timezone: 'UTC', on: [], mayReboot: true, setAt: 0 };
+const DUE = 10 * DAY + 2 * HOUR;
+const nodes = ['a', 'b', 'c'].map((name) => ({ aid: name, name, self: name === 'a', voter: true }));
+
+function request({ policy = POLICY, now = DUE, saved, other = null }) {
+  const platform = {
+    members: { self: () => nodes[0], online: () => nodes },
+    clock: { wall: () => now },
+    rpc: { call: async () => other },
+    api: { call: async () => [] },
+    state: { file: () => ({ readJson: () => ({ value: saved }), writeJson: vi.fn() }) },
+    health: { loop: () => ({ run: vi.fn() }) },
+  };
+  return new NodeUpdate(platform, { nodePolicy: { get: async () => policy && { value: policy } } }).request('run');
+}
+
+test.each([{}, { now: DUE - HOUR, policy: { ...POLICY, setAt: DUE - HOUR } }])(
+  'a node begins an approved update: %j',
+  async (given) => {
+    expect(await request(given)).toMatchObject({ phase: 'draining' });
+  },
+);
+
+test.each([
+  ['without an approved schedule', { policy: null }, 'no approved schedule'],
+  ['that covers only other nodes', { policy: { ...POLICY, on: ['b'] } }, 'no approved schedule'],
+  ['at another time', { now: DUE - HOUR }, 'allows no update now'],
+  ['twice for one scheduled time', { now: DUE + HOUR, saved: { phase: 'done', slot: DUE } }, 'allows no update now'],
+  ["during another node's", { other: { phase: 'installing' } }, 'b is still being updated'],
+])('a node refuses an update %s', async (_, given, message) => {
+  await expect(request(given)).rejects.toThrow(message);
+});
+
+test('no node is asked after the first failure', async () => {
+  const call = vi.fn(async (node) => ({ phase: node === 'b' ? 'failed' : 'done', text: '' }));
+  const platform = { members: { list: () => nodes }, clock: { mono: () => 0 }, rpc: { call } };
+  await expect(
+    updateNodes(platform, { nodePolicy: { local: { get: () => ({ value: POLICY }) } } }, 'run'),
+  ).rejects.toThrow('stopped at b');
+  expect(call.mock.calls.map(([node]) => node)).toEqual(['a', 'b']);
+});

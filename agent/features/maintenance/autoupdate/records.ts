@@ -1,0 +1,42 @@
+/** The feature's keys in the replicated store. */
+import * as z from 'zod';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { appUpdates, cron, timezone } from './contract.ts';
+
+export const NODES_KEY = 'approved/nodes';
+
+/** The voters' standing approval for the nodes to update themselves. */
+export const nodePolicy = z.object({
+  cron,
+  timezone,
+  /** Identities. Empty for all nodes that do not sleep. */
+  on: z.array(z.string()),
+  mayReboot: z.boolean(),
+  setAt: z.number(),
+});
+export type NodePolicy = z.infer<typeof nodePolicy>;
+
+/** For display and as defaults. The app's workflow holds the schedule that counts. */
+const appRecord = appUpdates.extend({ cron: cron.optional(), failed: z.array(z.string()) });
+export type AppRecord = z.infer<typeof appRecord>;
+
+export const UNCHECKED: AppRecord = { minAgeMs: 0, checkedAt: null, available: [], last: null, failed: [] };
+
+export interface Records {
+  /** Under `nodes`. */
+  readonly nodePolicy: FeatureStore<NodePolicy>;
+  readonly apps: FeatureStore<AppRecord>;
+}
+
+export const recordsOf = (store: FeatureStore): Records => ({
+  nodePolicy: store.at('approved/', nodePolicy),
+  apps: store.at('trusted/apps/', appRecord),
+});
+
+export function isCovered({ on }: NodePolicy, { aid, liveness, capabilities }: NodeView): boolean {
+  return (
+    liveness !== 'left' &&
+    (on.length === 0 ? capabilities?.sleeps !== true && capabilities?.drain === undefined : on.includes(aid))
+  );
+}

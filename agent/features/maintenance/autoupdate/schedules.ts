@@ -1,0 +1,143 @@
+/** Each schedule is a saved workflow with one step, and an approval for what that step may do. */
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { systemTimeZone } from '#core/node/time-zone.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import type { Overview, Scheduled } from './contract.ts';
+import { stopped } from './errors.ts';
+import { isCovered, NODES_KEY, type Records, UNCHECKED } from './records.ts';
+import { describePolicy } from './request-text.ts';
+
+const APP_PREFIX = 'auto-update-app-';
+const NODES_WORKFLOW = 'auto-update-nodes';
+const DEFAULT_CRONS = { app: '0 4 * * *', nodes: '0 2 * * 0' } as const;
+
+type Workflow = ParsedInputOf<Api['workflows.apply']>['definition'];
+
+export class Schedules {
+  /** It acts for the caller, who becomes the workflow's author. */
+  readonly #platform: Platform;
+  readonly #records: Records;
+
+  constructor(platform: Platform, records: Records) {
+    this.#platform = platform;
+    this.#records = records;
+  }
+
+  async ofApp(input: ParsedInputOf<Api['autoupdate.schedule-app']>): Promise<Scheduled> {
+    const { api, members } = this.#platform;
+    const { name, isOff, reason, dryRun } = input;
+    const workflow = APP_PREFIX + name;
+    const delegate = (): Promise<{ request: string | null; warnings: string[] }> =>
+      api.call('services.delegate-updates', { name, isOff, reason, dryRun });
+    if (isOff) {
+      await this.#remove(workflow, dryRun);
+      return { workflow, description: `stop updating ${name}`, nextAt: null, ...(await delegate()) };
+    }
+    const [view] = await api.call('services.list', { name });
+    if (view?.spec.containers === undefined)
+      throw stopped(`${name} runs no image`, 'Name an app from `robonet app list`.');
+    const before = (await this.#records.apps.get(name))?.value ?? UNCHECKED;
+    const { cron = before.cron ?? DEFAULT_CRONS.app, minAgeMs = before.minAgeMs, timezone = systemTimeZone() } = input;
+    const age = minAgeMs === 0 ? '' : `, once they are ${formatLimit(minAgeMs)} old`;
+    const description = `install the newer images of ${name} at ${JSON.stringify(cron)} (${timezone})${age}`;
+    const update = { call: 'autoupdate.run-app', with: { name, minAgeMs }, timeout: '20h' };
+    const saved = await this.#save(
+      { name: workflow, description, triggers: [{ cron, timezone }], steps: { update } },
+      dryRun,
+    );
+    if (!dryRun) await this.#records.apps.put(name, { ...before, cron, minAgeMs });
+    const { request, warnings } = await delegate();
+    const self = members.self();
+    const sleeps = `${self.name} runs the updates, and it sleeps. Run this command on a node that stays on.`;
+    return { ...saved, request, warnings: self.capabilities?.sleeps === true ? [...warnings, sleeps] : warnings };
+  }
+
+  async ofNodes(input: ParsedInputOf<Api['autoupdate.schedule-nodes']>): Promise<Scheduled> {
+    const { store, members, clock } = this.#platform;
+    const { isOff, reason, dryRun } = input;
+    const before = (await this.#records.nodePolicy.get('nodes'))?.value;
+    if (isOff) {
+      await this.#remove(NODES_WORKFLOW, dryRun);
+      const description = "stop updating the nodes' packages";
+      const writes = [{ kind: 'delete', key: NODES_KEY }] as const;
+      const request =
+        dryRun || before === undefined
+          ? null
+          : (await store.requestApproval({ writes }, reason ?? description)).request;
+      return { workflow: NODES_WORKFLOW, description, nextAt: null, warnings: [], request };
+    }
+    const trigger = {
+      cron: input.cron ?? before?.cron ?? DEFAULT_CRONS.nodes,
+      timezone: input.timezone ?? before?.timezone ?? systemTimeZone(),
+    };
+    const on = input.on?.map((node) => members.find(node).aid) ?? before?.on ?? [];
+    const policy = { ...trigger, on, mayReboot: input.mayReboot ?? before?.mayReboot ?? true, setAt: clock.wall() };
+    const description = describePolicy(policy, (node) => members.get(node)?.name ?? node);
+    // The step's own node reboots too. A retry continues the run, and repeats no node's update.
+    const update = {
+      call: 'autoupdate.run-nodes',
+      with: { run: '${{ run.id }}' },
+      repeatable: true,
+      retry: { limit: 4, delay: '2s' },
+      timeout: '12h',
+    };
+    const saved = await this.#save(
+      { name: NODES_WORKFLOW, description, triggers: [{ ...trigger, catch_up: 'none' }], steps: { update } },
+      dryRun,
+    );
+    const writes = [{ kind: 'put', key: NODES_KEY, value: policy }] as const;
+    const request = dryRun
+      ? null
+      : (await store.requestApproval({ writes }, reason ?? "update the nodes' packages on a schedule")).request;
+    return { ...saved, warnings: [], request };
+  }
+
+  async list(): Promise<Overview> {
+    const { api, members, rpc } = this.#platform;
+    const schedules = (await api.call('workflows.list', {})).workflows.map(({ name, triggers, nextAt, suspended }) => ({
+      workflow: name,
+      schedule: suspended === undefined ? triggers.join(', ') : `suspended: ${suspended}`,
+      nextAt,
+    }));
+    const apps = schedules
+      .filter(({ workflow }) => workflow.startsWith(APP_PREFIX))
+      .map((schedule) => {
+        const name = schedule.workflow.slice(APP_PREFIX.length);
+        const { minAgeMs, checkedAt, available, last } = this.#records.apps.local.get(name)?.value ?? UNCHECKED;
+        return { name, ...schedule, minAgeMs, checkedAt, available, last };
+      });
+    const schedule = schedules.find(({ workflow }) => workflow === NODES_WORKFLOW);
+    const policy = this.#records.nodePolicy.local.get('nodes')?.value;
+    if (schedule === undefined || policy === undefined) return { apps, nodes: null };
+    const covered = members.list().filter((node) => isCovered(policy, node));
+    const progress = await Promise.all(
+      covered.map(async ({ aid, name }) => ({
+        node: name,
+        last: await rpc
+          .call(aid, 'autoupdate.progress', {})
+          .catch((error: unknown) => (isFault(error) ? null : Promise.reject(error))),
+      })),
+    );
+    return { apps, nodes: { ...schedule, progress } };
+  }
+
+  async #save(definition: Workflow, dryRun: boolean): Promise<Pick<Scheduled, 'description' | 'nextAt' | 'workflow'>> {
+    const { name, description, nextAt } = await this.#platform.api
+      .call('workflows.apply', { definition, dryRun })
+      .catch((error: unknown) => {
+        if (!isFault(error, 'RN-WORKFLOW-001')) throw error;
+        throw new Fault('RN-CLI-001', error.message, {
+          next: 'Give minute, hour, day, month and weekday, as in --cron "0 4 * * *".',
+        });
+      });
+    return { workflow: name, description: description ?? '', nextAt };
+  }
+
+  async #remove(name: string, dryRun: boolean): Promise<void> {
+    const { api } = this.#platform;
+    const { workflows } = await api.call('workflows.list', {});
+    if (workflows.some((each) => each.name === name)) await api.call('workflows.remove', { name, dryRun });
+  }
+}

@@ -1,0 +1,108 @@
+import { expect, test } from 'vitest';
+import { waitFor } from './lab/wait-for.ts';
+import { tinyImage } from './stage/container-image.ts';
+import { useLan } from './stage/lan.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { robonetProgram } from './stage/programs.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
+
+const NODES = ['a', 'b', 'c'];
+// Each image migrates the data to its own number, and refuses newer data. The private value needs approval.
+const COMPOSE = `services:
+  web:
+    image: localhost/tiny:1
+    ports: ['8081:8080']
+    environment: {TOKEN: '\${TOKEN}'}
+    command: [sh, -ec, 'v=$$(cat /www/index.html); [ 0$$(cat /data/v) -le $$v ]; echo $$v >/data/v; [ $$v != 9 ]; exec httpd -f -p 8080 -h /data']
+    volumes: [data:/data]
+volumes: {data: {}}
+`;
+// A local repository with version 2 of an installed package. Installing it runs /root/hook.
+const REPOSITORY = `mkdir -p /srv/repo/p/DEBIAN; cd /srv/repo; touch /root/hook
+printf '#!/bin/sh\\nexec sh /root/hook\\n' >p/DEBIAN/postinst; chmod 755 p/DEBIAN p/DEBIAN/postinst
+for v in 1 2; do printf 'Package: sample\\nVersion: %s\\nArchitecture: all\\nMaintainer: none\\nDescription: sample\\n' $v >p/DEBIAN/control; dpkg-deb -b p $v.deb; done
+dpkg -i 1.deb
+{ cat p/DEBIAN/control; echo 'Filename: ./2.deb'; echo "Size: $(stat -c %s 2.deb)"; echo "SHA256: $(sha256sum <2.deb | cut -c-64)"; } >Packages
+rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] file:/srv/repo ./' >/etc/apt/sources.list`;
+
+const sh = async (script, host = 'a', stdin?) =>
+  (
+    await lan
+      .host(host)
+      .check(['bash', '-eo', 'pipefail', '-c', `exec 2>&1; mkdir -p /root/notes; cd /root/notes; ${script}`], {
+        timeoutMs: 400_000,
+        stdin,
+      })
+  ).trim();
+const eventually = (script) =>
+  waitFor(
+    script,
+    { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence },
+    async () => (await sh(script)) || true,
+  ).then(({ value }) => value);
+const push = async (text) => sh('robonet image push -', 'a', await tinyImage({ name: 'localhost/tiny:1', text }));
+const read = (file) => sh(`curl -sS -m 30 -H 'Host: notes.local' http://127.0.0.1/${file}`);
+
+const lan = useLan(
+  () => NODES.map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })),
+  async () => {
+    await found(lan.host('a'));
+    await adopt(lan.host('a'), ['b', 'c'].map(lan.host));
+    await waitForMembers(lan.host('a'), NODES);
+    for (const node of ['b', 'c']) await sh(`robonet node verify ${node}; robonet voters add ${node}`);
+    await push('1');
+    await sh('cat >compose.yaml; echo TOKEN=hunter1 >.env; robonet app up --yes', 'a', COMPOSE);
+  },
+);
+
+test('an app with a secret follows its tag unattended, and a failed image is not tried again', async () => {
+  await push('2');
+  expect(await sh('robonet auto-update app notes --min-age 3d --now --yes')).toContain('too young');
+  await sh('robonet auto-update app notes --min-age 0s --cron "* * * * *" --yes');
+  await eventually('robonet auto-update list | grep "notes was updated"');
+  await sh('robonet auto-update app notes --cron "0 4 1 1 *" --yes');
+  await push('9');
+  expect(await sh('! robonet auto-update app notes --now --yes')).toMatch(/was undone: .*exited with code 1/);
+  expect(await read('v')).toBe('2');
+  expect(await sh('robonet auto-update app notes --now --yes')).toContain('stays as it is');
+  await sh('robonet auto-update app notes --off');
+}, 600_000);
+
+test('a rollback keeps the data unless it is asked, and can be undone', async () => {
+  await sh('robonet app exec notes web -- sh -c "echo later >/data/note"');
+  expect(await sh('robonet app history')).toMatch(/replaced +\d+-\d+-\d+[^]*current[^]*failed/);
+  // The first one only ends the warning about the undone update.
+  await sh('robonet app rollback --yes');
+  expect(await sh('! robonet app rollback --yes')).toMatch(/The data stays[^]*was undone/);
+  const said = await sh('robonet app rollback --with-data --yes');
+  expect([await read('v'), await read('note')]).toEqual(['1', expect.stringContaining('404')]);
+  await sh(`${/set aside.*run `(.*)`/.exec(said)[1]} --yes`);
+  expect([await read('v'), await read('note')]).toEqual(['2', 'later']);
+}, 600_000);
+
+test('a renamed volume and another folder need confirmation', async () => {
+  const said = await sh(
+    `mkdir -p ../other; cp -a . ../other/notes; cd ../other/notes; sed -i -E 's/([[{])data:/\\1store:/' compose.yaml; ! robonet app up </dev/null`,
+  );
+  for (const text of ['store starts empty', 'data is no longer used', 'replaces the app deployed from /root/notes'])
+    expect(said).toContain(text);
+  const plan = await sh(
+    `cd ../other/notes; echo '${/`(x-robonet.*)`/.exec(said)[1]}' >>compose.yaml; robonet app up --dry-run`,
+  );
+  expect(plan).not.toMatch(/starts empty|no longer used/);
+}, 200_000);
+
+test('the nodes update their packages one at a time, reboot if needed, and stop at a failure', async () => {
+  await Promise.all(NODES.map((node) => sh(REPOSITORY, node)));
+  await sh('echo "touch /run/reboot-required" >/root/hook; robonet volume move notes --to a');
+  await sh('echo "exit 1" >/root/hook', 'b');
+  await eventually('robonet app list --check');
+  await sh('robonet auto-update nodes --yes');
+  expect(await sh('! robonet workflow run auto-update-nodes', 'c')).toMatch(
+    /stopped at b: apt exited.*a: 1 package updated.*rebooted/,
+  );
+  expect(await sh('dpkg-query -W sample', 'c')).toBe('sample\t1');
+  expect(await eventually('robonet status >status || true; grep "unattended update" status')).toContain('apt exited');
+  expect(await read('note')).toBe('later');
+  await expectNobodyQuarantined(lan);
+}, 900_000);
