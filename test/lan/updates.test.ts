@@ -98,11 +98,13 @@ test('the nodes update their packages one at a time, reboot if needed, and stop 
   await sh('echo "exit 1" >/root/hook', 'b');
   await eventually('robonet app list --check');
   await sh('robonet auto-update nodes --yes');
-  expect(await sh('! robonet workflow run auto-update-nodes', 'c')).toMatch(
-    /stopped at b: apt exited.*a: 1 package updated.*rebooted/,
-  );
+  const [said] = await Promise.all([
+    sh('! robonet workflow run auto-update-nodes', 'c'),
+    lan.host('a').followDown(300_000),
+  ]);
+  expect(said).toMatch(/stopped at b: apt exited.*a: 1 package updated.*rebooted/);
   expect(await sh('dpkg-query -W sample', 'c')).toBe('sample\t1');
   expect(await eventually('robonet status >status || true; grep "unattended update" status')).toContain('apt exited');
-  expect(await read('note')).toBe('later');
+  await eventually('robonet app list --check');
   await expectNobodyQuarantined(lan);
 }, 900_000);

@@ -68,13 +68,6 @@ export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined):
   return (status.failures ?? status.restarts) >= LIMITS.crashLoopFailures ? 'looping' : 'failing';
 }
 
-/** A container without a restart policy fails only once, which counts as much as a crash loop. */
-export function earlyFailuresOf(status: Omit<ReplicaStatus, 'version'> | undefined): number | undefined {
-  const { earlyFailures, containers = [] } = status ?? {};
-  const hasEnded = containers.some(({ state }) => state === 'failed');
-  return earlyFailures !== undefined && hasEnded ? LIMITS.crashLoopFailures : earlyFailures;
-}
-
 /** Replaces lost replicas at once. Stops at most one healthy replica, and only while the updated ones are healthy. */
 export function plan(situation: Situation): Plan {
   const step = new Step(situation);

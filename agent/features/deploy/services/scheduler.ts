@@ -7,7 +7,7 @@ import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
-import { conditionOf, earlyFailuresOf, type ObservedReplica, plan, type Standing } from './plan.ts';
+import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
 import { rankNodes } from './rank-nodes.ts';
 import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
@@ -136,7 +136,7 @@ export class Scheduler {
       standing,
       condition: conditionOf(status),
       rejection: status?.isRejected === true ? (status.detail ?? '').slice(0, REASON_CHARACTERS_MAX) : undefined,
-      earlyFailures: earlyFailuresOf(status),
+      earlyFailures: status?.earlyFailures,
       hasData: this.#hasData(replica.node, running.name),
     };
   }

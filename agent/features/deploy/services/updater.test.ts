@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
 import { serviceSpec } from './contract.ts';
-import { earlyFailuresOf, plan } from './plan.ts';
+import { plan } from './plan.ts';
 import { Replica } from './replica.ts';
 import { Trial } from './trial.ts';
 import { Updater } from './updater.ts';
@@ -156,11 +156,4 @@ test('a rejected version is replaced on its node, even if that takes no new repl
   const replicas = [{ node: 'a', version: 'new', standing: 'up', condition: 'looping', rejection: 'it exited' }];
   const next = plan({ count: 1, version: 'new', proven: ['old'], failed: [], replicas, candidates: () => [] });
   expect(next).toMatchObject({ replicas: [{ node: 'a', version: 'old' }], failed: ['new'] });
-});
-
-test('a version without a restart policy gives way if it exits during its probation', () => {
-  const earlyFailures = earlyFailuresOf({ ...stateOf('failed'), earlyFailures: 1 });
-  const replicas = [{ node: 'a', version: 'new', standing: 'up', condition: 'failing', earlyFailures }];
-  const situation = { count: 1, version: 'new', proven: ['new', 'old'], isProvisional: true, failed: [], replicas };
-  expect(plan({ ...situation, candidates: () => ['a'] }).replicas).toEqual([{ node: 'a', version: 'old' }]);
 });
