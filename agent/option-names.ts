@@ -21,6 +21,7 @@ declare module '#core/node/command-line/invocation.ts' {
     detach: true;
     door: true;
     downgrade: true;
+    drill: true;
     dryRun: true;
     env: true;
     escrowed: true;
@@ -42,6 +43,7 @@ declare module '#core/node/command-line/invocation.ts' {
     microphoneOnly: true;
     mirror: true;
     missing: true;
+    new: true;
     now: true;
     null: true;
     off: true;
@@ -105,6 +107,8 @@ declare module '#core/node/command-line/invocation.ts' {
     address: true;
     admission: true;
     allow: true;
+    app: true;
+    as: true;
     button: true;
     canary: true;
     check: true;
@@ -112,6 +116,7 @@ declare module '#core/node/command-line/invocation.ts' {
     confirm: true;
     context: true;
     copy: true;
+    credentials: true;
     cron: true;
     dns: true;
     dnsEndpoint: true;
@@ -130,6 +135,7 @@ declare module '#core/node/command-line/invocation.ts' {
     identity: true;
     image: true;
     import: true;
+    include: true;
     key: true;
     keyFile: true;
     label: true;
@@ -191,6 +197,7 @@ declare module '#core/node/command-line/invocation.ts' {
     around: true;
     asOf: true;
     at: true;
+    bandwidth: true;
     batch: true;
     canary: true;
     concurrency: true;
@@ -198,6 +205,7 @@ declare module '#core/node/command-line/invocation.ts' {
     count: true;
     daily: true;
     days: true;
+    drillEvery: true;
     every: true;
     expires: true;
     for: true;

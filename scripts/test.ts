@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
 import { runChecks } from '#scripts/quality/checks.ts';
 import { type Tally, failuresOfReport, sumOf, tallyLine, tallyOfReport } from '#scripts/quality/tally.ts';
 import { condaProgram, LLAMA_CPP } from '#scripts/toolchain/conda.ts';
+import { s3Server } from '#test/lan/stage/backup-site.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const stageNames = ['check', 'unit', 'fuzz', 'build', 'bin', 'lan', 'debian-12'] as const;
@@ -52,6 +53,7 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
   bin: async (all) => await vitest('bin', all),
   lan: async (all) => {
     // The virtual LAN has no package mirror.
+    if (all) s3Server();
     if (all) condaProgram(LLAMA_CPP, 'llama-server');
     return await vitest(all ? 'lan*' : 'lan-journeys', all, LAB_SHELL);
   },

@@ -74,6 +74,7 @@ test('only the platform starts workloads', () => {
   const allowed = [
     'hardware/binding/otp-binding.ts',
     'lib/facts/background-report.ts',
+    'backups/storage/programs.ts',
     'images/push-command.ts',
     'onboarding/colonize/appliance.ts',
     'onboarding/seed/apply.ts',
@@ -131,4 +132,11 @@ test('an approver can read about every operation and every protected write', () 
     .map(([path]) => path.split('/')[3]);
   const silent = features.filter(({ name, requestText }) => requesting.includes(name) && requestText === undefined);
   expect(silent.map(({ name }) => name)).toEqual([]);
+});
+
+test('every feature says how a backup holds its state, or why it does not', async () => {
+  expect(features.filter(({ backup }) => backup === undefined).map(({ name }) => name)).toEqual([]);
+  const modules = await Promise.all(features.flatMap(({ backup }) => (typeof backup === 'function' ? [backup()] : [])));
+  const kinds = modules.flatMap((module) => module.kinds.map(({ kind }) => kind));
+  expect(kinds).toEqual([...new Set(kinds)]);
 });

@@ -11,7 +11,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   approve: 'approve',
   'approvals.request':
     'image setup, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
-  'backups.record': 'store backup',
+  'backups.record': 'store backup, store drill, store recovery-key',
   blink: 'blink',
   'config.change': 'config set, config unset, config rollback, node label, node rename, node restore',
   deny: 'deny',

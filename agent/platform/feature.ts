@@ -28,6 +28,7 @@ import type { InstrumentedIo } from './host/instrumented-io.ts';
 import type { Leader } from './store/leader.ts';
 import type { Members } from './peers/members.ts';
 import type { Operations } from './calls/operations.ts';
+import type { StateKindOn } from './contract/backup.ts';
 import type { Panel } from './contract/panel.ts';
 import type { Principal } from './contract/principal.ts';
 import type { WriteRule } from './contract/request-text.ts';
@@ -76,6 +77,11 @@ export interface Feature {
   readonly vocabulary?: () => Promise<{ readonly vocabulary: Vocabulary }>;
   /** Explains to an approver each write that the feature passes to `store.requestApproval`. */
   readonly requestText?: () => Promise<{ readonly rules: readonly WriteRule[] }>;
+  /**
+   * How a backup holds its state. A string says why it has none to hold, and `omits` names state in the replicated
+   * store that the owner must set up again. A test requires one of the three.
+   */
+  readonly backup?: string | { readonly omits: string } | (() => Promise<{ readonly kinds: readonly StateKind[] }>);
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
@@ -91,6 +97,7 @@ export interface Feature {
 }
 
 export type { Problem };
+export type StateKind<Value = unknown> = StateKindOn<Platform, Value>;
 
 /** One current metric value, named by Prometheus conventions. */
 export interface Sample {
@@ -106,6 +113,8 @@ export interface OverviewItem {
   readonly name: string;
   readonly value: number;
   readonly text: string;
+  /** Printed below the other figures, instead of `text`. */
+  readonly lines?: readonly string[];
 }
 
 /** What a service survives, for `robonet status`. */
@@ -202,6 +211,8 @@ export interface Platform extends AgentEnvironment {
   readonly authority: Authority;
   /** The same platform, whose `api`, `rpc` and `streams` act for this principal. Without it they act as the feature itself, which may call everything. */
   as(principal: Principal): Platform;
+  /** For calling what that feature declares, such as its `backup`. */
+  platformOf(feature: Feature): Platform;
   readonly config: FeatureConfig;
   /** Raises and clears problems, and reports background work that keeps failing. */
   readonly health: Health;

@@ -141,6 +141,7 @@ export class FeatureHost {
       ...this.#clients(() => this.authority.ofAgent(feature.name)),
       authority: this.authority,
       as: (principal) => ({ ...platform, ...this.#clients(() => principal) }),
+      platformOf: (other) => this.platformFor(other, signal),
       store,
       clock: { ...clock, agreedWall: async () => (await this.#use('status')).agreedWall() },
       loop: createLoops({

@@ -38,6 +38,7 @@ const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^put ui\/approved\/devices\/.*$/, 'pair a device'],
   [/^\S+ alerts\/.*$/, 'change the alert rules'],
   [/^put backups\/approved\/schedules\/.*$/, 'schedule a backup'],
+  [/^put backups\/approved\/recovery-key$/, 'set the recovery key of backups'],
   [/^delete backups\/approved\/schedules\/.*$/, 'end a scheduled backup'],
   [/^\S+ objects\/approved\/free\/.*$/, 'permanently delete stored versions'],
   [/^\S+ objects\/approved\/retention\/.*$/, 'change how long earlier versions are kept'],

@@ -42,6 +42,8 @@ export interface TransferReport {
   removed?: string[];
   /** The volumes that a backup holds, or that were restored. */
   volumes?: readonly string[];
+  /** The apps, secrets, settings and other state that were restored. */
+  state?: readonly string[];
   /** Local files that were not overwritten or deleted, and where they are now. */
   kept?: { readonly path: string; readonly keptAs: string }[];
 }

@@ -176,7 +176,7 @@ export const outputs = defineOutputs({
   status: statusOutput,
   'status.checked': statusOutput,
   'status.availability': availability,
-  'status.overview': z.array(z.strictObject({ name: text, value: z.number(), text })),
+  'status.overview': z.array(z.strictObject({ name: text, value: z.number(), text, lines: z.array(text).optional() })),
   events: z.array(fieldsOf(documents.event)),
   'heal-report': z.strictObject({ report: documents['heal-report'].shape.split }),
   doctor: fieldsOf(documents.doctor).omit({ healthy: true }),

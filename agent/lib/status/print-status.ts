@@ -21,10 +21,11 @@ export function printStatus(
   });
   if (output.json) return;
   const paint = output.palette;
-  const texts = overview.map(({ text }) => text).filter((text) => text !== '');
+  const texts = overview.filter(({ text, lines }) => text !== '' && lines === undefined).map(({ text }) => text);
   const figures = texts.length === 0 ? [] : [printable(texts.join('; '))];
   output.line(headline(status), ...problemLines(status, output), ...figures);
   for (const { service, text } of availability) output.line(printable(`  ${service} ${text}`));
+  for (const line of overview.flatMap(({ lines = [] }) => lines)) output.line(printable(`  ${line}`));
   if (status.nodes.length > 0) output.line('', ...nodeTable(status, output));
   if (output.verbose) {
     const { agent } = status;

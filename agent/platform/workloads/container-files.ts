@@ -32,7 +32,7 @@ export const removeService = (service: string): string =>
  * `up CONTAINER…` starts those containers in order. It writes what it waits for to `waiting`, and why it gave up to
  * `failure`. `down` removes all containers, except at a shutdown: they keep their own files through a reboot.
  */
-function startScript({ service: { name: service }, group, plan, folder }: ServiceContext): string {
+function startScript({ service: { name: service, isOffline }, group, plan, folder }: ServiceContext): string {
   const awaitSteps = (name: string): readonly string[] =>
     Object.entries(group.containers[name]?.spec.dependsOn ?? {}).flatMap(([other, condition]) => {
       if (condition === 'started') return [];
@@ -82,7 +82,7 @@ launch() {
 prepare() {
 error=$(install -d -m 700 ${CONTAINER_DATA} 2>&1) || fail "$error"
 podman --version >version
-${createNetwork(service)}
+${createNetwork(service, isOffline)}
 }
 [ -s gateway ] || prepare
 shift

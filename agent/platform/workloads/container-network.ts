@@ -29,7 +29,7 @@ export const isNetworkDamaged = (failure: string): boolean => /IPAM error|netava
  * Writes the files `network`, `bridge` and, last, `gateway`. A network from before a reboot is used again. A new one
  * gets a new name, because Podman keeps the addresses of killed containers reserved under the old name.
  */
-export function createNetwork(service: string): string {
+export function createNetwork(service: string, isOffline = false): string {
   const table = tableOf(service);
   // Podman's own isolation also blocks the published ports of the node's other services, so it is only the fallback.
   const isolation =
@@ -39,6 +39,12 @@ export function createNetwork(service: string): string {
   const loopback =
     'chain loopback { type filter hook prerouting priority -300; ' +
     'iifname $bridge ip daddr 127.0.0.0/8 drop; iifname $bridge ip saddr 127.0.0.0/8 drop; }';
+  // Containers find each other through Podman's DNS server on the node.
+  const offline =
+    'chain offline_forward { type filter hook forward priority -2; iifname $bridge oifname != $bridge reject; }; ' +
+    'chain offline_input { type filter hook input priority -2; ' +
+    'iifname $bridge ip daddr $1 udp dport { 53, 10053 } accept; iifname $bridge reject; }';
+  const disconnect = `error=$(nft "table ${table} { ${offline}; }" 2>&1) || fail "it cannot be disconnected: $error"\n`;
   const allow = FORWARDING.map((rule) => `{ iptables -w -C FORWARD ${rule} || iptables -w -A FORWARD ${rule}; }`);
   return `${MOVE_DNS_PORT}
 isolate=true; if command -v nft; then isolate=false; fi
@@ -56,7 +62,7 @@ if [ $isolate = false ]; then
   error=$({ ${allow.join(' && ')}; } 2>&1) || ! iptables -w -S FORWARD | grep -e '-P FORWARD DROP' ||
     fail "the firewall blocks its network: $error"
 fi
-echo "$network" >network; echo "$bridge" >bridge; echo "$1" >gateway`;
+${isOffline ? disconnect : ''}echo "$network" >network; echo "$bridge" >bridge; echo "$1" >gateway`;
 }
 
 /**

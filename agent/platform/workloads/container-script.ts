@@ -99,7 +99,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     `--log-opt=tag=${unitOf(service.name)}`,
     `--pidfile=${join(folder, `${name}.pid`)}`,
     `--label-file=${name}.label`,
-    ...endpointArguments(service.name, name, spec),
+    ...endpointArguments(service.name, name, service.isOffline === true ? { ...spec, ports: [] } : spec),
     '--',
     imageName,
     ...command,

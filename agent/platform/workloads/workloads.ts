@@ -40,6 +40,8 @@ export interface ServiceWorkload
   /** By container. An update keeps a container running if its fingerprint stays the same. */
   readonly fingerprints?: ReadonlyMap<string, string> | undefined;
   readonly peers?: readonly Peer[] | undefined;
+  /** Its containers reach only each other, and their ports are not published. */
+  readonly isOffline?: boolean | undefined;
   readonly volumes?: AttachedVolumes | undefined;
 }
 

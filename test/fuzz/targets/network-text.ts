@@ -26,6 +26,8 @@ import { parseHostTarget } from '#provisioner/ssh/host-name.ts';
 import { matchesHosts, parseKnownHosts } from '#provisioner/ssh/known-hosts.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
 import { promise, sameBytes } from '../promises.ts';
+import { parseAddress as parseTarget } from '#agent/features/maintenance/backups/storage/address.ts';
+import { parseCredentials } from '#agent/features/maintenance/backups/storage/credentials.ts';
 
 interface DnsPacket {
   readonly encode: (packet: object) => Uint8Array;
@@ -345,6 +347,27 @@ const envFile: FuzzTarget = {
   },
 };
 
+const backupTarget: FuzzTarget = {
+  name: 'backup-target',
+  promise: "an address keeps its meaning when it is stored, and a target's credentials are read or refused by line",
+  tokens: ['s3://', 'sftp://', '@', ':', '/', '[', ']', '=', '"', '\r\n'].map(utf8),
+  bytesMax: 512,
+  seeds: () => ['s3://bucket/home/', 'sftp://pi@nas:23/~/home', '[b2]\nkey = "x" # note\n'].map(utf8),
+  run: (input) => {
+    const text = textOf(input);
+    if (text === undefined) return false;
+    const target = parseTarget(text);
+    if (target !== undefined) promise(parseTarget(target.text)?.path === target.path, 'a stored address has changed');
+    try {
+      parseCredentials(text, 'file');
+      return true;
+    } catch (error) {
+      promise(isFault(error) && error.message.startsWith('line '), 'a refusal without a line');
+      return target !== undefined;
+    }
+  },
+};
+
 export const networkTextTargets: readonly FuzzTarget[] = [
   mdns,
   gossip,
@@ -353,4 +376,5 @@ export const networkTextTargets: readonly FuzzTarget[] = [
   config,
   knownHosts,
   envFile,
+  backupTarget,
 ];

@@ -28,4 +28,5 @@ export const config: Feature = {
       for (const stop of stops) stop();
     };
   },
+  backup: () => import('./backup.ts'),
 };

@@ -7,4 +7,5 @@ export const discovery: Feature = {
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   background: true,
+  backup: 'it stores nothing',
 };

@@ -7,4 +7,5 @@ export const hardware: Feature = {
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   background: true,
+  backup: 'its state belongs to the machines',
 };

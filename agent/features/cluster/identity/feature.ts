@@ -10,4 +10,5 @@ export const identity: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  backup: 'its state belongs to the machines',
 };

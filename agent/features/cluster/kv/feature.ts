@@ -15,4 +15,5 @@ export const kv: Feature = {
     check();
     return store.onChange('data/', check);
   },
+  backup: () => import('./backup.ts'),
 };

@@ -9,4 +9,5 @@ export const state: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  backup: 'its state belongs to the machines',
 };

@@ -11,4 +11,5 @@ export const status: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
   background: true,
+  backup: 'it stores nothing',
 };

@@ -9,4 +9,5 @@ export const apps: Feature = {
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  backup: 'an app is a service',
 };

@@ -9,4 +9,5 @@ export const catalog: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  backup: { omits: 'the catalogues of apps' },
 };

@@ -115,7 +115,11 @@ export const contract = {
       summary: 'Name an image whose layers and manifests are stored.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ image: imageReference, digest: digestSchema }),
+      input: z.strictObject({
+        image: imageReference,
+        digest: digestSchema,
+        isPulled: z.boolean().default(false).describe('it is from the registry of that name'),
+      }),
       output: imagePin,
     },
     'images.put-files': {

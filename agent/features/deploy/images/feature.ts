@@ -24,4 +24,5 @@ export const images: Feature = {
     check();
     return store.onChange('trusted/images/', check);
   },
+  backup: () => import('./backup.ts'),
 };

@@ -148,13 +148,13 @@ export class Library {
     yield { text: `${reference.name} is in the mesh`, pin };
   }
 
-  async tag(image: string, digest: string, pusher: string | undefined): Promise<ImagePin> {
+  async tag(image: string, digest: string, pusher: string | undefined, isPushed = true): Promise<ImagePin> {
     const objects = await this.objects();
     const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
     const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
     if (missing !== undefined)
       throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
-    return this.#name(parseReference(image), digest, variants, true, pusher);
+    return this.#name(parseReference(image), digest, variants, isPushed, pusher);
   }
 
   async putBlob(digest: string, content: AsyncIterable<Uint8Array>, bytesMax = Infinity): Promise<void> {

@@ -40,11 +40,12 @@ export function start(platform: Platform): Service<'images'> {
         return digests.filter((digest) => !objects.has(objectOf(digest)));
       },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
-      'images.tag': async ({ image, digest }, { principal }) => {
+      'images.tag': async ({ image, digest, isPulled }, { principal }) => {
         const pin = await library.tag(
           image,
           digest,
           authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal),
+          !isPulled,
         );
         authority.record(principal, {
           code: 'IMAGE_CHANGED',

@@ -22,4 +22,5 @@ export const ingress: Feature = {
       for (const unsubscribe of subscriptions) unsubscribe();
     };
   },
+  backup: () => import('./backup.ts'),
 };

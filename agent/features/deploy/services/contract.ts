@@ -176,6 +176,9 @@ const fileComparison = z.object({
   removed: z.array(z.string()),
 });
 export type FileComparison = z.infer<typeof fileComparison>;
+const drillRequest = named.extend({ bytes: z.int().min(0).describe('of the archives') });
+const drillResult = z.object({ ok: z.boolean(), text: z.string() });
+const hostPathOf = { name: serviceName, path: z.string().max(500) };
 
 export const contract = {
   operations: {
@@ -346,6 +349,30 @@ export const contract = {
       input: z.strictObject({ node: nodeReference, paths: hostPaths }),
       output: hostPaths,
     },
+    'services.definitions': {
+      summary: 'The definitions of all services, as this node knows them.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(z.object({ name: serviceName, spec: serviceSpec })),
+    },
+    'services.drill': {
+      summary: 'Start, check and remove an isolated copy of an app. The body holds its definition and its volumes.',
+      role: 'admin',
+      risk: 'write',
+      upload: true,
+      input: drillRequest,
+      output: drillResult,
+    },
+    'services.fill-host-path': {
+      summary:
+        "Unpack the tar archive in the body into an approved host path, unless that holds files. Needs an admin's key.",
+      role: 'admin',
+      risk: 'write',
+      upload: true,
+      input: z.strictObject({ ...hostPathOf, node: nodeReference }),
+      output: z.object({ isFilled: z.boolean() }),
+    },
     'services.images': imagesInUseMethod,
     'services.dependants': dependantsMethod,
     'services.revert-node': revertNodeMethod,
@@ -443,6 +470,20 @@ export const contract = {
       input: z.object({ ...inContainer, command: execCommand, ...execOptions }),
       upload: 'bytes',
       output: execOutput,
+    },
+    'services.drill-here': {
+      summary: 'Start, check and remove an isolated copy of an app on this node.',
+      access: 'work',
+      input: z.object(drillRequest.shape),
+      upload: 'bytes',
+      output: drillResult,
+    },
+    'services.fill-here': {
+      summary: 'Fill an empty host path on this node. Yields whether it was empty.',
+      access: 'work',
+      input: z.object(hostPathOf),
+      upload: 'bytes',
+      output: z.boolean(),
     },
     'services.tail': {
       summary: "The last lines of a service's log on this node, after a cursor.",

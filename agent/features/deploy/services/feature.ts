@@ -20,4 +20,5 @@ export const services: Feature = {
     check();
     return store.onChange('trusted/definitions/', check);
   },
+  backup: () => import('./backup.ts'),
 };

@@ -1,7 +1,7 @@
 /** Publishes which service folders on this node hold data, so that the mesh knows it after the node has died. */
 import { isDeepStrictEqual } from 'node:util';
 import { MINUTE } from '#core/time/time.ts';
-import type { DataFolder, NodeReport } from './contract.ts';
+import { dataFolder, type DataFolder, type NodeReport } from './contract.ts';
 import { leftBehind } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import type { Parts } from './parts.ts';
@@ -26,7 +26,10 @@ export class LocalFolders {
     if (this.#scan === undefined || at - this.#scan.at >= ageMsMax)
       this.#scan = {
         at,
-        folders: this.#supervisor.folders().then((found) => found.map(({ name, path }) => ({ name, path }))),
+        // The copy in a drill has no valid name, and its folder is temporary.
+        folders: this.#supervisor
+          .folders()
+          .then((found) => found.flatMap((each) => dataFolder.safeParse(each).data ?? [])),
       };
     return this.#scan.folders;
   }

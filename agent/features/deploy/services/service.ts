@@ -36,6 +36,8 @@ import { MemoryKills } from './memory-kills.ts';
 import { Preparation } from './preparation.ts';
 import { listVersions } from './version-history.ts';
 import { delegateUpdates } from './deployment/delegate-updates.ts';
+import { Drills } from './backup-drill.ts';
+import { fillHostPath } from './backup-host-paths.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -83,6 +85,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   );
   platform.loop('loading images for failover', { every: LIMITS.preloadMs }, () => preloadImages(parts));
   const preparation = new Preparation(parts, secrets);
+  const drills = new Drills(parts);
+  health.loop('removing the copy of an interrupted drill').runUntilDone(() => drills.removeLeftovers());
   const kills = new MemoryKills();
   platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () => kills.check());
   void health.loop("resuming this node's services").run(() => local.resume());
@@ -112,6 +116,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   };
   return {
     api: {
+      'services.definitions': () => records.all().map(({ key, value }) => ({ name: key, spec: value.spec })),
+      'services.drill': (request, context) => drills.run(request, context),
+      'services.fill-host-path': async ({ node, ...input }, { principal, body: upload, signal }) => {
+        const results = platform.as(principal).streams.open(node, 'services.fill-here', input, { signal, upload });
+        return { isFilled: (await Array.fromAsync(results)).includes(true) };
+      },
       'services.images': () => imagesInUse(parts),
       'services.missing-paths': ({ node, paths }, { principal, signal }) =>
         platform.as(principal).rpc.call(node, 'services.missing-here', { paths }, { signal }),
@@ -175,6 +185,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
       'services.exec-here': (command, { principal, upload, signal }) =>
         execInContainer(parts, command, principal, upload, signal),
+      async *'services.drill-here'(request, { upload, signal }) {
+        yield await drills.runHere(request, upload, signal);
+      },
+      async *'services.fill-here'(input, { principal, upload }) {
+        yield await fillHostPath(platform, input, principal, upload);
+      },
       async *'services.tail'({ name, lines, after, container }) {
         yield* await local.logs(name, lines, after, container);
       },

@@ -60,7 +60,7 @@ export function supervisorOf(parts: Parts): Supervisor {
   };
 }
 
-function workloadOf({ name, version, spec, author: principal }: Assignment, secrets: Secrets): ServiceWorkload {
+export function workloadOf({ name, version, spec, author: principal }: Assignment, secrets: Secrets): ServiceWorkload {
   const { command, env: environment, grant, memoryBytes = null, stopTimeoutMs = LIMITS.stopGraceMs } = spec;
   return {
     name,

@@ -9,4 +9,5 @@ export const language: Feature = {
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   documents: () => import('./documents.ts'),
+  backup: 'it stores nothing',
 };

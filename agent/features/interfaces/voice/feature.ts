@@ -16,4 +16,5 @@ export const voice: Feature = {
     return platform.config.onChange(() => announceSkills(platform));
   },
   service: () => import('./service.ts'),
+  backup: () => import('./backup.ts'),
 };

@@ -42,4 +42,5 @@ export const apply: Feature = {
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   documents: () => import('./documents.ts'),
+  backup: 'it stores nothing',
 };

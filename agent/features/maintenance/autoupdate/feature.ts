@@ -17,4 +17,5 @@ export const autoupdate: Feature = {
     check();
     return store.onChange('approved/', check);
   },
+  backup: { omits: 'the approvals of unattended updates' },
 };

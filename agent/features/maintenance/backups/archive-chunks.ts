@@ -7,7 +7,7 @@ const BOUNDARY_BITS = 11;
 const SAMPLED_OFFSETS = [0, 148, 256, 508];
 
 /** Each chunk is valid until the next is requested. Files in an archive start at block boundaries, so no rolling hash is needed. */
-export async function* chunksOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* chunksOf(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const buffer = Buffer.allocUnsafe(CHUNK_BYTES_MAX);
   let length = 0;
   let end = CHUNK_BYTES_MIN;

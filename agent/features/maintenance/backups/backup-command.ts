@@ -1,12 +1,9 @@
-/** `store backup` to a folder on this computer. */
+/** `store backup` from this computer. */
 import { mkdir } from 'node:fs/promises';
-import { hostname } from 'node:os';
-import { resolve } from 'node:path';
-import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
 import { StoreKey } from '#agent/lib/objects/store-key.ts';
-import { finish, patient } from '#agent/lib/objects/transfer.ts';
+import { patient } from '#agent/lib/objects/transfer.ts';
 import { counted } from '#agent/lib/objects/wording.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -16,24 +13,28 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { BackupFolder } from './backup-folder.ts';
-import type { Failure, Outcome, Place } from './contract.ts';
+import type { Destination, Outcome, Place } from './contract.ts';
 import { diskFault, locate, lockFolder, readFstab, whyUnmounted } from './disk.ts';
-import { errors } from './errors.ts';
-import { totalBytes } from './generations.ts';
-import { refuseRemoteAddress } from './remote-address.ts';
-import { findingOf, shellWord } from './report.ts';
-import { BackupRun, type RunResult } from './run-backup.ts';
+import { errors } from './storage/errors.ts';
+import { addressOf } from './storage/address.ts';
+import { ALWAYS_OMITTED } from './coverage.ts';
+import { partsOf } from './parts-option.ts';
+import { handOverKey, recoveryFileOfMesh } from './recovery-key.ts';
+import { omissionsOf, StateBackup, stateOfMesh } from './state-backup.ts';
+import { openTarget, placeOf, type Target } from './target.ts';
+import { withLock } from './target-lock.ts';
+import { countKinds, reportRun, type WholeRun } from './run-report.ts';
+import { BackupRun, type RunOptions } from './run-backup.ts';
 import { referenceOf, VolumeBackup, volumesOfMesh } from './volume-backup.ts';
+import { SavedState } from './saved-state.ts';
 
 export async function backup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
   if (typed === '')
     throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
-  refuseRemoteAddress(typed);
   const place = await placeOf(client, typed);
   const record = async (outcome: Outcome): Promise<boolean> =>
     client.call('backups.record', { ...place, outcome }).then(
@@ -44,8 +45,19 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
         return false;
       },
     );
+  const run = async (signal: AbortSignal): Promise<number | undefined> => {
+    const running = { ...context, signal };
+    // A scheduled run takes nothing from root's own files.
+    const keys = invocation.flag('scheduled')
+      ? { storeKey: await client.call('objects.key', {}, patient(running)), secretsKeys: [], targets: {} }
+      : await recoveryFileOfMesh(client, running);
+    const { storage, toKeep } = await openTarget(typed, keys, invocation, running);
+    const folder = new BackupFolder(storage, new StoreKey(Buffer.from(keys.storeKey, 'hex')));
+    return backUpTo({ place, folder, toKeep, record }, invocation, running).finally(() => storage.close());
+  };
+  const needsLease = addressOf(typed) !== undefined && !invocation.flag('dryRun');
   try {
-    return await backUpTo(place, invocation, context, record);
+    return await (needsLease ? withLock(client, place.path, context.signal, run) : run(context.signal));
   } catch (cause) {
     const error = diskFault(cause, typed);
     if (
@@ -61,30 +73,51 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
   }
 }
 
-/** A folder of this computer, which is either the agent's node or an operator's. */
-export async function placeOf(client: AgentClient, typed: string): Promise<Place> {
-  return { path: resolve(typed), ...((await client.remote()) === undefined ? {} : { computer: hostname() }) };
+interface Job extends Pick<Target, 'toKeep'> {
+  readonly place: Place;
+  readonly folder: BackupFolder;
+  /** Returns whether `status` has the outcome. */
+  readonly record: (outcome: Outcome) => Promise<boolean>;
 }
 
-async function backUpTo(
-  place: Place,
-  invocation: Invocation,
-  context: VerbContext,
-  record: (outcome: Outcome) => Promise<boolean>,
-): Promise<number | undefined> {
-  const { output } = context;
+async function backUpTo(job: Job, invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { place, folder } = job;
   const client = clientFor(invocation);
-  const path = invocation.argument(0) ?? '';
-  const folder = new BackupFolder(
-    path,
-    new StoreKey(Buffer.from(await client.call('objects.key', {}, patient(context)), 'hex')),
-  );
-  const found = await folder.identify();
-  const disk = await locate(place.path);
   const known = await client
     .call('backups.find', place)
     .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
-  if (!invocation.flag('systemDisk')) {
+  const mountPoint = await checkTarget(job, known, invocation);
+  const options = {
+    keep: invocation.number('keep'),
+    verifiesAll: invocation.flag('verify'),
+    allowsShrink: invocation.flag('allowShrink'),
+  };
+  if (invocation.flag('dryRun')) return preview(folder, options, invocation, context);
+
+  if (!folder.storage.isRemote) await mkdir(folder.path, { recursive: true });
+  const unlock = folder.storage.isRemote ? undefined : await lockFolder(folder.path);
+  try {
+    if (!invocation.flag('scheduled')) await handOverKey(client, context, job.toKeep);
+    // So that a first run that is killed is listed. If this fails, the record of the result says so.
+    if (known === null) await client.call('backups.record', place).catch(() => null);
+    if (known?.lastGood != null && (await folder.numbers()).length + (await folder.vanished()).length === 0)
+      await folder.noteRestart();
+    const result = await copyAll(folder, options, invocation, context);
+    const code = await reportRun({ ...job, ...result, known, mountPoint }, invocation, context);
+    // A failed drill is reported by itself, and must not make the schedule repeat the run.
+    if (invocation.flag('drill') && code === EXIT.ok)
+      await (await import('./drill-command.ts')).drillBackup(folder, place.path, invocation, context);
+    return code;
+  } finally {
+    unlock?.();
+  }
+}
+
+/** Throws unless this store may write there. Returns the mount point of the disk. */
+async function checkTarget({ place, folder }: Job, known: Destination | null, invocation: Invocation): Promise<string> {
+  const found = await folder.identify();
+  const disk = folder.storage.isRemote ? undefined : await locate(place.path);
+  if (disk !== undefined && !invocation.flag('systemDisk')) {
     const expected = {
       mountPoint: known?.lastGood?.mountPoint,
       fstab: await readFstab(),
@@ -94,141 +127,51 @@ async function backUpTo(
     const why = whyUnmounted(disk, expected);
     if (why !== undefined) throw new Fault(errors['RN-BACKUP-001'], why);
   }
-  if (found === 'other-key' || found === 'other-files')
-    throw new Fault(
-      objectErrors['RN-OBJECT-008'],
-      `${path} ${found === 'other-files' ? 'is not empty' : 'holds the backup of another store'}`,
-      {
-        next: 'Choose a new folder.',
-      },
-    );
-  const options = {
-    keep: invocation.number('keep'),
-    verifiesAll: invocation.flag('verify'),
-    allowsShrink: invocation.flag('allowShrink'),
-  };
-  const run = new BackupRun(client, context, folder, options);
-  if (invocation.flag('dryRun')) {
-    const { toCopy, objects, carried, expired } = await run.preview();
-    sayWould(
-      context,
-      `copy ${toCopy} of ${counted(objects, 'object')} to ${path}`,
-      ...(await volumesOfMesh(client, context)).volumes.map(
-        (volume) => `copy the changes of volume ${referenceOf(volume)}`,
-      ),
-      ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
-      ...expired.map((number) => `delete generation ${number}`),
-    );
-    return carried === 0 ? EXIT.ok : EXIT.partlyFailed;
+  if (found === 'other-key' || found === 'other-files') {
+    const why = found === 'other-files' ? 'is not empty' : 'holds the backup of another store';
+    throw new Fault(objectErrors['RN-OBJECT-008'], `${folder.path} ${why}`, { next: 'Choose a new folder.' });
   }
-
-  await mkdir(path, { recursive: true });
-  const unlock = await lockFolder(path);
-  collectBuffersEarly();
-  const startedAt = systemClock.wall();
-  // So that a first run that is killed is listed. If this fails, the record of the result says so.
-  const begun = known === null ? client.call('backups.record', place).catch(() => null) : Promise.resolve(null);
-  const [result, volumes] = await begun
-    .then(async () => {
-      if (known?.lastGood != null && (await folder.numbers()).length + (await folder.vanished()).length === 0)
-        await folder.noteRestart();
-      return run.run();
-    })
-    .then(async (objects) => {
-      const { keep, time: dated } = objects.generation;
-      // Both kinds of generation get the corrected time if this computer's clock is behind.
-      const time = Math.max(startedAt, objects.report.done.length > 0 ? (dated ?? 0) : 0);
-      return [objects, await new VolumeBackup(client, context, folder).run({ ...options, keep, time })] as const;
-    })
-    .finally(unlock);
-  const { report, generation, ...rest } = result;
-  const failure =
-    failureOf(result, shellWord(place.path)) ?? volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0];
-  const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0);
-  const good = {
-    mountPoint: disk.mountPoint,
-    generation: generation.number,
-    objects: generation.entries.length,
-    bytes,
-    keep: generation.keep,
-  };
-  const vanished = await folder.vanished();
-  const vanishedOfVolumes = await folder.volumes().vanished();
-  const lost = {
-    lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0),
-    lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0),
-    repaired: rest.repaired.length,
-    vanished: vanished.length + vanishedOfVolumes.length,
-    wasEmptied: await folder.wasRestarted(),
-  };
-  if ((await record(failure === undefined ? { good: { ...good, ...lost } } : { failure })) && failure === undefined) {
-    await folder.forgetLosses(vanished);
-    await folder.volumes().forgetLosses(vanishedOfVolumes);
-  }
-  const verifiedBytes = rest.verifiedBytes + (volumes?.verifiedBytes ?? 0);
-  report.failed.push(...(volumes?.failed.map(({ name, cause }) => ({ name, error: cause })) ?? []));
-  const document = {
-    ...report,
-    ...(volumes && { volumes: volumes.names }),
-    backup: {
-      generation: generation.number,
-      ...rest,
-      verifiedBytes,
-      vanished: lost.vanished,
-      wasEmptied: lost.wasEmptied,
-    },
-  };
-  finish(context, document, 'backed up', ` to ${path}`);
-  output.line(
-    `generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(verifiedBytes)} read back`,
-  );
-  if (volumes !== undefined)
-    output.line(
-      `${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied; their generation is ${volumes.generation ?? 'not written'}`,
-    );
-  // This run clears it, and it may not have been seen.
-  const earlier = known?.schedule == null ? undefined : findingOf(known);
-  const findings = [
-    ...(earlier === undefined ? [] : [`an earlier run ${earlier}`]),
-    ...(lost.wasEmptied
-      ? [`${path} held a backup at the last good run and was found empty, so it has no earlier generations`]
-      : []),
-    ...vanished.map((number) => `generation ${number} has vanished from the disk`),
-    ...vanishedOfVolumes.map((number) => `generation ${number} of the volumes has vanished from the disk`),
-    ...rest.repaired.map((name) => `repaired: ${name}`),
-    ...rest.lost.map((name) => `damaged beyond repair: an older version of ${name}`),
-    ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0
-      ? ['damaged beyond repair: an earlier generation of volumes']
-      : []),
-    ...(failure === undefined ? [] : [`${failure.cause}. ${failure.next}`]),
-  ];
-  if (!output.json) for (const text of findings) output.complain(printable(text));
-  if (found === 'empty')
-    output.note(
-      'the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh',
-    );
-  // A schedule would repeat a run that is complete.
-  const hasLost =
-    (lost.vanished > 0 && !invocation.flag('scheduled')) ||
-    (options.verifiesAll && lost.lostVersions + lost.lostGenerations > 0);
-  return failure !== undefined || hasLost ? EXIT.partlyFailed : EXIT.ok;
+  return disk?.mountPoint ?? '/';
 }
 
-function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {
-  const [first] = report.failed;
-  if (carried.length > 0)
-    return {
-      cause: `the store has no record of ${counted(carried.length, 'object')} in the backup, such as ${carried[0]}`,
-      next: `Bring them back with \`robonet store restore --from ${path} --missing\`, or let them go with \`robonet store backup ${path} --allow-shrink\`.`,
-    };
-  if (first !== undefined)
-    return {
-      cause: `${counted(report.failed.length, 'object')} could not be copied, such as ${first.name}: ${first.error}`,
-      next: 'Check the store with `robonet store status`, and run the backup again.',
-    };
-  if (damagedGenerations.length === 0) return undefined;
-  return {
-    cause: `generation ${damagedGenerations.join(', ')} was damaged and is set aside`,
-    next: 'Check the disk, and run the backup again with --verify.',
-  };
+async function preview(
+  folder: BackupFolder,
+  options: RunOptions,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number> {
+  const client = clientFor(invocation);
+  const { toCopy, objects, carried, expired } = await new BackupRun(client, context, folder, options).preview();
+  const { volumes } = await volumesOfMesh(client, context);
+  const earlier = await SavedState.open(folder, undefined, []).catch(() => undefined);
+  const state = await stateOfMesh(client, partsOf(invocation) ?? earlier?.manifest.parts ?? [], context);
+  sayWould(
+    context,
+    `copy ${toCopy} of ${counted(objects, 'object')} to ${folder.path}`,
+    ...volumes.map((volume) => `copy the changes of volume ${referenceOf(volume)}`),
+    ...(state === undefined ? [] : [`copy ${countKinds(state.items)}`]),
+    ...[...(state === undefined ? [] : omissionsOf(state)), ALWAYS_OMITTED].map((text) => `leave out ${text}`),
+    ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
+    ...expired.map((number) => `delete generation ${number}`),
+  );
+  return carried === 0 ? EXIT.ok : EXIT.partlyFailed;
+}
+
+async function copyAll(
+  folder: BackupFolder,
+  options: RunOptions,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<Pick<WholeRun, 'result' | 'volumes' | 'state'>> {
+  const client = clientFor(invocation);
+  collectBuffersEarly();
+  const startedAt = systemClock.wall();
+  const result = await new BackupRun(client, context, folder, options).run();
+  const { keep, time: dated } = result.generation;
+  // All kinds of generation get the corrected time if this computer's clock is behind.
+  const time = Math.max(startedAt, result.report.done.length > 0 ? (dated ?? 0) : 0);
+  const series = { ...options, keep, time };
+  const volumes = await new VolumeBackup(client, context, folder).run(series);
+  const stateBackup = await StateBackup.open(client, context, folder, series);
+  return { result, volumes, state: await stateBackup.run(partsOf(invocation), volumes?.generation) };
 }

@@ -1,20 +1,28 @@
 /** The files of a backup (docs/internals/backups.md). All but the marker and the cursor are sealed with the store's key. */
 import { createHmac, randomBytes } from 'node:crypto';
-import { lstat, mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
 import type { StoreKey } from '#agent/lib/objects/store-key.ts';
-import { syncFolder } from '#agent/lib/objects/sync-folder.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type Entry, entryList, type Generation, generationRecord } from './generations.ts';
+import {
+  dueForVerification,
+  type Entry,
+  entryList,
+  type Generation,
+  generationRecord,
+  totalBytes,
+} from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import type { Content, Storage } from './storage/storage.ts';
 
 const FORMAT = 2;
 const BLOCK_BYTES = 1024 * 1024;
 const NONCE_BYTES = 12;
 const OVERHEAD_BYTES = NONCE_BYTES + 16;
+/** Each file that is read back from a remote target is a request. */
+const REMOTE_READS_MAX = 16;
 const COPIES = ['a', 'b'];
 /** The one index of format 1 counts as this generation. */
 const FORMAT_1_GENERATION = 1;
@@ -31,17 +39,30 @@ const unusable = (text: string, next?: string): Fault =>
   new Fault(objectErrors['RN-OBJECT-008'], text, next === undefined ? {} : { next });
 
 export class BackupFolder {
+  readonly storage: Storage;
+  /** For messages. */
   readonly path: string;
   readonly #key: StoreKey;
+  /** Empty for the top folder. */
+  readonly #subfolder: string;
+  /** Generations whose second copy may be damaged. It is rewritten first, so that one is intact at all times. */
+  readonly #onlyFirstCopy = new Set<number>();
 
-  constructor(path: string, key: StoreKey) {
-    this.path = path;
+  constructor(storage: Storage, key: StoreKey, subfolder = '') {
+    this.storage = storage;
+    this.path = subfolder === '' ? storage.name : `${storage.name}/${subfolder}`;
     this.#key = key;
+    this.#subfolder = subfolder;
   }
 
   /** The backup of volumes within this one. */
   volumes(): BackupFolder {
-    return new BackupFolder(join(this.path, 'volumes'), this.#key);
+    return new BackupFolder(this.storage, this.#key, 'volumes');
+  }
+
+  /** The backup of the features' state within this one. */
+  mesh(): BackupFolder {
+    return new BackupFolder(this.storage, this.#key, 'mesh');
   }
 
   /** A version that equal content shares. It is keyed, so the names of files reveal nothing. */
@@ -56,36 +77,31 @@ export class BackupFolder {
 
   /** Without an intact marker, a backup is recognised by a generation that the key opens. */
   async identify(): Promise<'empty' | 'ours' | 'other-key' | 'other-files'> {
-    const found = marker.safeParse(parseJson(await ifExists(readFile(join(this.path, 'backup.json'), 'utf8')))).data;
+    const numbers = await this.numbers();
+    const found = marker.safeParse(parseJson((await this.#get('backup.json'))?.toString())).data;
     if (found !== undefined && found.format > FORMAT)
       throw unusable(`${this.path} was written by a newer version`, 'Upgrade with `robonet update`.');
     if (found?.key === this.#key.id) return 'ours';
-    const numbers = await this.numbers();
     for (const number of numbers) if ((await this.readGeneration(number)).generation !== undefined) return 'ours';
     if (found !== undefined || numbers.length > 0) return 'other-key';
-    return (await this.#names('')).every((name) => LITTER.test(name)) ? 'empty' : 'other-files';
+    const isCutMarker = (await this.#get('backup.json'))?.length === 0;
+    const isLitter = (name: string): boolean => LITTER.test(name) || (isCutMarker && name === 'backup.json');
+    return (await this.#names('')).every(isLitter) ? 'empty' : 'other-files';
   }
 
   /** Creates or upgrades the folder, and clears what an interrupted run has left. */
   async prepare(): Promise<void> {
     const text = `${JSON.stringify({ format: FORMAT, key: this.#key.id })}\n`;
-    if ((await ifExists(readFile(join(this.path, 'backup.json'), 'utf8'))) !== text)
-      await replace(join(this.path, 'backup.json'), [Buffer.from(text)]);
-    for (const folder of ['data', 'generations', EXPECTED]) {
-      await mkdir(join(this.path, folder), { recursive: true });
-      if (!(await lstat(join(this.path, folder))).isDirectory())
-        throw unusable(`${join(this.path, folder)} is a link, not a folder`);
-      for (const name of await this.#names(folder))
-        if (/^(?:[0-9a-f]{32}|\d+\.[ab])\.part$/.test(name)) await rm(join(this.path, folder, name));
-    }
+    if (this.#subfolder !== '') await this.storage.prepare(this.#subfolder);
+    if ((await this.#get('backup.json'))?.toString() !== text) await this.#put('backup.json', Buffer.from(text));
+    for (const folder of ['data', 'generations', EXPECTED]) await this.storage.prepare(this.#at(folder));
     const expected = await this.#names(EXPECTED);
     for (const number of await this.numbers()) if (!expected.includes(String(number))) await this.#expect(number);
-    await syncFolder(this.path);
   }
 
   /** The generations whose files are gone although no run has deleted them. Oldest first. */
   async vanished(): Promise<number[]> {
-    const expected = await this.#names(EXPECTED);
+    const expected = await this.#expected();
     const found = new Set(await this.numbers());
     return expected
       .flatMap((name) => (/^\d+$/.test(name) && !found.has(Number(name)) ? [Number(name)] : []))
@@ -98,7 +114,7 @@ export class BackupFolder {
   }
 
   async wasRestarted(): Promise<boolean> {
-    return (await this.#names(EXPECTED)).includes(RESTARTED);
+    return (await this.#expected()).includes(RESTARTED);
   }
 
   /** Call when a run has reported them. */
@@ -108,10 +124,15 @@ export class BackupFolder {
 
   /** Oldest first. */
   async numbers(): Promise<number[]> {
-    const numbers = (await this.#names('generations')).flatMap((name) =>
-      /^\d+\.[ab]$/.test(name) ? [Number.parseInt(name, 10)] : [],
-    );
-    if ((await this.#names('')).includes('index')) numbers.push(FORMAT_1_GENERATION);
+    const names = await this.#names('generations');
+    let numbers = names.flatMap((name) => (/^\d+\.[ab]$/.test(name) ? [Number.parseInt(name, 10)] : []));
+    if (this.storage.isRemote) {
+      const expected = await this.#names(EXPECTED);
+      // A first copy alone may be an upload that was cut off. Without deletes, the names of damaged copies stay.
+      const wasWritten = (number: number): boolean => names.includes(`${number}.b`) || expected.includes(`${number}`);
+      const isSetAside = (number: number): boolean => names.some((name) => name.startsWith(`${number}.damaged-`));
+      numbers = numbers.filter((number) => wasWritten(number) && !isSetAside(number));
+    } else if ((await this.#names('')).includes('index')) numbers.push(FORMAT_1_GENERATION);
     return [...new Set(numbers)].sort((a, b) => a - b);
   }
 
@@ -129,17 +150,18 @@ export class BackupFolder {
 
   /** No generation if no copy is intact. `needsRepair` if one is not. */
   async readGeneration(number: number): Promise<{ readonly generation?: Generation; readonly needsRepair: boolean }> {
-    const copies = await Promise.allSettled(this.#copiesOf(number).map((path) => ifExists(readFile(path))));
+    const copies = await this.#readCopies(number);
     const sealed = copies.map((copy) => (copy.status === 'fulfilled' ? copy.value : undefined));
     const needsRepair = !sealed.every((copy) => copy !== undefined && sealed[0]?.equals(copy) === true);
     for (const copy of sealed) {
       const plain = copy && this.#key.open(`backup generation ${number}`, copy);
-      if (plain !== undefined)
-        return { generation: generationRecord.parse(JSON.parse(gunzipSync(plain).toString())), needsRepair };
+      if (plain === undefined) continue;
+      if (needsRepair && copy === sealed[0]) this.#onlyFirstCopy.add(number);
+      return { generation: generationRecord.parse(JSON.parse(gunzipSync(plain).toString())), needsRepair };
     }
     // A read error may pass, so it is not damage.
     for (const copy of copies) if (copy.status === 'rejected') throw copy.reason;
-    const index = number === FORMAT_1_GENERATION ? await ifExists(readFile(join(this.path, 'index'))) : undefined;
+    const index = number === FORMAT_1_GENERATION ? await this.#get('index') : undefined;
     const plain = index && this.#key.open('backup index', index);
     if (plain === undefined) return { needsRepair };
     const entries = entryList.parse(JSON.parse(Buffer.from(plain).toString()));
@@ -154,118 +176,153 @@ export class BackupFolder {
       `backup generation ${generation.number}`,
       gzipSync(JSON.stringify(generationRecord.parse(generation))),
     );
-    for (const path of this.#copiesOf(generation.number)) await replace(path, [sealed]);
+    const copies = this.#copiesOf(generation.number);
+    if (this.#onlyFirstCopy.delete(generation.number)) copies.reverse();
+    for (const path of copies) await this.#put(path, sealed);
     await this.#expect(generation.number);
-    if (generation.number === FORMAT_1_GENERATION) await rm(join(this.path, 'index'), { force: true });
+    if (generation.number === FORMAT_1_GENERATION) await this.#delete('index');
   }
 
   async removeGeneration(number: number): Promise<void> {
     await this.#stopExpecting(number);
-    for (const path of this.#filesOf(number)) await rm(path, { force: true });
+    for (const path of this.#filesOf(number)) await this.#delete(path);
   }
 
   async setGenerationAside(number: number): Promise<void> {
     await this.#stopExpecting(number);
-    const prefix = join(this.path, 'generations', String(number));
+    const prefix = this.#at(`generations/${number}`);
     for (const [index, path] of this.#filesOf(number).entries())
-      await ifExists(rename(path, `${prefix}.damaged-${index + 1}`));
+      await this.storage.rename(this.#at(path), `${prefix}.damaged-${index + 1}`);
   }
 
   /** The versions whose file has the right length. */
   async present(entries: Iterable<Entry>): Promise<Set<string>> {
     const versions = new Set<string>();
     for (const { version, size } of entries)
-      if (
-        (await ifExists(lstat(this.#pathOf(version))))?.size ===
-        size + OVERHEAD_BYTES * Math.ceil(size / BLOCK_BYTES)
-      )
-        versions.add(version);
+      if ((await this.storage.size(this.#pathOf(version))) === sealedSize(size)) versions.add(version);
     return versions;
   }
 
-  async write({ version }: Entry, content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
-    const seal = (position: number, plain: Uint8Array): Uint8Array =>
-      this.#seal(`backup ${version} ${position}`, plain);
-    async function* blocks(): AsyncGenerator<Uint8Array> {
-      const block = Buffer.allocUnsafe(BLOCK_BYTES);
-      let length = 0;
-      for await (const piece of content)
-        for (let at = 0; at < piece.length;) {
-          const part = piece.subarray(at, at + BLOCK_BYTES - (length % BLOCK_BYTES));
-          block.set(part, length % BLOCK_BYTES);
-          at = at + part.length;
-          length = length + part.length;
-          if (length % BLOCK_BYTES === 0) yield seal(length - BLOCK_BYTES, block);
-        }
-      if (length % BLOCK_BYTES > 0)
-        yield seal(length - (length % BLOCK_BYTES), block.subarray(0, length % BLOCK_BYTES));
-    }
-    await replace(this.#pathOf(version), blocks());
-    await rm(`${this.#pathOf(version)}.damaged`, { force: true });
+  async write({ version, size }: Entry, content: Content): Promise<void> {
+    const blocks = this.#sealBlocks(version, content);
+    const sealed = Array.isArray(content) ? await Array.fromAsync(blocks) : blocks;
+    await this.storage.put(this.#pathOf(version), sealedSize(size), sealed);
+    await this.storage.delete(`${this.#pathOf(version)}.damaged`);
   }
 
   /** Yields only verified bytes. */
   async *read({ version, size }: Entry): AsyncGenerator<Uint8Array> {
-    const file = await ifExists(open(this.#pathOf(version)));
-    if (file === undefined) throw unusable('missing from the backup');
+    const content = await this.storage.get(this.#pathOf(version));
+    if (content === undefined) throw unusable('missing from the backup');
+    let position = 0;
     try {
-      for (let position = 0; position < size; position += BLOCK_BYTES) {
-        const { buffer, bytesRead } = await file
-          .read(Buffer.allocUnsafe(Math.min(BLOCK_BYTES, size - position) + OVERHEAD_BYTES))
-          .catch((error: unknown) => {
-            throw (error as NodeJS.ErrnoException).code === 'EIO' ? unusable('unreadable in the backup') : error;
-          });
-        const plain = this.#key.open(`backup ${version} ${position}`, buffer.subarray(0, bytesRead));
-        if (plain === undefined) throw unusable('damaged in the backup');
+      for await (const block of blocksOf(content, BLOCK_BYTES + OVERHEAD_BYTES)) {
+        if (position === size) break;
+        const plain = this.#key.open(
+          `backup ${version} ${position}`,
+          block.subarray(0, size - position + OVERHEAD_BYTES),
+        );
+        if (plain === undefined) break;
+        position += plain.length;
         yield plain;
       }
-    } finally {
-      await file.close();
+    } catch (error) {
+      throw (error as NodeJS.ErrnoException).code === 'EIO' ? unusable('unreadable in the backup') : error;
     }
+    if (position < size) throw unusable('damaged in the backup');
   }
 
   /** From then on the version counts as missing, so every run tries to copy it again. */
   async setAside(version: string): Promise<void> {
-    await rename(this.#pathOf(version), `${this.#pathOf(version)}.damaged`);
+    await this.storage.rename(this.#pathOf(version), `${this.#pathOf(version)}.damaged`);
   }
 
   async remove(version: string): Promise<void> {
-    for (const suffix of ['', '.damaged']) await rm(this.#pathOf(version) + suffix, { force: true });
+    for (const suffix of ['', '.damaged']) await this.storage.delete(this.#pathOf(version) + suffix);
+  }
+
+  /** This run's share of the files to read back. */
+  async dueForVerification(files: readonly Entry[], verifiesAll: boolean): Promise<Entry[]> {
+    const cursor = (await this.#get('verified'))?.toString() ?? '';
+    if (verifiesAll) return dueForVerification(files, cursor, Infinity);
+    if (!this.storage.isRemote)
+      return dueForVerification(files, cursor, Math.max(LIMITS.verifyBytesMin, totalBytes(files) / LIMITS.verifyRuns));
+    const small = files.filter(({ size }) => size <= LIMITS.verifyBytesRemote);
+    return dueForVerification(small, cursor, LIMITS.verifyBytesRemote).slice(0, REMOTE_READS_MAX);
   }
 
   /** The last version that was read back. */
-  async readCursor(): Promise<string> {
-    return (await ifExists(readFile(join(this.path, 'verified'), 'utf8'))) ?? '';
+  writeCursor(version: string): Promise<void> {
+    return this.#put('verified', Buffer.from(version));
   }
 
-  writeCursor(version: string): Promise<void> {
-    return replace(join(this.path, 'verified'), [Buffer.from(version)]);
+  /** From a remote target, the second copy is downloaded only if there is a doubt. */
+  async #readCopies(number: number): Promise<PromiseSettledResult<Buffer | undefined>[]> {
+    const [first = '', second = ''] = this.#copiesOf(number);
+    if (!this.storage.isRemote) return Promise.allSettled([this.#get(first), this.#get(second)]);
+    const copy = await this.#get(first);
+    const isIntact = copy !== undefined && this.#key.open(`backup generation ${number}`, copy) !== undefined;
+    const isEnough = isIntact && copy.length === (await this.storage.size(this.#at(second)));
+    return [copy, isEnough ? copy : await this.#get(second)].map((value) => ({ status: 'fulfilled', value }));
+  }
+
+  async *#sealBlocks(version: string, content: Content): AsyncGenerator<Uint8Array> {
+    let position = 0;
+    for await (const block of blocksOf(content, BLOCK_BYTES)) {
+      yield this.#seal(`backup ${version} ${position}`, block);
+      position += block.length;
+    }
+  }
+
+  async #expected(): Promise<string[]> {
+    const names: string[] = [];
+    for (const name of await this.#names(EXPECTED)) if (await this.#isExpected(name)) names.push(name);
+    return names;
+  }
+
+  async #isExpected(name: number | string): Promise<boolean> {
+    return (await this.storage.size(this.#at(`${EXPECTED}/${name}`))) === 0;
   }
 
   async #expect(name: number | string): Promise<void> {
-    await mkdir(join(this.path, EXPECTED), { recursive: true });
-    await writeFile(join(this.path, EXPECTED, String(name)), '', { flag: 'wx' }).catch(
-      (error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EEXIST') throw error;
-      },
-    );
-    await syncFolder(join(this.path, EXPECTED));
+    if (!(await this.#isExpected(name))) await this.#put(`${EXPECTED}/${name}`, Buffer.alloc(0));
   }
 
+  /** Where the file cannot be deleted, it gets content instead. */
   async #stopExpecting(name: number | string): Promise<void> {
-    await ifExists(rm(join(this.path, EXPECTED, String(name))).then(() => syncFolder(join(this.path, EXPECTED))));
+    if (!(await this.#isExpected(name))) return;
+    if (await this.storage.canDelete()) await this.#delete(`${EXPECTED}/${name}`);
+    else await this.#put(`${EXPECTED}/${name}`, Buffer.from('\n'));
+    await this.storage.sync(this.#at(EXPECTED));
   }
 
-  async #names(folder: string): Promise<string[]> {
-    return (await ifExists(readdir(join(this.path, folder)))) ?? [];
+  #at(path: string): string {
+    return this.#subfolder === '' ? path : `${this.#subfolder}/${path}`;
+  }
+
+  #names(folder: string): Promise<string[]> {
+    return this.storage.list(this.#at(folder));
+  }
+
+  async #get(path: string): Promise<Buffer | undefined> {
+    const content = await this.storage.get(this.#at(path));
+    return content && buffer(content);
+  }
+
+  #put(path: string, bytes: Uint8Array): Promise<void> {
+    return this.storage.put(this.#at(path), bytes.length, [bytes]);
+  }
+
+  #delete(path: string): Promise<void> {
+    return this.storage.delete(this.#at(path));
   }
 
   #copiesOf(number: number): string[] {
-    return COPIES.map((copy) => join(this.path, 'generations', `${number}.${copy}`));
+    return COPIES.map((copy) => `generations/${number}.${copy}`);
   }
 
   #filesOf(number: number): string[] {
-    return [...this.#copiesOf(number), ...(number === FORMAT_1_GENERATION ? [join(this.path, 'index')] : [])];
+    return [...this.#copiesOf(number), ...(number === FORMAT_1_GENERATION ? ['index'] : [])];
   }
 
   #seal(label: string, plain: Uint8Array): Uint8Array {
@@ -273,12 +330,12 @@ export class BackupFolder {
   }
 
   #pathOf(version: string): string {
-    return join(this.path, 'data', version);
+    return this.#at(`data/${version}`);
   }
 }
 
-export function ifExists<Value>(reading: Promise<Value>): Promise<Value | undefined> {
-  return reading.catch((error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? undefined : Promise.reject(error)));
+function sealedSize(size: number): number {
+  return size + OVERHEAD_BYTES * Math.ceil(size / BLOCK_BYTES);
 }
 
 function parseJson(text = ''): unknown {
@@ -289,19 +346,17 @@ function parseJson(text = ''): unknown {
   }
 }
 
-/** Follows no link at either name, and frees the space of a write that fails. */
-async function replace(path: string, content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
-  const partial = `${path}.part`;
-  await rm(partial, { force: true });
-  const file = await open(partial, 'wx');
-  try {
-    for await (const piece of content) await file.appendFile(piece);
-    await file.sync();
-  } catch (error) {
-    await file.close().then(() => rm(partial, { force: true }));
-    throw error;
-  }
-  await file.close();
-  await rename(partial, path);
-  await syncFolder(dirname(path));
+/** The last block may be shorter. Each is valid until the next is requested. */
+async function* blocksOf(content: Content, blockBytes: number): AsyncGenerator<Uint8Array> {
+  const block = Buffer.allocUnsafe(blockBytes);
+  let length = 0;
+  for await (const piece of content)
+    for (let at = 0; at < piece.length;) {
+      const part = piece.subarray(at, at + blockBytes - length);
+      block.set(part, length);
+      at += part.length;
+      length = (length + part.length) % blockBytes;
+      if (length === 0) yield block;
+    }
+  if (length > 0) yield block.subarray(0, length);
 }

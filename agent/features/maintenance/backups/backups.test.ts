@@ -414,36 +414,29 @@ function enterNewFolder(name) {
   onTestFinished(() => process.chdir(before));
 }
 
-test.each(['s3://bucket/home', 'sftp://admin@127.0.0.1:9/home', 'admin@nas:home', 'remote:home'])(
-  'every command and method refuses the remote address %s',
-  async (address) => {
-    enterNewFolder(hash('sha1', address));
-    await put('note', 'precious');
-    for (const words of [
-      ['backup', address],
-      ['backup', address, '--dry-run'],
-      ['backup', address, '--off'],
-      ['backup', address, '--on', 'a'],
-      ['backup', address, '--on', 'a', '--every', '1d'],
-      ['backups', address],
-      ['restore', '--from', address],
-      ['restore', '--from', address, '--volume', 'db'],
-    ])
-      expect((await json(...words)).error, words.join(' ')).toMatchObject({
-        code: 'RN-CLI-001',
-        message: expect.stringContaining(`${address} is a remote address`),
-        next: expect.stringContaining('put ./ before it'),
-      });
-    for (const method of ['backups.find', 'backups.record', 'backups.forget'])
-      await expect(a.client.call(method, { path: address })).rejects.toThrow('not a remote address');
-    await expect(a.client.call('backups.run', { node: 'a', path: address })).rejects.toThrow('not a remote address');
-    await expect(
-      a.client.call('backups.schedule', { node: 'a', path: address, everyMs: 86_400_000, keep: 1, systemDisk: false }),
-    ).rejects.toThrow('expected an absolute path');
-    expect(readdirSync('.')).toEqual([]);
-    expect(await a.client.call('backups.list', {})).toEqual([]);
-  },
-);
+test.each([
+  's3://bucket/home',
+  'sftp://admin@127.0.0.1:9/home',
+  'remote:home',
+  'sftp://admin:hunter2@127.0.0.1:9/home',
+])('the address %s, which cannot be used, never becomes a folder or a schedule', async (address) => {
+  enterNewFolder(hash('sha1', address));
+  await put('note', 'precious');
+  for (const words of [
+    ['backup', address],
+    ['backup', address, '--dry-run'],
+    ['backup', address, '--every', '1d'],
+    ['backups', address],
+    ['restore', '--from', address],
+    ['restore', '--from', address, '--volume', 'db'],
+  ]) {
+    const { error } = await json(...words);
+    expect(error.next, words.join(' ')).toContain('--credentials');
+    expect(error.message).not.toContain('hunter2');
+  }
+  expect(readdirSync('.')).toEqual([]);
+  expect(await a.client.call('backups.list', {})).toEqual([]);
+});
 
 test('a local folder that is named like an address is written and restored with ./', async () => {
   enterNewFolder('colons');

@@ -1,63 +1,107 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved, parseCount } from '#agent/cli/options.ts';
 import { acceptRisk, asOf, notFound, recursive, someFailed, tooFew, versionId } from '#agent/lib/objects/options.ts';
-import type { CommandGroup } from '#agent/platform/feature.ts';
+import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, problem } from '#core/terminal/parsed.ts';
+import { parseBytes } from '#core/terminal/size.ts';
+
+/** Only a restore needs the other features. */
+type LoadFeatures = () => Promise<readonly Feature[]>;
 
 const keyFile: OptionSpec = {
   flags: '--key-file <file>',
   text: 'the recovery key, if the backup is from another mesh',
 };
+const credentials: OptionSpec = {
+  flags: '--credentials <file>',
+  text: 'for a remote target: lines such as AWS_ACCESS_KEY_ID=…, a private SSH key, or an rclone.conf',
+};
+const bandwidth: OptionSpec = {
+  flags: '--bandwidth <size>',
+  text: 'for a remote target: bytes per second, such as 2M, or off',
+  parse: (text) => (text === 'off' ? parsed(0) : parseBytes(text.replace(/\/s$/, ''))),
+};
 
 const backup: VerbSpec = {
   name: 'backup',
-  summary: 'write an encrypted copy of the store and the volumes to a folder, once or on a schedule',
+  summary: 'write an encrypted copy of the whole mesh to a folder or a remote target, once or on a schedule',
   description:
-    'A run copies what has changed into a new generation, and verifies and repairs earlier files. Restoring it on another mesh needs `robonet store key`.',
-  arguments: [{ form: '<folder>', text: 'an empty folder, or an earlier backup of this store' }],
+    'A run copies what has changed into a new generation, and verifies and repairs earlier files. The first run saves the recovery key, which a restore on another mesh needs.',
+  arguments: [
+    {
+      form: '<target>',
+      text: 'a folder, s3://BUCKET/FOLDER, sftp://USER@HOST/FOLDER, USER@HOST:FOLDER, or REMOTE:FOLDER of rclone',
+    },
+  ],
   options: [
     {
       flags: '--keep <count>',
       text: 'generations to keep (default: as before, at first 30; for a schedule, 30 days of runs)',
       parse: parseCount,
     },
-    { flags: '--verify', text: 'read back every file, however large the backup is', conflicts: ['on', 'off'] },
-    { flags: '--allow-shrink', text: 'drop the objects and volumes that the mesh has lost', conflicts: ['on', 'off'] },
+    {
+      flags: '--include <parts>',
+      text: 'also images (the pulled ones), host-paths, both with a comma, or none (default: as before)',
+    },
+    credentials,
+    bandwidth,
+    { flags: '--verify', text: 'read back every file, however large the backup is', conflicts: ['on', 'off', 'every'] },
+    {
+      flags: '--allow-shrink',
+      text: 'drop the objects and volumes that the mesh has lost',
+      conflicts: ['on', 'off', 'every'],
+    },
     { flags: '--system-disk', text: 'write although no disk is mounted there' },
     {
       flags: '--on <node>',
       text: 'the node that has the folder; without --every, run its scheduled backup now',
       complete: nodeNames,
     },
-    { flags: '--every <duration>', text: 'with --on: run now, and then at this interval', parse: parseDuration },
+    {
+      flags: '--every <duration>',
+      text: 'run now, and then at this interval; a folder needs --on',
+      parse: parseDuration,
+    },
+    {
+      flags: '--drill-every <duration>',
+      text: 'with --every: also run `robonet store drill` at this interval, or off',
+      parse: (text) => (text === 'off' ? parsed(0) : parseDuration(text)),
+    },
     {
       flags: '--off',
       text: 'end the schedule and stop reporting on this backup; its files stay',
       conflicts: ['every', 'keep'],
     },
     { flags: '--scheduled', text: 'the agent has started this run', hidden: true },
+    { flags: '--drill', text: 'the agent wants a drill after this run', hidden: true },
     dryRunOption,
   ],
   examples: [
     ['robonet store backup /mnt/usb/backup', 'create or update a backup'],
     ['robonet store backup /mnt/usb/backup --on pi-attic --every 1d', 'back up daily to the disk of a node'],
+    [
+      'robonet store backup s3://bucket/home --credentials s3.env --every 1d --drill-every 30d',
+      'back up daily from any node, and prove it monthly',
+    ],
   ],
-  exits: [[EXIT.failed, 'the disk is not mounted, full or read-only'], someFailed, agentSilent, notApproved],
-  run: async (invocation, context) =>
-    invocation.text('on') === undefined && invocation.number('every') === undefined && !invocation.flag('off')
-      ? (await import('./backup-command.ts')).backup(invocation, context)
-      : (await import('./schedule-command.ts')).schedule(invocation, context),
+  exits: [
+    [EXIT.failed, 'the target is unreachable, not mounted, full or read-only'],
+    someFailed,
+    agentSilent,
+    notApproved,
+  ],
+  run: async (invocation, context) => (await import('./schedule-command.ts')).backupOrSchedule(invocation, context),
 };
 
 const list: VerbSpec = {
   name: 'backups',
   summary: 'list the backups, or the generations of one',
-  arguments: [{ form: '[folder]', text: 'a folder that `robonet store backup` wrote' }],
-  options: [keyFile],
+  arguments: [{ form: '[target]', text: 'a folder or address that `robonet store backup` wrote' }],
+  options: [keyFile, credentials],
   examples: [
     ['robonet store backups', 'schedules and last good runs'],
     ['robonet store backups /mnt/usb/backup', 'its generations'],
@@ -66,7 +110,38 @@ const list: VerbSpec = {
   run: async (invocation, context) => (await import('./list-command.ts')).list(invocation, context),
 };
 
-const restore: VerbSpec = {
+const drill: VerbSpec = {
+  name: 'drill',
+  summary: 'prove that the apps start from a backup',
+  description:
+    'It starts a copy of each app with the data from the backup, without network, published ports or host paths, checks its health, and removes it. The apps keep running.',
+  arguments: [{ form: '[target]', text: 'default: have a node run its scheduled backup, and then the drill' }],
+  options: [{ flags: '--app <name>', text: 'with a target: only this app' }, credentials, bandwidth, dryRunOption],
+  examples: [
+    ['robonet store drill', 'check all apps'],
+    ['robonet store drill /mnt/usb/backup --app notes', 'check one, from a disk on this computer'],
+  ],
+  exits: [[EXIT.partlyFailed, 'an app did not become healthy'], agentSilent],
+  run: async (invocation, context) => (await import('./drill-command.ts')).drill(invocation, context),
+};
+
+const recoveryKey: VerbSpec = {
+  name: 'recovery-key',
+  summary: 'create, check or replace the one file that opens the backups',
+  options: [
+    { flags: '--key-file <file>', text: 'check this copy' },
+    { flags: '--new', text: 'replace the key that opens the secrets', conflicts: ['keyFile'] },
+    dryRunOption,
+  ],
+  examples: [
+    ['robonet store recovery-key', 'show where it is, or create it'],
+    ['robonet store recovery-key --key-file /media/usb/recovery.key', 'check a copy'],
+  ],
+  exits: [[EXIT.failed, 'it is not the key of this mesh'], agentSilent, notApproved],
+  run: async (invocation, context) => (await import('./recovery-key.ts')).recoveryKey(invocation, context),
+};
+
+const restoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
   summary: 'undo changes of an object or a folder, or restore a backup',
   arguments: [{ form: '[name]', text: 'an object or a folder' }],
@@ -75,7 +150,11 @@ const restore: VerbSpec = {
     recursive('restore all deleted objects in a folder'),
     asOf,
     { flags: '--mirror', text: 'with --as-of: also delete the objects that were added since', conflicts: ['from'] },
-    { flags: '--from <folder>', text: 'a folder that `robonet store backup` wrote', conflicts: ['versionId'] },
+    {
+      flags: '--from <target>',
+      text: 'a folder or address that `robonet store backup` wrote',
+      conflicts: ['versionId'],
+    },
     {
       flags: '--generation <number>',
       text: 'with --from: one that `robonet store backups FOLDER` lists (default: the newest)',
@@ -91,39 +170,53 @@ const restore: VerbSpec = {
     },
     {
       flags: '--on <node>',
-      text: 'with --from: the node that gets new volumes (default: this node)',
+      text: 'with --from: the node that gets new volumes and apps (default: those of the same names)',
       complete: nodeNames,
     },
+    {
+      flags: '--app <name>',
+      text: 'with --from: only this app, with its secrets, images and data',
+      conflicts: ['missing', 'volume'],
+    },
+    { flags: '--as <name>', text: 'with --app: restore it under this name, beside the original' },
     keyFile,
+    credentials,
+    bandwidth,
+    { flags: '--yes', text: 'with --from: accept the plan and its grants' },
     acceptRisk,
     dryRunOption,
   ],
   examples: [
     ['robonet store restore docs/report.pdf', 'undo a deletion or overwrite'],
     ['robonet store restore photos --as-of 2d', 'put a folder back as it was two days ago'],
+    ['robonet store restore --from s3://bucket/home --key-file recovery.key', 'bring everything back on a new mesh'],
     [
-      'robonet store restore --from /mnt/usb/backup --key-file store.key',
-      'fill a new mesh with the objects and volumes',
+      'robonet store restore --from /mnt/usb/backup --app notes --as notes-old --as-of 7d',
+      'run a copy of an app as it was a week ago',
     ],
     ['robonet store restore --from /mnt/usb/backup --volume db --as-of 20d', 'replace the data of the service db'],
   ],
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (invocation, context) => {
+    if (invocation.text('as') !== undefined && invocation.text('app') === undefined)
+      throw new Fault('RN-CLI-001', '--as needs --app NAME');
     if (invocation.text('volume') !== undefined)
       return (await import('./volume-restore.ts')).restoreNamedVolumes(invocation, context);
     if (invocation.text('from') !== undefined)
-      return (await import('./restore-command.ts')).restoreBackup(invocation, context);
+      return (await import('./restore-command.ts')).restoreBackup(await features(), invocation, context);
     if (
       invocation.number('generation') !== undefined ||
       invocation.flag('missing') ||
-      (invocation.text('on') ?? invocation.text('keyFile')) !== undefined
+      (invocation.text('app') ?? invocation.text('on') ?? invocation.text('keyFile')) !== undefined
     )
-      throw new Fault('RN-CLI-001', '--generation, --missing, --key-file and --on need --from FOLDER');
+      throw new Fault('RN-CLI-001', '--app, --generation, --missing, --key-file and --on need --from FOLDER');
     const time = invocation.number('asOf');
     if (time !== undefined) return (await import('#agent/lib/objects/as-of.ts')).restoreAsOf(invocation, context, time);
     if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', '--mirror needs --as-of TIME');
     return (await import('#agent/lib/objects/restore.ts')).restore(invocation, context);
   },
-};
+});
 
-export const commands: readonly CommandGroup[] = [{ parent: 'store', commands: [restore, backup, list] }];
+export const commandsFor = (features: LoadFeatures): readonly CommandGroup[] => [
+  { parent: 'store', commands: [restoreFor(features), backup, list, drill, recoveryKey] },
+];

@@ -2,28 +2,33 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { errors } from './errors.ts';
+import { errors } from './storage/errors.ts';
 import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { isRemoteAddress } from './remote-address.ts';
+import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
+import { exported, optionalParts, savedBlob } from './state/manifest.ts';
+import { isRemoteAddress, parseAddress } from './storage/address.ts';
 
 export const VERSIONS_PER_CALL = 1_000;
+/** The host of a remote target that no node was chosen for. No node can have this name. */
+export const ANY_NODE = 'any node';
 
+const isAddress = (text: string): boolean => parseAddress(text)?.text === text;
 const count = z.int().min(0);
 /** The client may run on Windows. */
 const path = z
   .string()
   .min(1)
   .max(4_096)
-  .refine((text) => !isRemoteAddress(text, true), {
-    error: 'expected a folder, not a remote address; mount the remote storage and name its folder',
+  .refine((text) => !isRemoteAddress(text, true) || isAddress(text), {
+    error: 'expected a folder, or an address such as s3://BUCKET/FOLDER without a password',
   });
 const time = z.number().describe('milliseconds since 1970');
 const hostPath = z
   .string()
   .max(200)
-  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\p{Cc}]+)+$/u, {
-    error: 'expected an absolute path such as /mnt/usb/backup, without ".."',
+  .refine((text) => /^(?:\/(?!\.{1,2}(?:\/|$))[^/\p{Cc}]+)+$/u.test(text) || isAddress(text), {
+    error: 'expected an absolute path such as /mnt/usb/backup, without "..", or a remote address',
   })
   .refine((text) => !/^(?:\/var)?\/tmp(?:\/|$)/.test(text), {
     error: 'a temporary folder cannot hold a scheduled backup',
@@ -41,6 +46,9 @@ export const good = z.object({
   objects: count,
   bytes: count,
   keep: count.optional().describe('the generations that the backup keeps'),
+  apps: z.array(z.string()).readonly().optional().describe('the apps and services that can be restored from it'),
+  omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
+  lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
   lostVersions: count
     .default(0)
@@ -61,20 +69,42 @@ export type Failure = z.infer<typeof failure>;
 const outcome = z.union([z.strictObject({ good }), z.strictObject({ failure })]);
 export type Outcome = z.infer<typeof outcome>;
 
+export const scheduleOptions = z.object({
+  parts: optionalParts.readonly().optional(),
+  bytesPerSecond: count.optional().describe('for a remote target; 0 is no limit'),
+  drillEveryMs: count.optional().describe('a drill follows the first good run after this time; 0 is never'),
+});
+
 export const scheduleSettings = z.object({
   path: hostPath,
   everyMs: z.int().min(LIMITS.everyMsMin, { error: 'expected at least one minute' }),
   keep: z.int().min(1).max(LIMITS.keepMax),
   systemDisk: z.boolean(),
+  ...scheduleOptions.shape,
 });
 
+export const drill = z.object({ at: time, ok: z.boolean(), text: z.string(), target: z.string() });
+export type Drill = z.infer<typeof drill>;
+
+const appBackup = z.strictObject({
+  name: z.string(),
+  hasData: z.boolean().describe('it has volumes or host paths'),
+  backedUpAt: time.nullable(),
+  target: z.string().nullable().describe('of that backup'),
+  drill: drill.nullable(),
+});
+export type AppBackup = z.infer<typeof appBackup>;
+
 export const destination = z.strictObject({
-  host: z.string().describe('the node or computer that has the disk'),
+  host: z
+    .string()
+    .describe('the node or computer that has the disk; for a remote target, `any node` unless one was chosen'),
   path: z.string(),
   schedule: z
     .strictObject({
       everyMs: count,
       keep: count,
+      ...scheduleOptions.shape,
       author: z.string(),
       since: time,
       ended: z.string().nullable().describe('why its author may no longer run it'),
@@ -86,6 +116,8 @@ export const destination = z.strictObject({
 export type Destination = z.infer<typeof destination>;
 
 const dryRun = z.boolean().default(false);
+const withDrill = z.boolean().default(false).describe('then start each app from the backup');
+const blobReference = z.object({ kind: z.string().max(100), id: savedBlob.shape.id });
 const running = z.object({ isRunning: z.boolean() });
 const requested = z.custom<{ readonly request: string | null }>();
 
@@ -95,6 +127,8 @@ export const contract = {
     BACKUP_FAILED:
       'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
     BACKUP_DAMAGED: 'The newest generation of a backup is complete, but its disk has lost or damaged files.',
+    BACKUP_INCOMPLETE: 'A backup holds no secrets, because the mesh has no recovery key.',
+    BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
     BACKUP_OVERDUE:
       'A scheduled backup has had no good run for twice its interval, for example because its node is off.',
@@ -103,8 +137,16 @@ export const contract = {
     'backups.run-here': {
       summary: 'Start a scheduled backup of this node now.',
       access: 'work',
-      input: z.object({ path, dryRun }),
+      input: z.object({ path, drill: withDrill, dryRun }),
       output: running,
+    },
+  },
+  streams: {
+    'backups.blob-here': {
+      summary: "Content of a feature's state on this node. Private content is sealed to the recovery key.",
+      access: 'work',
+      input: blobReference,
+      output: 'bytes',
     },
   },
   api: {
@@ -115,6 +157,68 @@ export const contract = {
       risk: 'read',
       input: z.strictObject({}),
       output: z.array(destination),
+    },
+    'backups.apps': {
+      summary: 'When each app was last backed up, and its last drill.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.array(appBackup),
+    },
+    'backups.state': {
+      summary: "The features' state, as a backup holds it.",
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ parts: optionalParts.default([]) }),
+      output: exported,
+      streams: 'items',
+    },
+    'backups.blob': {
+      summary: 'Content that `backups.state` refers to. Private content is sealed to the recovery key.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ ...blobReference.shape, on: savedBlob.shape.on }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
+    'backups.recovery-key': {
+      summary: 'The public key to which backups seal secrets.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.object({
+        key: publicKey.nullable(),
+        canSetAtOnce: z.boolean().describe('the caller would wait for nobody'),
+      }),
+    },
+    'backups.set-recovery-key': {
+      summary: 'Replace that key. Its holder can read every secret.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ key: publicKey }),
+      output: requested,
+    },
+    'backups.credentials': {
+      summary: "The credentials of a scheduled remote target, if this node has them. Needs an admin's key.",
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ path }),
+      output: z.string().nullable(),
+    },
+    'backups.lock': {
+      summary: 'Keep other runs from a remote target, from the first item until the stream ends.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ path }),
+      output: z.boolean(),
+      streams: 'items',
+    },
+    'backups.record-drill': {
+      summary: "Record how an app's drill has ended.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ name: z.string().max(40), ok: z.boolean(), text: z.string(), target: path }),
+      output: z.null(),
     },
     'backups.find': {
       summary: "The backup in a folder of the client's computer.",
@@ -152,17 +256,17 @@ export const contract = {
       output: z.null(),
     },
     'backups.schedule': {
-      summary: 'Back up regularly to a folder on a node.',
+      summary: 'Back up regularly to a folder on a node, or to a remote target whose secret is set.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ node: nodeReference, ...scheduleSettings.shape, dryRun }),
+      input: z.strictObject({ node: nodeReference.optional(), ...scheduleSettings.shape, dryRun }),
       output: requested,
     },
     'backups.run': {
       summary: 'Start a scheduled backup now.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ node: nodeReference, path, dryRun }),
+      input: z.strictObject({ node: nodeReference.optional(), path, drill: withDrill, dryRun }),
       output: running,
     },
     'backups.forget': {

@@ -4,10 +4,10 @@ import { dirname, sep } from 'node:path';
 import { localFault } from '#agent/lib/objects/transfer.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { ifExists } from './backup-folder.ts';
+import { ifExists } from './storage/local-storage.ts';
 import { diskRefusalOf } from '#core/node/disk.ts';
 import { tryLock } from '#core/node/process-lock.ts';
-import { errors } from './errors.ts';
+import { errors } from './storage/errors.ts';
 
 /** By convention, only mount points are in these folders. */
 const MOUNT_FOLDERS = ['/mnt', '/media', '/run/media'];

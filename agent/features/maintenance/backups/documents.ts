@@ -24,8 +24,18 @@ export const documents = {
     generations: z.array(generation),
     volumeGenerations: z.array(volumeGeneration),
   }).describe('`store backups FOLDER`'),
+  'store-recovery-key': documentOf('store-recovery-key', { path: z.string(), isNew: z.boolean() }).describe(
+    '`store recovery-key`',
+  ),
+  'store-drill': documentOf('store-drill', {
+    apps: z.array(z.strictObject({ name: z.string(), ok: z.boolean(), text: z.string() })),
+  }).describe('`store drill`'),
 } as const;
 
 const requested = z.strictObject({ request: requestId });
 
-export const outputs = defineOutputs({ 'backups.schedule': requested, 'backups.forget': requested });
+export const outputs = defineOutputs({
+  'backups.schedule': requested,
+  'backups.forget': requested,
+  'backups.set-recovery-key': requested,
+});

@@ -1,20 +1,28 @@
-/** Encrypted backups of the object store and of volumes to a disk, by hand or on a schedule. */
+/** Encrypted backups of the whole mesh to a disk or a remote target, by hand or on a schedule. */
 import type { Feature } from '#agent/platform/feature.ts';
-import { commands } from './commands.ts';
+import { commandsFor } from './commands.ts';
+import { SERVICE_DEFINITIONS } from './service-keys.ts';
 
 export const backups: Feature = {
   name: 'backups',
-  requires: ['approvals', 'objects', 's3', 'status', 'volumes', 'workflows'],
-  commands: () => commands,
+  requires: ['approvals', 'objects', 's3', 'secrets', 'services', 'status', 'volumes', 'workflows'],
+  commands: (features) => commandsFor(() => Promise.resolve(features)),
+  backup: () => import('./backup.ts'),
+  requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
-  background: ({ store }, wake) => {
+  // `status` tells of an app without a backup.
+  background: ({ node: { store } }, wake) => {
+    const prefixes = ['backups/', SERVICE_DEFINITIONS];
     const check = (): void => {
-      if (store.local.list('', { limit: 1 }).entries.length > 0) wake();
+      if (prefixes.some((prefix) => store.local.list(prefix, { limit: 1 }).entries.length > 0)) wake();
     };
     check();
-    return store.onChange('', check);
+    const subscriptions = prefixes.map((prefix) => store.onChange(prefix, check));
+    return () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    };
   },
 };

@@ -28,6 +28,8 @@ export const generationRecord = z.object({
   keep: z.int().min(1),
   /** A generation is written before its content, and again when the run has ended. */
   isFinished: z.boolean(),
+  /** Its run goes on to the folder `mesh`, so without that the backup is incomplete. */
+  expectsState: z.boolean().optional(),
   entries: entryList,
   /** The earlier versions that stand in for entries whose content has not been copied. */
   fallbacks: entryList,

@@ -65,6 +65,7 @@ export class Inventory {
   /** Deletes a file only because a generation that is deleted lists it. The generation goes last, so an interrupted prune is resumed. */
   async prune(keep: number, onRemove?: (version: string) => void): Promise<number[]> {
     const numbers = this.expired(keep);
+    if (numbers.length > 0 && !(await this.#folder.storage.canDelete())) return [];
     for (const number of numbers) this.#heads.delete(number);
     for (const [version, { generation }] of this.#files) {
       if (this.#heads.has(generation) || this.isPromised(version)) continue;

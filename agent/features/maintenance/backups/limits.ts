@@ -8,8 +8,10 @@ export const BACKUP_LIMITS = {
   keepMax: 1_000,
   /** A run reads back at least this much of the backup, and at least one part in `verifyRuns`. */
   verifyBytesMin: 1024 ** 3,
-  /** Every file of a backup is read back within this many runs. */
+  /** Every file of a backup in a folder is read back within this many runs. */
   verifyRuns: 30,
+  /** From a remote target, a run reads back about this much each of objects, volumes and the mesh's state. */
+  verifyBytesRemote: 8 * 1024 ** 2,
   /** The shortest interval of a schedule. */
   everyMsMin: MINUTE,
   /** A failed scheduled run is repeated after a minute, and then at doubling intervals up to this one. */

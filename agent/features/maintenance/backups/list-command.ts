@@ -11,7 +11,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { GenerationView } from './documents.ts';
 import { totalBytes } from './generations.ts';
-import { openBackup } from './open-backup.ts';
+import { withBackup } from './open-backup.ts';
 import { lastGoodText, problemOf } from './report.ts';
 
 export async function list(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -26,17 +26,17 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     );
   const path = invocation.argument(0);
   if (path !== undefined) {
-    const folder = await openBackup(path, invocation, context);
-    const generations = (await generationsOf(folder).catch(rethrowLocal)).map(({ view }) => view);
-    const volumeGenerations = (await generationsOf(folder.volumes(), true).catch(rethrowLocal)).map(
-      ({ view: { number, time, state, bytes }, names }) => ({
-        number,
-        time,
-        state,
-        bytes,
-        volumes: names,
-      }),
+    const [ofObjects, ofVolumes] = await withBackup(path, invocation, context, ({ folder }) =>
+      Promise.all([generationsOf(folder), generationsOf(folder.volumes(), true)]).catch(rethrowLocal),
     );
+    const generations = ofObjects.map(({ view }) => view);
+    const volumeGenerations = ofVolumes.map(({ view: { number, time, state, bytes }, names }) => ({
+      number,
+      time,
+      state,
+      bytes,
+      volumes: names,
+    }));
     output.document('store-generations', { generations, volumeGenerations });
     const rows = generations.map(({ number, time, state, objects, missing, bytes }) => [
       String(number),

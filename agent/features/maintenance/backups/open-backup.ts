@@ -3,36 +3,55 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { errors } from '#agent/lib/objects/errors.ts';
 import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { isInFuture } from '#agent/lib/objects/history.ts';
-import { readKey } from '#agent/lib/objects/read-key.ts';
-import { patient, rethrowLocal } from '#agent/lib/objects/transfer.ts';
+import { readRecoveryFile, type RecoveryFile } from '#agent/lib/objects/recovery-file.ts';
+import { rethrowLocal } from '#agent/lib/objects/transfer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { BackupFolder } from './backup-folder.ts';
 import type { Generation } from './generations.ts';
-import { refuseRemoteAddress } from './remote-address.ts';
+import { recoveryFileOfMesh } from './recovery-key.ts';
+import { openTarget } from './target.ts';
 
-export async function openBackup(path: string, invocation: Invocation, context: VerbContext): Promise<BackupFolder> {
-  refuseRemoteAddress(path);
+export interface OpenBackup {
+  readonly folder: BackupFolder;
+  readonly keys: RecoveryFile;
+}
+
+export async function withBackup<Result>(
+  typed: string,
+  invocation: Invocation,
+  context: VerbContext,
+  work: (backup: OpenBackup) => Promise<Result>,
+): Promise<Result> {
   const keyFile = invocation.text('keyFile');
-  const secret =
-    keyFile === undefined ? await clientFor(invocation).call('objects.key', {}, patient(context)) : readKey(keyFile);
-  const folder = new BackupFolder(path, new StoreKey(Buffer.from(secret, 'hex')));
+  const keys =
+    keyFile === undefined ? await recoveryFileOfMesh(clientFor(invocation), context) : readRecoveryFile(keyFile);
+  const { storage } = await openTarget(typed, keys, invocation, context);
+  try {
+    const folder = new BackupFolder(storage, new StoreKey(Buffer.from(keys.storeKey, 'hex')));
+    await requireBackup(folder, keyFile);
+    return await work({ folder, keys });
+  } finally {
+    await storage.close();
+  }
+}
+
+async function requireBackup(folder: BackupFolder, keyFile: string | undefined): Promise<void> {
   const found = await folder.identify().catch(rethrowLocal);
   if (found === 'other-key')
     throw new Fault(
       errors['RN-OBJECT-008'],
       keyFile === undefined ? 'the backup is from another mesh' : `${keyFile} is not the key of this backup`,
       {
-        next: 'Add --key-file FILE with what `robonet store key` printed on the mesh that made it.',
+        next: 'Add --key-file FILE with the recovery key, or the `store.key`, of the mesh that made it.',
       },
     );
   if (found !== 'ours')
-    throw new Fault(errors['RN-OBJECT-008'], `${path} holds no backup`, {
+    throw new Fault(errors['RN-OBJECT-008'], `${folder.path} holds no backup`, {
       next: 'Check the path, and that its disk is mounted.',
     });
-  return folder;
 }
 
 interface Skipped {
@@ -40,12 +59,17 @@ interface Skipped {
   readonly why: 'damaged' | 'missing' | 'dated in the future' | 'dated after a later generation, so a clock was wrong';
 }
 
+export interface Chosen {
+  readonly generation: Generation;
+  readonly skipped: readonly Skipped[];
+}
+
 /** The newest generation that fits, and the others that might have fitted too. */
 export async function chooseGeneration(
   folder: BackupFolder,
   wanted: number | undefined,
   asOf = Infinity,
-): Promise<{ generation: Generation; skipped: Skipped[] }> {
+): Promise<Chosen> {
   const numbers = await folder.numbers();
   const vanished = await folder.vanished();
   const skipped = [] as Skipped[];

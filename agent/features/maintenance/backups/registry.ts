@@ -7,42 +7,72 @@ import { describePrincipal, type Principal } from '#agent/platform/contract/prin
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
-import { type Destination, failure, good, type Outcome, scheduleSettings } from './contract.ts';
-import { errors } from './errors.ts';
+import {
+  ANY_NODE,
+  type Destination,
+  drill,
+  type Drill,
+  failure,
+  good,
+  type Outcome,
+  scheduleOptions,
+  scheduleSettings,
+} from './contract.ts';
+import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { isRemoteAddress } from './storage/address.ts';
 
-const SCHEDULES = 'approved/schedules/';
-const RESULTS = 'trusted/results/';
+export const SCHEDULES = 'approved/schedules/';
+export const RECOVERY_KEY = 'approved/recovery-key';
+export const RESULTS = 'trusted/results/';
 const TEXT_CHARACTERS_MAX = 500;
 
-/** `host` is a node's identity, or the name of an operator's computer. */
+/** `host` is a node's identity, `ANY_NODE`, or the name of an operator's computer. */
 const location = z.object({ host: z.string(), hostName: z.string(), path: z.string() });
 export type Location = z.infer<typeof location>;
-const schedule = z.object({ ...location.shape, ...scheduleSettings.shape, author: authorSchema });
+export const schedule = z.object({ ...location.shape, ...scheduleSettings.shape, author: authorSchema });
 export type Schedule = z.infer<typeof schedule>;
 const result = location.extend({
   lastGood: good.extend({ at: z.number() }).nullable(),
   lastFailure: failure.extend({ at: z.number() }).nullable(),
 });
 
+/** A remote target is the same backup from every node. */
 export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =>
-  createHash('sha256').update(`${host}\n${path}`).digest('hex').slice(0, 24);
+  createHash('sha256')
+    .update(`${isRemoteAddress(path, true) ? ANY_NODE : host}\n${path}`)
+    .digest('hex')
+    .slice(0, 24);
 const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): string =>
   `backup ${keyOf({ host, path })} ${everyMs} ${keep}`;
 
 export class Registry {
+  /** By app. */
+  readonly drills: FeatureStore<Drill>;
   readonly #platform: Platform;
   readonly #schedules: FeatureStore<Schedule>;
   readonly #results: FeatureStore<z.infer<typeof result>>;
 
   constructor(platform: Platform) {
     this.#platform = platform;
+    this.drills = platform.store.at('trusted/drills/', drill);
     this.#schedules = platform.store.at(SCHEDULES, schedule);
     this.#results = platform.store.at(RESULTS, result);
   }
 
   schedules(): Schedule[] {
     return this.#schedules.local.list('').entries.map(({ value }) => value);
+  }
+
+  recoveryKey(): string | null {
+    return this.#platform.store.at(RECOVERY_KEY, z.string()).local.get('')?.value ?? null;
+  }
+
+  /** Also forgets the drills of apps that are not among `apps`. */
+  async recordDrill(name: string, result: Omit<Drill, 'at'>, apps: readonly string[]): Promise<void> {
+    const at = await this.#platform.clock.agreedWall();
+    await this.drills.put(name, { ...result, text: result.text.slice(0, TEXT_CHARACTERS_MAX), at });
+    for (const { key } of this.drills.local.list('').entries) if (!apps.includes(key)) await this.drills.delete(key);
   }
 
   list(): Destination[] {
@@ -62,6 +92,7 @@ export class Registry {
           : {
               everyMs: planned.everyMs,
               keep: planned.keep,
+              ...scheduleOptions.parse(planned),
               author: describePrincipal(planned.author),
               since: planned.author.at,
               ended: this.whyEnded(planned),
@@ -141,7 +172,7 @@ export class Registry {
         next: 'End one with `robonet store backup FOLDER --on NODE --off`.',
       });
     if (isDryRun) return null;
-    const reason = `back up the store to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${value.keep} generations`;
+    const reason = `back up the mesh to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${value.keep} generations`;
     return (
       await this.#platform.store.requestApproval(
         { writes: [{ kind: 'put', key: SCHEDULES + keyOf(value), value }] },

@@ -4,7 +4,7 @@ import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
-import type { Destination } from './contract.ts';
+import { ANY_NODE, type Destination } from './contract.ts';
 
 /** A time that is further ahead was read from a wrong clock, and says nothing about the age. */
 const CLOCK_TOLERANCE_MS = HOUR;
@@ -21,6 +21,8 @@ export function lastGoodText({ lastGood }: Destination, now: Millis): string {
 export function shellWord(text: string): string {
   return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
+
+const placeText = ({ host, path }: Destination): string => (host === ANY_NODE ? path : `${path} on ${host}`);
 
 export function isOverdue({ schedule, lastGood }: Destination, now: Millis): boolean {
   return schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE;
@@ -40,9 +42,11 @@ export function findingOf({ schedule, lastGood }: Destination): string | undefin
 
 export function problemOf(backup: Destination, now: Millis): Problem | undefined {
   const { host, path, schedule, lastGood, lastFailure } = backup;
-  const what = `the backup to ${path} on ${host}`;
+  const what = `the backup to ${placeText(backup)}`;
+  const isAnywhere = host === ANY_NODE;
+  const disk = isAnywhere ? 'the target' : `the disk on ${host}`;
   const last = `last good run: ${lastGoodText(backup, now)}`;
-  const command = `robonet store backup ${shellWord(path)} --on ${host}`;
+  const command = `robonet store backup ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
   const base = {
     scope: 'mesh',
     subject: `${host}:${path}`,
@@ -61,7 +65,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       ...base,
       code: 'BACKUP_FAILED',
       text: `${what} failed: ${lastFailure.cause} (${last})`,
-      next: `On ${host}: ${lastFailure.next} ${more}`,
+      next: `${isAnywhere ? '' : `On ${host}: `}${lastFailure.next} ${more}`,
     };
   }
   if (isOverdue(backup, now))
@@ -70,7 +74,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       code: 'BACKUP_OVERDUE',
       trustsClock: true,
       text: `${what} is overdue (${last})`,
-      next: `Check that ${host} is on and its clock is right, then run \`${command}\`.`,
+      next: `Check that ${isAnywhere ? 'a node with its secret' : host} is on and its clock is right, then run \`${command}\`.`,
     };
   if (schedule === null && lastGood === null) {
     const next = `If it was interrupted, run it again on ${host}; it resumes. If that backup is not wanted, run \`${command} --off\`.`;
@@ -78,17 +82,25 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       ...base,
       code: 'BACKUP_UNFINISHED',
       severity: 'notice',
-      text: `the first run to ${path} on ${host} has not finished`,
+      text: `the first run to ${placeText(backup)} has not finished`,
       next,
     };
   }
+  if (lastGood?.lacksSecrets === true)
+    return {
+      ...base,
+      code: 'BACKUP_INCOMPLETE',
+      severity: 'warning',
+      text: `${what} holds no secrets and no sources of apps`,
+      next: 'As an admin on your own computer, run `robonet store recovery-key`. Then back up again.',
+    };
   const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
   const found = findingOf(backup);
   if (lostGenerations + lostVersions === 0) {
     if (found === undefined) return undefined;
     const check = wasEmptied ? 'Unless you have put in a new disk, check' : 'Check';
     const again = schedule === null ? `\`robonet store backup ${shellWord(path)}\` there` : `\`${command}\``;
-    const next = `${check} the disk on ${host}, and replace it if it is failing. To clear this, run ${again}.`;
+    const next = `${check} ${disk}, and replace it if it is failing. To clear this, run ${again}.`;
     return {
       ...base,
       code: 'BACKUP_DAMAGED',
@@ -113,7 +125,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     code: 'BACKUP_DAMAGED',
     severity: 'warning',
     text,
-    next: `Check the disk on ${host}, and replace it if it is failing. Otherwise ${cure}.`,
+    next: `Check ${disk}, and replace it if it is failing. Otherwise ${cure}.`,
   };
 }
 
@@ -122,6 +134,6 @@ export function overviewOf(backups: readonly Destination[], now: Millis): Overvi
   const [newest] = backups.toSorted((a, b) => ageOf(a.lastGood?.at, now) - ageOf(b.lastGood?.at, now) || 0);
   if (newest === undefined) return [];
   const age = ageOf(newest.lastGood?.at, now);
-  const text = `last good backup: ${lastGoodText(newest, now)}${newest.lastGood === null ? '' : ` (${newest.path} on ${newest.host})`}`;
+  const text = `last good backup: ${lastGoodText(newest, now)}${newest.lastGood === null ? '' : ` (${placeText(newest)})`}`;
   return [{ name: 'backupAgeSeconds', value: age === Infinity ? -1 : Math.round(age / 1_000), text }];
 }

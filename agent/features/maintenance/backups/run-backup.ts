@@ -13,7 +13,6 @@ import type { BackupFolder } from './backup-folder.ts';
 import { diskFault } from './disk.ts';
 import {
   displaced,
-  dueForVerification,
   type Entry,
   entryList,
   type Generation,
@@ -188,7 +187,15 @@ export class BackupRun {
       hasSameVersions(newest.entries, planned.entries) &&
       isDeepStrictEqual(newest.buckets ?? [], buckets)
         ? { ...newest, keep, retention }
-        : { number: await this.#folder.nextNumber(), time, keep, retention, isFinished: false, ...planned };
+        : {
+            number: await this.#folder.nextNumber(),
+            time,
+            keep,
+            retention,
+            isFinished: false,
+            expectsState: true,
+            ...planned,
+          };
     return { inventory, present, objects, carried, next };
   }
 
@@ -209,10 +216,7 @@ export class BackupRun {
   async #verify(files: readonly Entry[], present: Set<string>): Promise<number> {
     const folder = this.#folder;
     const stored = files.filter(({ version }) => present.has(version));
-    const budget = this.#options.verifiesAll
-      ? Infinity
-      : Math.max(LIMITS.verifyBytesMin, totalBytes(stored) / LIMITS.verifyRuns);
-    const due = dueForVerification(stored, await folder.readCursor(), budget);
+    const due = await folder.dueForVerification(stored, this.#options.verifiesAll);
     const bytes = await this.#readBack(due, present);
     // Written in every run, so that a read-only disk is noticed although nothing has changed.
     await folder.writeCursor(due.at(-1)?.version ?? '0');

@@ -1,4 +1,4 @@
-/** `store backup` with `--on`, `--every` or `--off`. */
+/** `store backup` for a backup that a node runs. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
@@ -13,25 +13,59 @@ import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
-import { placeOf } from './backup-command.ts';
-import type { Destination } from './contract.ts';
+import { backup } from './backup-command.ts';
+import { ANY_NODE, type Destination } from './contract.ts';
 import { keepOfSchedule } from './generations.ts';
-import { refuseRemoteAddress } from './remote-address.ts';
+import { ALWAYS_OMITTED } from './coverage.ts';
+import { partsOf } from './parts-option.ts';
+import { handOverKey } from './recovery-key.ts';
+import { storeCredentials } from './schedule-credentials.ts';
+import { addressOf } from './storage/address.ts';
 import { findingOf, problemOf } from './report.ts';
+import { placeOf } from './target.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
 const FOLLOW_MS = 30 * SECOND;
 const POLL_MS = 250;
 
-export async function schedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+/** A node runs a remote target that has a schedule, unless an option asks for something else than that schedule. */
+export async function backupOrSchedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const address = addressOf(invocation.argument(0) ?? '');
+  const hasInterval = invocation.number('every') !== undefined;
+  if (invocation.number('drillEvery') !== undefined && !hasInterval)
+    throw new Fault('RN-CLI-001', '--drill-every needs --every');
+  if (address === undefined && (invocation.text('credentials') ?? invocation.number('bandwidth')) !== undefined)
+    throw new Fault('RN-CLI-001', '--credentials and --bandwidth are for a remote target');
+  const isForHere =
+    hasSettings(invocation) || (['scheduled', 'verify', 'allowShrink'] as const).some((flag) => invocation.flag(flag));
+  if (hasInterval || invocation.text('on') !== undefined || invocation.flag('off'))
+    return schedule(invocation, context);
+  const known =
+    address === undefined || isForHere
+      ? null
+      : await clientFor(invocation).call('backups.find', { path: address.text });
+  return known?.schedule == null ? backup(invocation, context) : schedule(invocation, context);
+}
+
+function hasSettings(invocation: Invocation): boolean {
+  const values = [
+    partsOf(invocation),
+    invocation.number('keep'),
+    invocation.number('bandwidth'),
+    invocation.text('credentials'),
+  ];
+  return invocation.flag('systemDisk') || values.some((value) => value !== undefined);
+}
+
+async function schedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output } = context;
   const client = clientFor(invocation);
   const node = invocation.text('on');
   const everyMs = invocation.number('every');
   const dryRun = invocation.flag('dryRun');
   const typed = invocation.argument(0) ?? '';
-  refuseRemoteAddress(typed);
-  const path = typed.replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
+  const address = addressOf(typed);
+  const path = address?.text ?? typed.replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
   if (invocation.flag('off')) {
     const { request } = await client.call('backups.forget', {
       ...(node === undefined ? await placeOf(client, path) : { node, path }),
@@ -43,55 +77,61 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     output.line(printable(`ended the backups to ${path}; its files stay`));
     return undefined;
   }
-  if (node === undefined)
-    throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
-  const place = { host: node, path };
+  const place = { host: node ?? ANY_NODE, path };
+  const runner = node ?? 'the node';
   let before = await client.call('backups.list', {});
   const isRunning = async (): Promise<boolean> =>
     (await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal })).isRunning;
   const hasEnded = async (): Promise<boolean> =>
     !(await isRunning().catch((cause: unknown) => {
       if (!isFault(cause, 'RN-MESH-023')) throw cause;
-      throw new Fault('RN-MESH-023', `the link to ${node} was lost during its run`, {
+      throw new Fault('RN-MESH-023', `the link to ${runner} was lost during its run`, {
         cause,
         effect: 'The run may be unfinished. Earlier generations, and what it has copied, can be restored.',
-        next: `Run the command again when ${node} is back; it resumes.`,
+        next: `Run the command again when ${runner} is back; it resumes.`,
       });
     }));
   if (everyMs === undefined) {
-    if (invocation.number('keep') !== undefined || invocation.flag('systemDisk'))
-      throw new Fault('RN-CLI-001', '--keep and --system-disk change a schedule', {
-        next: 'Add --every with its interval.',
-      });
+    if (hasSettings(invocation))
+      throw new Fault(
+        'RN-CLI-001',
+        '--include, --bandwidth, --credentials, --keep and --system-disk change a schedule',
+        {
+          next: 'Add --every with its interval.',
+        },
+      );
     // That run has listed the store already, so its result says nothing about what was stored since.
     if (!dryRun && (await isRunning())) {
       const note = systemClock.after(2 * SECOND, () =>
-        output.note(printable(`waiting for the run that is under way on ${node}; another one follows`)),
+        output.note(printable(`waiting for the run that is under way on ${runner}; another one follows`)),
       );
       await nextResult(client, place, before, context.signal, hasEnded).finally(() => clearTimeout(note));
       before = await client.call('backups.list', {});
     }
     await client.call('backups.run', { node, path, dryRun });
-    if (dryRun) return sayWould(context, `start the backup to ${path} on ${node}`);
+    if (dryRun) return sayWould(context, `start the backup to ${path} on ${runner}`);
   } else {
-    const known = before.find((each) => each.host === node && each.path === path);
+    const known = before.find((each) => (address !== undefined || each.host === node) && each.path === path);
     const keep =
       invocation.number('keep') ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
-    const { request } = await client.call('backups.schedule', {
+    const settings = {
       node,
       path,
       everyMs,
       keep,
       systemDisk: invocation.flag('systemDisk'),
-      dryRun,
-    });
-    const what = `to ${path} on ${node} every ${formatLimit(everyMs)}, keeping ${counted(keep, 'generation')}`;
+      parts: partsOf(invocation) ?? known?.schedule?.parts,
+      bytesPerSecond: invocation.number('bandwidth') ?? known?.schedule?.bytesPerSecond,
+      drillEveryMs: invocation.number('drillEvery') ?? known?.schedule?.drillEveryMs,
+    };
+    await client.call('backups.schedule', { ...settings, dryRun: true });
+    const toKeep = address === undefined ? {} : await storeCredentials(address, invocation, context);
+    const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${counted(keep, 'generation')}`;
     if (dryRun) return sayWould(context, `back up ${what}`);
+    await handOverKey(client, context, toKeep);
+    const { request } = await client.call('backups.schedule', settings);
     await approved(client, { request, value: null }, context);
     output.line(printable(`scheduled a backup ${what}`));
-    output.note(
-      'the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh',
-    );
   }
   const follow = (): Promise<Destination | undefined> => {
     const deadline = systemClock.mono() + FOLLOW_MS;
@@ -99,7 +139,7 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   };
   let result = await follow();
   if (everyMs === undefined && result === undefined) {
-    output.note(printable(`waiting for ${node}; Ctrl-C leaves the run going`));
+    output.note(printable(`waiting for ${runner}; Ctrl-C leaves the run going`));
     for (let isOver = false; !isOver && result === undefined; result = await follow()) isOver = await hasEnded();
   }
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
@@ -111,22 +151,25 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   if (found !== undefined && !output.json) output.complain(printable(`an earlier run ${found}`));
   if (problem !== undefined) {
     if (!output.json) output.complain(printable(problem.text), printable(`  ${problem.next}`));
-    if (problem.code !== 'BACKUP_DAMAGED' || (result?.lastGood?.vanished ?? 0) > 0) return EXIT.failed;
+    const isComplete = problem.code === 'BACKUP_DAMAGED' || problem.code === 'BACKUP_INCOMPLETE';
+    if (!isComplete || (result?.lastGood?.vanished ?? 0) > 0) return EXIT.failed;
   }
   if (result === undefined && everyMs === undefined) {
     if (!output.json)
       output.complain(
-        printable(`the run on ${node} ended without a result`),
+        printable(`the run on ${runner} ended without a result`),
         '  See `robonet status`, and run the backup again.',
       );
     return EXIT.failed;
   }
   if (result?.lastGood == null) {
-    output.line(printable(`${node} has not finished the run yet; \`robonet store backups\` will show its result`));
+    output.line(printable(`${runner} has not finished the run yet; \`robonet store backups\` will show its result`));
     return undefined;
   }
-  const { generation, objects, bytes } = result.lastGood;
+  const { generation, objects, bytes, apps = [], omitted = [] } = result.lastGood;
   output.line(`generation ${generation} is complete: ${counted(objects, 'object')} (${formatBytes(bytes)})`);
+  if (apps.length > 0) output.line(printable(`apps and services: ${apps.join(', ')}`));
+  for (const text of [...omitted, ALWAYS_OMITTED]) output.line(printable(`not in the backup: ${text}`));
   return undefined;
 }
 

@@ -8,7 +8,7 @@ import { runRobonet } from '#test/kit/command-line.ts';
 
 // The test runner is not the program.
 vi.mock('#agent/platform/host/self-command.ts', () => ({
-  selfCommand: () => [process.execPath, resolve(import.meta.dirname, '#agent/main.ts')],
+  selfCommand: () => [process.execPath, resolve(import.meta.dirname, '../../../main.ts')],
 }));
 
 test('a schedule runs on its node, and another node reports its age and its failure until it is cured', async () => {
@@ -115,6 +115,30 @@ test('a schedule ends with the rights of its author', async () => {
     expect(a.platform('backups').problems()).toContainEqual(
       expect.objectContaining({ code: 'BACKUP_FAILED', text: expect.stringContaining('no longer runs') }),
     );
+  } finally {
+    await mesh.stop();
+    rmSync(disk, { recursive: true });
+  }
+}, 180_000);
+
+test('another node runs a remote backup while the first is down', async () => {
+  const mesh = await startAgents(['a', 'b', 'c']);
+  const [first, second] = mesh.agents.toSorted((x, y) =>
+    x.node.status().self.aid < y.node.status().self.aid ? -1 : 1,
+  );
+  const disk = mkdtempSync('/dev/shm/backups-');
+  const backup = (...words) => second.robonet(['store', 'backup', 'disk:home', ...words]);
+  try {
+    writeFileSync(join(disk, 'rclone.conf'), `[disk]\ntype = alias\nremote = ${disk}\n`);
+    for (const name of ['b', 'c']) await mesh.agents[0].robonet(['voters', 'add', name]);
+    const scheduled = await backup('--credentials', join(disk, 'rclone.conf'), '--every', '1d');
+    expect(scheduled.code, scheduled.err).toBe(0);
+    await eventually(async () => expect((await second.client.call('backups.list', {}))[0].lastGood).not.toBeNull());
+    await second.client.call('objects.put', { name: 'doc' }, { body: [Buffer.from('x')] });
+    await first.stop();
+    await eventually(() => second.client.call('kv.put', { key: 'quorum', value: '' }));
+    await eventually(() => expect(second.platform('backups').members.online()).toHaveLength(2));
+    expect(await backup()).toMatchObject({ code: 0, out: expect.stringContaining('generation 2 is complete') });
   } finally {
     await mesh.stop();
     rmSync(disk, { recursive: true });

@@ -11,10 +11,13 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
-import { errors } from './errors.ts';
+import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { keyOf, type Location, type Registry, type Schedule } from './registry.ts';
 import { ageOf } from './report.ts';
+import { ANY_NODE } from './contract.ts';
+import { secretOf } from './storage/credentials.ts';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 
 /** An upper bound. The sandbox lowers it on a small machine. */
 const MEMORY_BYTES = 2 * 1024 ** 3;
@@ -31,16 +34,32 @@ interface Attempts {
   hasReported: boolean;
   /** A person has asked for a run that has not been recorded yet. */
   isRequested: boolean;
+  /** A person has asked for a drill that has not begun yet. */
+  wantsDrill: boolean;
 }
 
 export class Scheduler {
   readonly #platform: Platform;
   readonly #registry: Registry;
+  readonly #secrets: Secrets;
   readonly #attempts = new Map<string, Attempts>();
 
-  constructor(platform: Platform, registry: Registry) {
+  constructor(platform: Platform, registry: Registry, secrets: Secrets) {
+    this.#secrets = secrets;
     this.#platform = platform;
     this.#registry = registry;
+  }
+
+  /** The nodes that may run it. */
+  runnersOf({ host, path }: Schedule): readonly string[] {
+    return host === ANY_NODE ? this.#secrets.readers(secretOf(path)).toSorted() : [host];
+  }
+
+  /** The first of them that is online. If nodes disagree about that, the target's lock lets only one write. */
+  runnerOf(schedule: Schedule): string | undefined {
+    if (schedule.host !== ANY_NODE) return schedule.host;
+    const able = this.#platform.members.online().filter(({ access }) => access?.rights.work !== false);
+    return this.runnersOf(schedule).find((node) => able.some(({ aid }) => aid === node));
   }
 
   /** Starts what is due, and stops what is no longer allowed. */
@@ -48,7 +67,9 @@ export class Scheduler {
     const { members, clock, health } = this.#platform;
     const own = this.#registry
       .schedules()
-      .filter((schedule) => schedule.host === members.self().aid && this.#registry.whyEnded(schedule) === null);
+      .filter(
+        (schedule) => this.runnerOf(schedule) === members.self().aid && this.#registry.whyEnded(schedule) === null,
+      );
     for (const [key, attempts] of this.#attempts) {
       if (own.some((schedule) => keyOf(schedule) === key && schedule.author.signature === attempts.signature)) continue;
       attempts.stop?.();
@@ -61,9 +82,9 @@ export class Scheduler {
     }
   }
 
-  runNow(path: string, isDryRun: boolean): { isRunning: boolean } {
+  runNow(path: string, wantsDrill: boolean, isDryRun: boolean): { isRunning: boolean } {
     const { aid: host, name } = this.#platform.members.self();
-    const schedule = this.#registry.schedules().find((each) => each.host === host && each.path === path);
+    const schedule = this.#registry.schedules().find((each) => this.runnerOf(each) === host && each.path === path);
     if (schedule === undefined)
       throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, {
         next: 'Add --every 1d to schedule it.',
@@ -75,7 +96,7 @@ export class Scheduler {
       });
     const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
     if (isDryRun) return { isRunning: attempts.isRunning };
-    Object.assign(attempts, { nextAt: 0, isRequested: true });
+    Object.assign(attempts, { nextAt: 0, isRequested: true, wantsDrill: wantsDrill || attempts.wantsDrill });
     this.check();
     return { isRunning: true };
   }
@@ -110,6 +131,7 @@ export class Scheduler {
       isRunning: false,
       hasReported: false,
       isRequested: false,
+      wantsDrill: false,
     };
     this.#attempts.set(keyOf(schedule), attempts);
     return attempts;
@@ -133,14 +155,26 @@ export class Scheduler {
     await this.#registry.record(schedule, { failure: { cause, next: 'Check the node with `robonet doctor`.' } }, true);
   }
 
+  #isDrillDue({ path, drillEveryMs = 0, everyMs }: Schedule): boolean {
+    const now = this.#platform.clock.wall();
+    const drills = this.#registry.drills.local.list('').entries.filter(({ value }) => value.target === path);
+    // A drill ends after its run has begun, so without a margin it would slip by one run each time.
+    const isOld = ({ value }: (typeof drills)[number]): boolean => ageOf(value.at, now) > drillEveryMs - everyMs / 2;
+    return drillEveryMs > 0 && (drills.length === 0 || drills.some(isOld));
+  }
+
   /** Returns why it failed. */
-  async #execute(
-    { path, keep, systemDisk, author }: Schedule,
-    attempts: Attempts,
-    token: string,
-  ): Promise<string | undefined> {
+  async #execute(schedule: Schedule, attempts: Attempts, token: string): Promise<string | undefined> {
     const { workloads, runDirectory } = this.#platform;
-    const options = ['--scheduled', '--quiet', '--keep', String(keep), ...(systemDisk ? ['--system-disk'] : [])];
+    const { path, keep, systemDisk, author, parts, bytesPerSecond = 0 } = schedule;
+    const options = [
+      ...['--scheduled', '--quiet', '--keep', String(keep)],
+      ...(systemDisk ? ['--system-disk'] : []),
+      ...['--include', parts?.join() || 'none'],
+      ...(bytesPerSecond > 0 ? ['--bandwidth', `${bytesPerSecond}B`] : []),
+      ...(attempts.wantsDrill || this.#isDrillDue(schedule) ? ['--drill'] : []),
+    ];
+    attempts.wantsDrill = false;
     const run = (await workloads.launcher())({
       kind: 'backup',
       name: path,

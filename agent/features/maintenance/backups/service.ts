@@ -3,24 +3,49 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { Place } from './contract.ts';
-import { errors } from './errors.ts';
+import { ANY_NODE, type AppBackup, type Place } from './contract.ts';
+import { errors } from './storage/errors.ts';
 import type { Bucket } from './generations.ts';
-import { type Location, Registry } from './registry.ts';
+import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
 import { Scheduler } from './scheduler.ts';
+import { appBackupOf, coverageOf, drillProblem } from './coverage.ts';
+import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/exporter.ts';
+import { isRemoteAddress } from './storage/address.ts';
+import { secretOf } from './storage/credentials.ts';
+import { holdLock } from './target-lock.ts';
+import { dataPathsOf } from '#agent/lib/services/host-data.ts';
+import { SERVICE_DEFINITIONS as DEFINITIONS } from './service-keys.ts';
 
 const CHECK_MS = 10 * SECOND;
 
-export function start(platform: Platform): Service<'backups'> {
-  const { store, members, clock, health } = platform;
+export async function start(platform: Platform): Promise<Service<'backups'>> {
+  const { store, members, clock, health, authority } = platform;
   const registry = new Registry(platform);
-  const scheduler = new Scheduler(platform, registry);
-  const locationOf = ({ path, computer }: Place): Location => ({
-    path,
-    host: computer ?? members.self().aid,
-    hostName: computer ?? members.self().name,
-  });
+  const secrets = await platform.use('secrets');
+  const scheduler = new Scheduler(platform, registry, secrets);
+  const locationOf = ({ path, computer }: Place): Location => {
+    const host = isRemoteAddress(path, true) ? ANY_NODE : computer;
+    return { path, host: host ?? members.self().aid, hostName: host ?? members.self().name };
+  };
+  const policy: ExportPolicy = {
+    recoveryKey: () => registry.recoveryKey(),
+    mayReadHostPaths: (node) =>
+      registry
+        .schedules()
+        .filter((each) => each.parts?.includes('host-paths') === true && registry.whyEnded(each) === null)
+        .some((each) => scheduler.runnersOf(each).includes(node)),
+  };
+  const serviceKeys = (): string[] =>
+    platform.node.store.local.list(DEFINITIONS).entries.map(({ key }) => key.slice(DEFINITIONS.length));
+  const apps = async (): Promise<AppBackup[]> => {
+    const services = serviceKeys().length === 0 ? [] : await platform.api.call('services.definitions', {});
+    const backups = registry.list();
+    return services.map(({ name, spec }) => {
+      const hasData = Object.keys(spec.volumes ?? {}).length + dataPathsOf(spec).length > 0;
+      return appBackupOf({ name, hasData }, backups, registry.drills.local.get(name)?.value);
+    });
+  };
   let unsubscribe: (() => void) | undefined;
 
   return {
@@ -43,6 +68,30 @@ export function start(platform: Platform): Service<'backups'> {
             next: 'Schedule it again with `robonet store backup FOLDER --on NODE --every 1d`.',
           })),
       'backups.list': () => registry.list(),
+      'backups.apps': apps,
+      'backups.state': ({ parts }) => listState(platform, parts),
+      'backups.blob': (blob, context) => readBlob(platform, blob, context),
+      'backups.recovery-key': async (_, { principal }) => {
+        const hasQuorum = await store.get(RECOVERY_KEY).then(
+          () => true,
+          () => false,
+        );
+        const isEnough = authority.actsAsAdmin(principal) && (platform.node.policy().admins ?? 1) <= 1;
+        return { key: registry.recoveryKey(), canSetAtOnce: hasQuorum && isEnough };
+      },
+      'backups.set-recovery-key': async ({ key }) => {
+        const writes = [{ kind: 'put', key: RECOVERY_KEY, value: key }] as const;
+        return { request: (await store.requestApproval({ writes }, 'set the recovery key of backups')).request };
+      },
+      'backups.credentials': ({ path }, { principal }) => {
+        if (principal.kind !== 'agent' && !authority.actsAsAdmin(principal))
+          throw new Fault('RN-MESH-131', "the credentials of a backup need an admin's key");
+        const isReader = secrets.readers(secretOf(path)).includes(members.self().aid);
+        return isReader ? secrets.read(secretOf(path), 'backups') : null;
+      },
+      'backups.lock': ({ path }, { signal }) => holdLock(platform, path, signal),
+      'backups.record-drill': ({ name, ...result }) =>
+        registry.recordDrill(name, result, serviceKeys()).then(() => null),
       'backups.find': (place) => registry.find(locationOf(place)) ?? null,
       'backups.record': async ({ outcome, ...place }) => {
         const where = locationOf(place);
@@ -69,27 +118,56 @@ export function start(platform: Platform): Service<'backups'> {
         return null;
       },
       'backups.schedule': async ({ node, dryRun, ...settings }, { principal }) => {
-        const { aid: host, name: hostName, access } = members.find(node);
+        if (node === undefined && !isRemoteAddress(settings.path, true))
+          throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
+        const {
+          aid: host = ANY_NODE,
+          name: hostName = ANY_NODE,
+          access,
+        } = node === undefined ? {} : members.find(node);
         if (access?.rights.work === false)
           throw new Fault('RN-MESH-131', `${hostName} does not get the store's key, so it cannot make a backup`, {
             next: `Run \`robonet node verify ${hostName}\`.`,
           });
         return { request: await registry.requestSchedule({ host, hostName, ...settings }, principal, dryRun) };
       },
-      'backups.run': ({ node, ...input }, { principal, signal }) =>
-        platform.as(principal).rpc.call(node, 'backups.run-here', input, { signal }),
+      'backups.run': ({ node, ...input }, { principal, signal }) => {
+        const schedule = registry.schedules().find(({ path }) => path === input.path);
+        const isChosen = node !== undefined && schedule?.host !== ANY_NODE;
+        const runner = isChosen ? node : schedule && scheduler.runnerOf(schedule);
+        if (runner === undefined)
+          throw new Fault(
+            errors['RN-BACKUP-004'],
+            `no online node has a schedule and the credentials for ${input.path}`,
+          );
+        return platform.as(principal).rpc.call(runner, 'backups.run-here', input, { signal });
+      },
       'backups.forget': async ({ node, dryRun, ...place }) => {
-        const where = node === undefined ? locationOf(place) : registry.named(node, place.path);
+        const where =
+          node === undefined || isRemoteAddress(place.path, true)
+            ? locationOf(place)
+            : registry.named(node, place.path);
         if (registry.find(where) === undefined)
           throw new Fault(errors['RN-BACKUP-004'], `no backup to ${where.path} on ${where.hostName} is known`);
         return { request: dryRun ? null : await registry.forget(where) };
       },
     },
     rpc: {
-      'backups.run-here': ({ path, dryRun }) => scheduler.runNow(path, dryRun),
+      'backups.run-here': ({ path, drill, dryRun }) => scheduler.runNow(path, drill, dryRun),
     },
-    problems: () => registry.list().flatMap((backup) => problemOf(backup, clock.now().wall) ?? []),
-    overview: () => overviewOf(registry.list(), clock.now().wall),
+    streams: {
+      'backups.blob-here': (blob, { principal }) => readBlobHere(platform, policy, blob, principal),
+    },
+    problems: () => [
+      ...registry.list().flatMap((backup) => problemOf(backup, clock.wall()) ?? []),
+      ...registry.drills.local
+        .list('')
+        .entries.flatMap(({ key, value }) => (serviceKeys().includes(key) ? drillProblem(key, value) : [])),
+    ],
+    overview: async () => [
+      ...overviewOf(registry.list(), clock.wall()),
+      ...coverageOf(await apps(), registry.list(), clock.wall()),
+    ],
     metrics: () =>
       registry
         .list()

@@ -7,10 +7,14 @@ import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { chooseGeneration } from './open-backup.ts';
 import { VolumeBackup } from './volume-backup.ts';
+import { LocalStorage } from './storage/local-storage.ts';
 
 let folder, contents, removed;
 beforeEach(() => {
-  folder = new BackupFolder(mkdtempSync(join(tmpdir(), 'volume-backup-')), new StoreKey(randomBytes(32)));
+  folder = new BackupFolder(
+    new LocalStorage(mkdtempSync(join(tmpdir(), 'volume-backup-'))),
+    new StoreKey(randomBytes(32)),
+  );
   contents = { data: 'one', files: 'two' };
   removed = [];
 });

@@ -11,127 +11,181 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
-import type { Entry } from './generations.ts';
-import { chooseGeneration, openBackup } from './open-backup.ts';
+import { type Entry, totalBytes } from './generations.ts';
+import { chooseGeneration, withBackup } from './open-backup.ts';
 import { LOCAL, referenceOf, volumesOfMesh } from './volume-backup.ts';
+import type { RestoreStep } from '#agent/platform/contract/backup.ts';
+import { contentOf, verifyContent } from './chunk-series.ts';
+import { isTargetFault } from './storage/errors.ts';
 
-interface Outcome {
-  /** In a dry run, those that would be. */
-  readonly restored: string[];
-  readonly failed: TransferReport['failed'];
-}
+type Failures = TransferReport['failed'];
 
 /** `store restore --from FOLDER --volume NAME`, which replaces the present contents. */
 export async function restoreNamedVolumes(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output } = context;
-  const wanted = invocation.text('volume') ?? '';
   const path = invocation.text('from');
   if (path === undefined || invocation.argument(0) !== undefined)
     throw new Fault('RN-CLI-001', '--volume needs --from FOLDER, and no name of an object');
-  const folder = (await openBackup(path, invocation, context)).volumes();
-  const next = `See \`robonet store backups ${path}\`.`;
-  if ((await folder.numbers()).length === 0)
-    throw new Fault(errors['RN-OBJECT-001'], `${path} holds no volumes`, { next });
-  const { archives, failed } = await archivesIn(folder, invocation.number('generation'), invocation.number('asOf'));
-  const chosen = [...archives].filter(([name]) => name === wanted || name.startsWith(`${wanted}/`));
-  if (chosen.length === 0)
-    throw new Fault(
-      errors['RN-OBJECT-001'],
-      printable(`that generation has no volume "${wanted}"; it has ${[...archives.keys()].join(', ') || 'none'}`),
-      {
-        next,
-      },
-    );
-  const { volumes } = await volumesOfMesh(clientFor(invocation), context);
-  if (chosen.length > 1 && volumes.some(({ service, isInUse }) => service === wanted && isInUse))
-    throw new Fault('RN-CLI-001', `${wanted} would start between the restores of its volumes`, {
-      next: `Run \`robonet service update ${wanted} --replicas 0\` first.`,
-    });
-  const outcome = await importAll(invocation, context, folder, chosen, failed);
+  const failed: Failures = [];
+  const restored = await withBackup(path, invocation, context, async ({ folder }) => {
+    const volumes = new VolumeRestore(folder, invocation, context, failed);
+    await volumes.replace(invocation.text('volume') ?? '');
+    return volumes.restored;
+  });
   if (invocation.flag('dryRun'))
     sayWould(
       context,
-      ...outcome.restored.map((name) => `restore volume ${name}`),
+      ...restored.map((name) => `restore volume ${name}`),
       ...failed.map(({ name, error }) => `fail to restore ${name}: ${error}`),
     );
   else {
-    output.document('store-transfer', { done: [], unchanged: [], failed, volumes: outcome.restored });
+    output.document('store-transfer', { done: [], unchanged: [], failed, volumes: restored });
     if (!output.json) for (const { name, error } of failed) output.complain(printable(`failed: ${name}: ${error}`));
   }
   return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
 }
 
-/** The part of a whole restore. It replaces no volume. */
-export async function restoreAbsentVolumes(
-  invocation: Invocation,
-  context: VerbContext,
-  backup: BackupFolder,
-  asOf: number | undefined,
-): Promise<Outcome> {
-  const folder = backup.volumes();
-  if ((await folder.numbers()).length === 0) return { restored: [], failed: [] };
-  try {
-    const { archives, failed } = await archivesIn(folder, undefined, asOf);
-    const existing = (await volumesOfMesh(clientFor(invocation), context)).volumes
-      .map(referenceOf)
-      .filter((name) => archives.has(name));
-    for (const name of existing)
-      context.output.note(
+/** The volumes of one generation. Names are `SERVICE/VOLUME`. */
+export class VolumeRestore {
+  /** In a dry run, those that would be. */
+  readonly restored: string[] = [];
+  readonly #folder: BackupFolder;
+  readonly #invocation: Invocation;
+  readonly #context: VerbContext;
+  readonly #failed: Failures;
+  readonly #attempted = new Set<string>();
+  /** By their name in the mesh, the archives that services will import. */
+  readonly #planned = new Map<string, readonly Entry[]>();
+  #archives = new Map<string, Entry[]>();
+  #existing = new Set<string>();
+
+  constructor(backup: BackupFolder, invocation: Invocation, context: VerbContext, failed: Failures) {
+    this.#folder = backup.volumes();
+    this.#invocation = invocation;
+    this.#context = context;
+    this.#failed = failed;
+  }
+
+  /** Takes the preferred generation if it is intact, and otherwise goes by the time. */
+  async choose(preferred: number | undefined, asOf: number | undefined): Promise<void> {
+    if ((await this.#folder.numbers()).length === 0) return;
+    await this.#attempt('volumes', async () => {
+      const found = preferred === undefined ? undefined : (await this.#folder.readGeneration(preferred)).generation;
+      await (found === undefined ? this.#load(undefined, asOf) : this.#load(found.number, undefined));
+    });
+  }
+
+  bytesOf(volumes: readonly string[]): number {
+    return totalBytes(volumes.flatMap((volume) => this.#archiveOf(volume)));
+  }
+
+  read(volume: string): AsyncIterable<Uint8Array> {
+    return withProgress(contentOf(this.#folder, this.#archiveOf(volume)), this.#context, { bytes: 0 });
+  }
+
+  /** The step throws if an import fails, so that the service never starts on empty data. */
+  planService(service: string, names: readonly string[], newName: string, node: string): RestoreStep {
+    const kept = names.map((name) => `${newName}/${name}`).filter((volume) => this.#existing.has(volume));
+    if (kept.length > 0 && newName !== service)
+      throw new Error(`the volume ${kept.join(', ')} exists; choose another name`);
+    const absent = names
+      .filter((name) => !kept.includes(`${newName}/${name}`))
+      .map((name) => [`${newName}/${name}`, this.#archiveOf(`${service}/${name}`)] as const);
+    for (const [volume, entries] of absent) this.#planned.set(volume, entries);
+    return {
+      notes: kept.map((volume) => `it uses the data that is in ${volume} now (--volume replaces that)`),
+      apply: async () => {
+        for (const [volume, entries] of absent) await this.#import(volume, entries, kept.length > 0 ? undefined : node);
+      },
+    };
+  }
+
+  /** For a dry run. */
+  verifyPlanned(): Promise<void> {
+    return this.#importAll([...this.#planned]);
+  }
+
+  /** Those that no service has imported. It replaces no volume. */
+  async restoreAbsent(): Promise<void> {
+    for (const name of [...this.#archives.keys()].filter((each) => this.#existing.has(each)))
+      this.#context.output.note(
         printable(`volume ${name} exists and was not restored; to replace its contents, add --volume ${name}`),
       );
-    const absent = [...archives].filter(([name]) => !existing.includes(name));
-    return await importAll(invocation, context, folder, absent, failed);
-  } catch (error) {
-    context.signal.throwIfAborted();
-    return { restored: [], failed: [{ name: 'volumes', error: messageOf(error) }] };
+    await this.#importAll(
+      [...this.#archives].filter(([name]) => !this.#existing.has(name) && !this.#attempted.has(name)),
+    );
   }
-}
 
-async function archivesIn(
-  folder: BackupFolder,
-  number: number | undefined,
-  asOf: number | undefined,
-): Promise<Pick<Outcome, 'failed'> & { archives: Map<string, Entry[]> }> {
-  const { generation, skipped } = await chooseGeneration(folder, number, asOf).catch(rethrowLocal);
-  const failed = skipped.map((each) => ({
-    name: `generation ${each.number} of volumes`,
-    error: `${each.why}; generation ${generation.number} was used instead`,
-  }));
-  return { archives: Map.groupBy(generation.entries, ({ name }) => name), failed };
-}
+  /** `wanted` is a volume or a service. */
+  async replace(wanted: string): Promise<void> {
+    const path = this.#folder.storage.name;
+    const next = `See \`robonet store backups ${path}\`.`;
+    if ((await this.#folder.numbers()).length === 0)
+      throw new Fault(errors['RN-OBJECT-001'], `${path} holds no volumes`, { next });
+    await this.#load(this.#invocation.number('generation'), this.#invocation.number('asOf'));
+    const chosen = [...this.#archives].filter(([name]) => name === wanted || name.startsWith(`${wanted}/`));
+    if (chosen.length === 0) {
+      const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
+      throw new Fault(errors['RN-OBJECT-001'], printable(text), { next });
+    }
+    const { volumes } = await volumesOfMesh(clientFor(this.#invocation), this.#context);
+    if (chosen.length > 1 && volumes.some(({ service, isInUse }) => service === wanted && isInUse))
+      throw new Fault('RN-CLI-001', `${wanted} would start between the restores of its volumes`, {
+        next: `Run \`robonet service update ${wanted} --replicas 0\` first.`,
+      });
+    await this.#importAll(chosen);
+  }
 
-async function importAll(
-  invocation: Invocation,
-  context: VerbContext,
-  folder: BackupFolder,
-  archives: readonly (readonly [string, readonly Entry[]])[],
-  failed: Outcome['failed'],
-): Promise<Outcome> {
-  const client = clientFor(invocation);
-  const dryRun = invocation.flag('dryRun');
-  const restored: string[] = [];
-  for (const [volume, entries] of archives) {
-    const input = { volume, on: invocation.text('on'), isLocal: entries[0]?.etag === LOCAL };
+  async #load(number: number | undefined, asOf: number | undefined): Promise<void> {
+    const { generation, skipped } = await chooseGeneration(this.#folder, number, asOf).catch(rethrowLocal);
+    for (const each of skipped)
+      this.#failed.push({
+        name: `generation ${each.number} of volumes`,
+        error: `${each.why}; generation ${generation.number} was used instead`,
+      });
+    const { volumes } = await volumesOfMesh(clientFor(this.#invocation), this.#context);
+    this.#existing = new Set(volumes.map(referenceOf));
+    this.#archives = Map.groupBy(generation.entries, ({ name }) => name);
+  }
+
+  #archiveOf(volume: string): readonly Entry[] {
+    const entries = this.#archives.get(volume);
+    if (entries === undefined) throw new Fault(errors['RN-OBJECT-001'], `the backup lacks the volume ${volume}`);
+    return entries;
+  }
+
+  async #importAll(archives: readonly (readonly [string, readonly Entry[]])[]): Promise<void> {
+    for (const [volume, entries] of archives)
+      await this.#attempt(`volume ${volume}`, () => this.#import(volume, entries, this.#invocation.text('on')));
+  }
+
+  async #import(volume: string, entries: readonly Entry[], on: string | undefined): Promise<void> {
+    const context = this.#context;
+    const client = clientFor(this.#invocation);
+    const dryRun = this.#invocation.flag('dryRun');
+    const input = { volume, on, isLocal: entries[0]?.etag === LOCAL };
+    this.#attempted.add(volume);
+    await client.call('volumes.import', { ...input, dryRun: true }, patient(context));
+    // An import stops the service, so damage must show before it.
+    const hasService = [...this.#existing].some((other) => other.split('/')[0] === volume.split('/')[0]);
+    if (dryRun || hasService) await verifyContent(this.#folder, entries);
+    if (!dryRun) {
+      const body = withProgress(contentOf(this.#folder, entries), context, { bytes: 0 });
+      const { node, undo } = await client.call('volumes.import', input, { ...patient(context), body });
+      const earlier =
+        undo === null ? '' : `; its earlier contents are in ${undo.startsWith('/') ? '' : 'snapshot '}${undo}`;
+      context.output.line(printable(`restored volume ${volume} on ${node}${earlier}`));
+    }
+    this.restored.push(volume);
+  }
+
+  async #attempt(name: string, work: () => Promise<void>): Promise<void> {
     try {
-      await client.call('volumes.import', { ...input, dryRun: true }, patient(context));
-      // An import stops the service, so damage must show before it.
-      for (const entry of entries) await Array.fromAsync(folder.read(entry));
-      if (!dryRun) {
-        const body = withProgress(contentOf(folder, entries), context, { bytes: 0 });
-        const { node, undo } = await client.call('volumes.import', input, { ...patient(context), body });
-        const earlier =
-          undo === null ? '' : `; its earlier contents are in ${undo.startsWith('/') ? '' : 'snapshot '}${undo}`;
-        context.output.line(printable(`restored volume ${volume} on ${node}${earlier}`));
-      }
-      restored.push(volume);
+      await work();
     } catch (error) {
-      context.signal.throwIfAborted();
-      failed.push({ name: `volume ${volume}`, error: messageOf(localFault(error)) });
+      this.#context.signal.throwIfAborted();
+      if (isTargetFault(error)) throw error;
+      this.#failed.push({ name, error: messageOf(localFault(error)) });
     }
   }
-  return { restored, failed };
-}
-
-async function* contentOf(folder: BackupFolder, entries: readonly Entry[]): AsyncGenerator<Uint8Array> {
-  for (const entry of entries) yield* folder.read(entry);
 }

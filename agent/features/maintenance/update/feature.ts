@@ -20,4 +20,5 @@ export const update: Feature = {
     'turn.agent-push': 'work',
     'turn.agent-push.after': 'work',
   },
+  backup: 'its state belongs to the machines',
 };

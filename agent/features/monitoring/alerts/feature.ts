@@ -12,4 +12,5 @@ export const alerts: Feature = {
   service: () => import('./service.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   background: true,
+  backup: () => import('./backup.ts'),
 };

@@ -11,4 +11,5 @@ export const metrics: Feature = {
   service: () => import('./service.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   background: true,
+  backup: 'it keeps only a history',
 };

@@ -9,4 +9,5 @@ export const access: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  backup: 'its state belongs to the machines',
 };

@@ -11,4 +11,5 @@ export const approvals: Feature = {
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   wire: { 'turn.drill': 'work' },
+  backup: () => import('./backup.ts'),
 };

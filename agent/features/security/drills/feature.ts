@@ -9,4 +9,5 @@ export const drills: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  backup: 'it keeps only a history',
 };

@@ -78,9 +78,13 @@ export const contract = {
 export interface Secrets {
   /**
    * Decrypts a secret on this node. `dependant` is a stable label such as `service web`.
-   * It needs a quorum to rule out a revocation, unless `allowStale` is set.
+   * It needs a quorum to rule out a revocation, unless `allowStale` is set. With `isUse: false`, it lists no dependant.
    */
-  read(name: string, dependant: string, options?: { readonly allowStale?: boolean }): Promise<string>;
+  read(
+    name: string,
+    dependant: string,
+    options?: { readonly allowStale?: boolean; readonly isUse?: boolean },
+  ): Promise<string>;
   /** Decrypts what was sealed with the keys from `secrets.readers`. Undefined if this node is not among them. */
   open(label: string, sealed: Envelope): string | undefined;
   /** Identities of the nodes that can read it; empty if it does not exist. */

@@ -22,4 +22,5 @@ export const secrets: Feature = {
     check();
     return store.onChange('approved/', check);
   },
+  backup: () => import('./backup.ts'),
 };

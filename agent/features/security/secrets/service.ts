@@ -50,7 +50,7 @@ export function start(platform: Platform): Service<'secrets'> {
   const unsubscribe = store.onChange('', mask);
   mask();
 
-  const read: Secrets['read'] = async (name, dependant, { allowStale = false } = {}) => {
+  const read: Secrets['read'] = async (name, dependant, { allowStale = false, isUse = true } = {}) => {
     const entry = allowStale ? secrets.local.get(name) : await secrets.get(name);
     if (entry === undefined)
       throw new Fault(errors['RN-SECRET-001'], `${dependant} needs the secret ${name}, which was revoked or never set`);
@@ -65,7 +65,7 @@ export function start(platform: Platform): Service<'secrets'> {
       );
     redactor.add(value);
     const use = usesPrefix(self.aid, name) + dependant;
-    if (store.local.get(use) === undefined)
+    if (isUse && store.local.get(use) === undefined)
       store
         .put(use, true)
         .catch((error: unknown) => log('warning', `the use of secret ${name} was not recorded: ${messageOf(error)}`));

@@ -12,4 +12,5 @@ export const sentinel: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   background: true,
   service: () => import('./service.ts'),
+  backup: () => import('./backup.ts'),
 };

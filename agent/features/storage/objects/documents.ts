@@ -27,6 +27,7 @@ const transfer = {
       verifiedBytes: z.int(),
       vanished: z.int().describe('generations whose files are gone although no run has deleted them'),
       wasEmptied: z.boolean().describe('the folder held a backup at the last good run, and was found empty'),
+      omitted: z.array(z.string()).optional().describe('the data that the backup does not hold'),
       repaired: z.array(z.string()).describe('names whose damaged or missing file was copied again'),
       carried: z.array(z.string()).describe('names that are kept although the store has no record of them'),
       lost: z.array(z.string()).describe('names with an older version that cannot be repaired'),
@@ -34,6 +35,7 @@ const transfer = {
     .optional()
     .describe('from `store backup`'),
   volumes: z.array(z.string()).optional().describe('the volumes that the backup holds, or that were restored from it'),
+  state: z.array(z.string()).optional().describe('the apps, secrets and settings that were restored from a backup'),
   kept: z
     .array(z.strictObject({ path: z.string(), keptAs: z.string() }))
     .optional()
@@ -59,6 +61,7 @@ export const documents = {
   'store-rebuild': documentOf('store-rebuild', rebuildStatus.shape).describe('`store rebuild`'),
   'store-key': documentOf('store-key', {
     key: z.string(),
+    secretsKeys: z.array(z.string()).describe("the keys of the backups' secrets, if this computer has them"),
     dataKeys: z.array(z.string()).describe('the keys that replaced it for new data'),
   }).describe('`store key`'),
 } as const;

@@ -20,4 +20,5 @@ export const objects: Feature = {
     check();
     return store.onChange(KEY_RECORD, check);
   },
+  backup: () => import('./backup.ts'),
 };

@@ -4,6 +4,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readKey, readText, parseKey } from '#agent/lib/objects/read-key.ts';
 import { patient } from '#agent/lib/objects/transfer.ts';
+import { grouped, ownRecoveryFile, recoveryLines } from '#agent/lib/objects/recovery-file.ts';
 /** A comment to earlier releases, and to a restore from a backup, which needs only the first key. */
 const DATA_KEY_LABEL = '# data key:';
 
@@ -18,16 +19,18 @@ export async function key(invocation: Invocation, context: VerbContext): Promise
     file === undefined ? await client.call('objects.data-keys', {}, patient(context)).catch(none) : readDataKeys(file);
   if (file !== undefined)
     await client.call('objects.import-key', { secret, ...(dataKeys.length > 0 && { dataKeys }) }, patient(context));
-  context.output.document('store-key', { key: grouped(secret), dataKeys: dataKeys.map(grouped) });
-  if (file === undefined)
-    context.output.line(grouped(secret), ...dataKeys.map((each) => `${DATA_KEY_LABEL} ${grouped(each)}`));
-  else context.output.line('imported the key; the other verified nodes fetch it from this one');
+  const recovery = ownRecoveryFile(secret, context.env);
+  const secretsKeys = recovery.secretsKeys.map(grouped);
+  context.output.document('store-key', { key: grouped(secret), dataKeys: dataKeys.map(grouped), secretsKeys });
+  if (file !== undefined) {
+    context.output.line('imported the key; the other verified nodes fetch it from this one');
+    return;
+  }
+  context.output.line(...recoveryLines(recovery), ...dataKeys.map((each) => `${DATA_KEY_LABEL} ${grouped(each)}`));
+  if (secretsKeys.length === 0)
+    context.output.note('This opens no secrets in a backup. For the key that does, run `robonet store recovery-key`.');
 }
 
 function readDataKeys(path: string): string[] {
   return Array.from(readText(path).matchAll(/^\s*#\s*data key:(.*)$/gimu), ([, text = '']) => parseKey(text, path));
-}
-
-function grouped(secret: string): string {
-  return secret.replaceAll(/.{8}(?!$)/g, '$&-');
 }

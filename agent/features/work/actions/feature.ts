@@ -19,4 +19,5 @@ export const actions: Feature = {
       ]),
     ),
   },
+  backup: 'it stores nothing',
 };

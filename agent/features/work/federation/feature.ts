@@ -12,4 +12,5 @@ export const federation: Feature = {
   service: () => import('./service.ts'),
   background: true,
   wire: { 'site.drill': 'site' },
+  backup: 'its state belongs to the machines',
 };

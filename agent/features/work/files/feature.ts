@@ -11,4 +11,5 @@ export const files: Feature = {
   service: () => import('./service.ts'),
   wire: { 'file.read': 'work', 'file.digest': 'work', 'file.bring': 'work', 'folder.list': 'work' },
   wireActivities: { 'file.read': 'files', 'folder.list': 'files' },
+  backup: 'it stores nothing',
 };

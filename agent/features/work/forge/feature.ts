@@ -15,4 +15,5 @@ export const forge: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   background: ({ directory, state }, wake) =>
     void ((state.file({ name: STRIKERS_FILE }).isInUse || isEndpointEnabled(directory, ENDPOINT_NAME)) && wake()),
+  backup: { omits: 'the list of model servers' },
 };

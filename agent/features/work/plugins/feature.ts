@@ -26,4 +26,5 @@ export const plugins: Feature = {
     const subscriptions = [store.onChange('trusted/', check), config.onChange(check)];
     return () => subscriptions.forEach((unsubscribe) => unsubscribe());
   },
+  backup: () => import('./backup.ts'),
 };

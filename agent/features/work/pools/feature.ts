@@ -19,4 +19,5 @@ export const pools: Feature = {
     check();
     return store.onChange('trusted/', check);
   },
+  backup: () => import('./backup.ts'),
 };

@@ -11,4 +11,5 @@ export const queries: Feature = {
   service: () => import('./service.ts'),
   wire: { 'question?': 'read', question: 'work', 'ports.knock?': 'read' },
   wireActivities: { question: 'by-handler' },
+  backup: 'it stores nothing',
 };

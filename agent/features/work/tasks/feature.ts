@@ -24,4 +24,5 @@ export const tasks: Feature = {
     'turn.drain': 'work',
     'turn.undrain': 'work',
   },
+  backup: 'tasks are short-lived, and their grants belong to the machines',
 };

@@ -10,4 +10,5 @@ export const terminal: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  backup: 'it stores nothing',
 };

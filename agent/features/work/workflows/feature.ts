@@ -27,4 +27,5 @@ export const workflows: Feature = {
       for (const unsubscribe of subscriptions) unsubscribe();
     };
   },
+  backup: () => import('./backup.ts'),
 };

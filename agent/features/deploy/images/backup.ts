@@ -1,0 +1,78 @@
+import * as z from 'zod';
+import type { StateKind } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { Library } from './library.ts';
+import { variantsOf } from './manifests.ts';
+
+const saved = z.object({
+  name: z.string(),
+  tags: z.array(z.string()),
+  architectures: z.array(z.string()),
+  isPushed: z.boolean(),
+});
+
+/** The digests of its manifests, configurations and layers. */
+async function partsOf(library: Library, digest: string, architectures: readonly string[]): Promise<string[]> {
+  const objects = await library.objects();
+  const documents: string[] = [];
+  const { variants } = await variantsOf(digest, architectures, (each) => {
+    documents.push(each);
+    return library.document(objects, each);
+  });
+  return [...new Set([...documents, ...variants.flatMap(({ layers }) => layers.map((layer) => layer.digest))])];
+}
+
+const images: StateKind<z.infer<typeof saved>> = {
+  kind: 'image',
+  schema: saved,
+  list: (platform, parts) => {
+    const library = new Library(platform);
+    // A bundle of files has no name, and is saved with its service.
+    const entries = library.records.local.list('').entries.filter(({ value }) => value.name !== '');
+    return Array.fromAsync(entries, async ({ key: digest, value }) => {
+      // An admin's restore must not vouch for a tag that a member has pushed.
+      const tags = value.tags.filter((tag) => value.pushers?.[tag] === undefined);
+      const item = { name: digest, label: value.name, value: saved.parse({ ...value, tags }) };
+      if (!value.isPushed && !parts.includes('images'))
+        return { ...item, isOnDemand: true, omitted: ['pulled images (add --include images)'] };
+      const blobs = (await partsOf(library, digest, value.architectures)).map((id) => ({ id }));
+      return { ...item, blobs, isOnDemand: value.tags.length === 0 };
+    });
+  },
+  async *readBlob(platform, digest) {
+    const library = new Library(platform);
+    yield* library.content(await library.objects(), digest, Infinity);
+  },
+  plan: async ({ name: digest, value: { name, tags, architectures, isPushed }, blobs = [] }, { api, nodes, read }) => {
+    const pinned = `${name.replace(/@.*/, '')}@${digest}`;
+    const present = [...new Set(nodes.map(({ architecture }) => architecture))];
+    const fits = present.some((each) => architectures.includes(each));
+    if (isPushed && !fits)
+      throw new Error(
+        `it was built for ${architectures.join(', ')}, and the nodes are ${present.join(', ')}; push it again`,
+      );
+    const contents = new Map(fits ? blobs.map(({ id }) => [id, read(id)]) : []);
+    const needsRegistry = contents.size === 0 || (!isPushed && present.some((each) => !architectures.includes(each)));
+    // A setting or a secret that is restored first may be all that the registry lacks.
+    const askRegistry = (): Promise<string> =>
+      api.call('images.resolve', { image: pinned }).then(
+        () => 'from its registry',
+        (error: unknown) => `only if its registry provides it, which it does not now: ${messageOf(error)}`,
+      );
+    return {
+      notes: needsRegistry ? [await askRegistry()] : [],
+      apply: async () => {
+        const missing = await api.call('images.missing', { digests: [...contents.keys()] });
+        for (const [part, body] of contents)
+          if (missing.includes(part)) await api.call('images.put-blob', { digest: part }, { body });
+        if (needsRegistry) await Array.fromAsync(api.stream('images.pull', { image: pinned }));
+        const taken = (await api.call('images.list', {})).flatMap((image) => image.tags);
+        const free = tags.filter((tag) => !taken.includes(tag));
+        for (const image of free.length > 0 ? free : [pinned])
+          await api.call('images.tag', { image, digest, isPulled: !isPushed });
+      },
+    };
+  },
+};
+
+export const kinds: readonly StateKind[] = [images];

@@ -1,0 +1,82 @@
+/** Apps and other services in a backup: the definition, its files and source, and on request its host paths. */
+import { bundlesOf, imagesOf } from '#agent/lib/services/containers.ts';
+import { dataPathsOf } from '#agent/lib/services/host-data.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { OptionalPart, StateItem } from '#agent/platform/contract/backup.ts';
+import type { Platform, StateKind } from '#agent/platform/feature.ts';
+import { packHostPath } from './backup-host-paths.ts';
+import { planService } from './backup-restore.ts';
+import { blobId, parseBlobId, savedService, type SavedService } from './saved-service.ts';
+import { Records } from './records.ts';
+import { loadSource, wholeSource } from './stored-source.ts';
+
+async function itemOf(
+  platform: Platform,
+  name: string,
+  spec: ServiceSpec,
+  parts: readonly OptionalPart[],
+): Promise<StateItem<SavedService>> {
+  const { members } = platform;
+  const records = new Records(platform.store);
+  const holder = spec.volumes === undefined ? undefined : (await platform.use('volumes')).holderOf(name)?.node;
+  const node = holder ?? records.placementOf(name).replicas[0]?.node ?? spec.on[0] ?? '';
+  const nodeName = members.get(node)?.name ?? '';
+  const blobs: { id: string; on?: string[] }[] = bundlesOf(spec).map((digest) => ({
+    id: blobId('files', name, digest),
+  }));
+  const omitted: string[] = [];
+
+  const digest = records.sourceOf(name)?.digest;
+  if (digest !== undefined) {
+    // If it cannot be loaded, reading the blob fails with the cause.
+    const stored = await loadSource(platform, digest).catch(() => undefined);
+    const isIncomplete = stored?.sealed === null && stored.withheld.length > 0;
+    if (isIncomplete) omitted.push(`the source of ${name}, which the mesh has only in part`);
+    else
+      blobs.push({
+        id: blobId('source', name, digest),
+        on: members
+          .list()
+          .map(({ aid }) => aid)
+          .sort(),
+      });
+  }
+  for (const path of dataPathsOf(spec)) {
+    if (!parts.includes('host-paths')) omitted.push(`${path} of ${name} (add --include host-paths)`);
+    else if (spec.replicas > 1 || node === '') omitted.push(`${path} of ${name}, which is not on exactly one node`);
+    else blobs.push({ id: blobId('host', name, path), on: [node] });
+  }
+  for (const member of members.list())
+    for (const { path } of records.foldersOn(member.aid).filter((folder) => folder.name === name))
+      omitted.push(`${path} on ${member.name}, which is in no volume of ${name}`);
+  return {
+    name,
+    value: { spec: { ...spec, on: spec.on.map((aid) => members.get(aid)?.name ?? aid) }, node: nodeName },
+    blobs,
+    omitted,
+    needs: [
+      ...Object.values(spec.secrets).map((secret) => `secret ${secret}`),
+      ...imagesOf(spec).map((each) => `image ${each}`),
+    ],
+  };
+}
+
+const services: StateKind<SavedService> = {
+  kind: 'service',
+  schema: savedService,
+  list: (platform, parts) =>
+    Array.fromAsync(new Records(platform.store).all(), ({ key, value }) => itemOf(platform, key, value.spec, parts)),
+  blobAccess: (id) => ({ files: undefined, source: 'private', host: 'host' } as const)[parseBlobId(id).type],
+  async *readBlob(platform, id) {
+    const { type, service, reference } = parseBlobId(id);
+    if (type === 'host') yield* packHostPath(platform, service, reference);
+    else if (type === 'files') yield Buffer.from(JSON.stringify(await (await platform.use('images')).files(reference)));
+    else
+      yield Buffer.from(
+        JSON.stringify((await wholeSource(platform, service, reference, platform.authority.ofAgent('backups'))).source),
+      );
+  },
+  plan: planService,
+};
+
+export const kinds: readonly StateKind[] = [services];

@@ -1,0 +1,141 @@
+/** `store drill`: has a node start an isolated copy of each app from the backup. */
+import * as z from 'zod';
+import { clientFor } from '#agent/cli/connection.ts';
+import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
+import { patient } from '#agent/lib/objects/transfer.ts';
+import { joinParts } from '#agent/lib/services/parts-stream.ts';
+import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import { ANY_NODE } from './contract.ts';
+import { errors, isTargetFault } from './storage/errors.ts';
+import { withBackup } from './open-backup.ts';
+import { SERVICE, titleOf, withNeeds } from './state/manifest.ts';
+import { findApp } from './restore-plan.ts';
+import { SavedState } from './saved-state.ts';
+import { placeOf } from './target.ts';
+import { VolumeRestore } from './volume-restore.ts';
+
+interface Result {
+  readonly name: string;
+  readonly ok: boolean;
+  readonly text: string;
+}
+
+const savedApp = z.object({ spec: serviceSpec });
+
+export async function drill(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output } = context;
+  const typed = invocation.argument(0);
+  const drillHere = async (target: string): Promise<Result[]> => {
+    const { path } = await placeOf(clientFor(invocation), target);
+    return withBackup(target, invocation, context, ({ folder }) => drillBackup(folder, path, invocation, context));
+  };
+  const apps = await (typed === undefined ? drillScheduled(invocation, context) : drillHere(typed));
+  if (invocation.flag('dryRun')) return undefined;
+  output.document('store-drill', { apps });
+  for (const { name, ok, text } of apps) output.line(printable(`${name}: ${ok ? 'ok' : 'FAILED'}: ${text}`));
+  if (apps.length === 0) output.line('no app was started from the backup');
+  return apps.every(({ ok }) => ok) ? EXIT.ok : EXIT.partlyFailed;
+}
+
+/** Records each result for `status`. */
+export async function drillBackup(
+  folder: BackupFolder,
+  target: string,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<Result[]> {
+  const client = clientFor(invocation);
+  const damage: { name: string; error: string }[] = [];
+  const saved = await SavedState.open(folder, undefined, damage);
+  if (saved === undefined)
+    throw new Fault(objectErrors['RN-OBJECT-001'], `${folder.path} holds no apps`, { next: 'Run the backup again.' });
+  const { items } = saved.manifest;
+  const only = invocation.text('app');
+  const services = only === undefined ? items.filter(({ kind }) => kind === SERVICE) : [findApp(only, items)];
+  const apps = services.filter(({ value }) => savedApp.parse(value).spec.containers !== undefined);
+  for (const { name } of services.filter((each) => !apps.includes(each)))
+    context.output.note(printable(`${name} has no containers, so a drill cannot isolate it`));
+  if (invocation.flag('dryRun')) {
+    sayWould(
+      context,
+      apps.map(({ name }) => `start, check and remove a copy of ${name}`),
+    );
+    return [];
+  }
+  const volumes = new VolumeRestore(folder, invocation, context, damage);
+  await volumes.choose(saved.manifest.volumes, undefined);
+
+  const start = async (app: (typeof apps)[number]): Promise<Omit<Result, 'name'>> => {
+    if (damage[0] !== undefined) return { ok: false, text: `${damage[0].name}: ${damage[0].error}` };
+    for (const item of withNeeds(app, items))
+      await saved.verify(item).catch((error: unknown) => {
+        throw isFault(error, 'RN-OBJECT-008') ? new Error(`${titleOf(item)}: ${messageOf(error)}`) : error;
+      });
+    const { spec } = savedApp.parse(app.value);
+    const names = Object.keys(spec.volumes ?? {}).map((volume) => `${app.name}/${volume}`);
+    const body = joinParts([[Buffer.from(JSON.stringify(spec))], ...names.map((name) => volumes.read(name))]);
+    return client.call(
+      'services.drill',
+      { name: app.name, bytes: volumes.bytesOf(names) },
+      { ...patient(context), body },
+    );
+  };
+  return Array.fromAsync(apps, async (app) => {
+    context.output.note(printable(`starting a copy of ${app.name} from the backup`));
+    const outcome = await start(app).catch((error: unknown) => {
+      context.signal.throwIfAborted();
+      // Neither says anything about the backup.
+      if (isTargetFault(error) || (isFault(error) && error.exit === EXIT.notPermitted)) throw error;
+      return { ok: false, text: messageOf(error) };
+    });
+    await client.call('backups.record-drill', { name: app.name, ...outcome, target });
+    return { name: app.name, ...outcome };
+  });
+}
+
+/** A disk is preferred, because a provider may bill the download. */
+async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<Result[]> {
+  const client = clientFor(invocation);
+  const { signal } = context;
+  if (invocation.text('app') !== undefined) throw new Fault('RN-CLI-001', '--app needs a target');
+  const scheduled = (await client.call('backups.list', {})).filter(({ schedule }) => schedule?.ended === null);
+  const backup = scheduled.find(({ host }) => host !== ANY_NODE) ?? scheduled[0];
+  if (backup === undefined)
+    throw new Fault(errors['RN-BACKUP-004'], 'no backup is scheduled', {
+      next: 'Name one: `robonet store drill TARGET`.',
+    });
+  const place = { node: backup.host, path: backup.path };
+  if (invocation.flag('dryRun')) {
+    sayWould(context, `back up to ${backup.path}, and start each app from that backup`);
+    return [];
+  }
+  const awaitEnd = async (): Promise<void> => {
+    while ((await client.call('backups.run', { ...place, dryRun: true }, { signal })).isRunning)
+      await systemClock.sleep(SECOND, { signal });
+  };
+  context.output.note(
+    printable(`backing up to ${backup.path}, then starting each app from it; Ctrl-C leaves that going`),
+  );
+  await awaitEnd();
+  const before = new Map((await client.call('backups.apps', {})).map((app) => [app.name, app.drill?.at]));
+  await client.call('backups.run', { ...place, drill: true });
+  await awaitEnd();
+  const after = (await client.call('backups.list', {})).find(
+    ({ host, path }) => host === place.node && path === place.path,
+  );
+  if (after?.lastFailure != null)
+    return [{ name: backup.path, ok: false, text: `${after.lastFailure.cause}. ${after.lastFailure.next}` }];
+  return (await client.call('backups.apps', {})).flatMap(({ name, drill: last }) =>
+    last === null || last.at === before.get(name) ? [] : [{ name, ok: last.ok, text: last.text }],
+  );
+}

@@ -1,0 +1,110 @@
+/** Restores the objects and buckets of one generation. */
+import { isDeepStrictEqual } from 'node:util';
+import { clientFor } from '#agent/cli/connection.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { asFolder } from '#agent/lib/objects/names.ts';
+import { counting, patient, rethrowLocal, transfer, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { isCopyOf, resolve } from './generations.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import type { Chosen } from './open-backup.ts';
+import { retentionChanges, retentionOf } from './retention.ts';
+import { attributesOf, restoreBuckets } from './s3-state.ts';
+import { unknownVersions } from './unknown-versions.ts';
+
+export async function restoreObjects(
+  folder: BackupFolder,
+  { generation, skipped }: Chosen,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<{ readonly report: TransferReport; readonly would: readonly string[] }> {
+  const { output } = context;
+  const client = clientFor(invocation);
+  const options = patient(context);
+  const only = invocation.argument(0) ?? '';
+  const present = await folder
+    .present(generation.fallbacks.length === 0 && generation.isFinished ? [] : generation.entries)
+    .catch(rethrowLocal);
+  const entries = resolve(generation, ({ version }) => present.has(version)).filter(
+    ({ name }) => name === only || name.startsWith(asFolder(only)),
+  );
+  const listedBuckets = (generation.buckets ?? []).filter(
+    ({ name }) => only === '' || asFolder(name) === asFolder(only),
+  );
+  if (entries.length + listedBuckets.length === 0 && only !== '')
+    throw new Fault(errors['RN-OBJECT-001'], `generation ${generation.number} of the backup has no object "${only}"`, {
+      next: `Check the name, or choose an earlier --generation from \`robonet store backups ${folder.path}\`.`,
+    });
+  const fallbacks = new Set(generation.fallbacks);
+  output.note(`restoring generation ${generation.number}${generation.isFinished ? '' : ', whose run was interrupted'}`);
+  for (const entry of entries)
+    if (fallbacks.has(entry))
+      output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
+  const isDryRun = invocation.flag('dryRun');
+  const onlyMissing = invocation.flag('missing');
+  const unknown = onlyMissing ? await unknownVersions(client, entries, context) : undefined;
+  const would: string[] = [];
+  const report = await transfer(context, entries, false, async (entry, advance) => {
+    const { name, version, etag, attributes } = entry;
+    const stored = await client.call('objects.stat', { name }, options);
+    // The order of version ids depends on clocks, so it decides only if the store has no record of the backup's version.
+    if (onlyMissing && stored !== null && (unknown?.has(version) === false || stored.version >= version)) {
+      if (stored.copies > 0) return undefined;
+      if (stored.version !== version)
+        throw new Fault(
+          errors['RN-OBJECT-008'],
+          'it has a newer version on nodes that are offline; start them, or restore it by name without --missing',
+        );
+    }
+    if (!generation.isFinished && !present.has(version) && !fallbacks.has(entry))
+      throw new Fault(errors['RN-OBJECT-008'], 'the backup was interrupted before it was copied');
+    const hasAttributes = async (object: ObjectInfo): Promise<boolean> =>
+      attributes === undefined ||
+      isDeepStrictEqual((await attributesOf(client, [object], context)).get(object.version), attributes);
+    // An object without a reachable copy is restored although the index lists it.
+    const isCurrent = stored !== null && stored.copies > 0 && isCopyOf(entry, stored) && (await hasAttributes(stored));
+    // A restore that is resumed must not download everything again.
+    if (isCurrent && folder.storage.isRemote && !isDryRun) return undefined;
+    if (isCurrent || isDryRun) {
+      for await (const piece of folder.read(entry)) advance(piece.length);
+      if (!isCurrent) would.push(`restore ${name}`);
+      return undefined;
+    }
+    // The ETag of an object that was stored in parts changes, so a second run needs the origin to recognise it.
+    const metadata = etag.includes('-') ? { ...entry.metadata, 'restored-from': version } : entry.metadata;
+    return client.call(
+      'objects.put',
+      { name, metadata, attributes, acceptRisk: invocation.flag('acceptRisk') },
+      { ...options, body: counting(folder.read(entry), advance) },
+    );
+  });
+  const verified = [
+    ...report.done.map(({ name }) => name),
+    ...(onlyMissing || folder.storage.isRemote ? [] : report.unchanged),
+  ];
+  report.failed.push(
+    ...skipped.map(({ number, why }) => ({
+      name: `generation ${number}`,
+      error: `${why}; generation ${generation.number} was used instead`,
+    })),
+  );
+  const buckets = await restoreBuckets(client, listedBuckets, isDryRun, context);
+  report.failed.push(...buckets.failed);
+  would.push(...buckets.restored.map((name) => `restore bucket ${name}`));
+  for (const text of retentionChanges(generation.retention, await retentionOf(client, context), only))
+    output.note(printable(text));
+  if (isDryRun) return { report, would };
+  if (!generation.isFinished && report.failed.length > 0)
+    output.note(
+      printable(
+        `For a complete generation, choose one from \`robonet store backups ${folder.path}\` with --generation.`,
+      ),
+    );
+  for (const name of verified.sort()) output.line(printable(`verified: ${name}`));
+  for (const name of buckets.restored) output.line(printable(`restored bucket ${name}, without public access`));
+  return { report, would };
+}

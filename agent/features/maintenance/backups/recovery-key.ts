@@ -1,0 +1,85 @@
+/** The X25519 key to which a backup's secrets are sealed. The mesh has its public half, and the owner its private one. */
+import { createPrivateKey, type KeyObject, randomBytes } from 'node:crypto';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import {
+  ownRecoveryFile,
+  readRecoveryFile,
+  type RecoveryFile,
+  saveRecoveryFile,
+} from '#agent/lib/objects/recovery-file.ts';
+import { patient } from '#agent/lib/objects/transfer.ts';
+import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { errors } from './storage/errors.ts';
+
+/** What precedes the 32 bytes of an X25519 key in PKCS #8 (RFC 8410). */
+const PKCS8_PREFIX = '302e020100300506032b656e04220420';
+const ADVICE = 'Print it or copy it to a safe place, and keep it on no node. Nothing else opens the backup.';
+
+export function privateKeyOf(digits: string): KeyObject {
+  return createPrivateKey({ key: Buffer.from(PKCS8_PREFIX + digits, 'hex'), format: 'der', type: 'pkcs8' });
+}
+
+export async function recoveryFileOfMesh(client: AgentClient, context: VerbContext): Promise<RecoveryFile> {
+  return ownRecoveryFile(await client.call('objects.key', {}, patient(context)), context.env);
+}
+
+/** Before a backup: creates the key if the mesh has none, and adds a target's credentials to its file. */
+export async function handOverKey(
+  client: AgentClient,
+  context: VerbContext,
+  targets: RecoveryFile['targets'],
+): Promise<void> {
+  const own = await recoveryFileOfMesh(client, context);
+  const file = { ...own, targets: { ...own.targets, ...targets } };
+  const state = await client
+    .call('backups.recovery-key', {})
+    .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
+  if (state?.key === null && state.canSetAtOnce) {
+    const path = await replaceKey(client, context, file);
+    context.output.note(printable(`Your recovery key is in ${path}. ${ADVICE}`));
+  } else if (Object.entries(targets).some(([address, credentials]) => own.targets[address] !== credentials)) {
+    // A file without the key would pass for the whole.
+    const text =
+      own.secretsKeys.length === 0
+        ? "This computer does not have the recovery key. Keep the target's credentials with it; a restore needs both."
+        : `The credentials were added to your recovery key in ${saveRecoveryFile(file, context.env)}. Replace your copy of it.`;
+    context.output.note(printable(text));
+  }
+}
+
+/** `store recovery-key`. */
+export async function recoveryKey(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const own = await recoveryFileOfMesh(client, context);
+  const { key } = await client.call('backups.recovery-key', {});
+  const name = invocation.text('keyFile');
+  const file = name === undefined ? own : readRecoveryFile(name);
+  const isNew = invocation.flag('new') || (key === null && name === undefined);
+  const fits =
+    file.storeKey === own.storeKey && file.secretsKeys.some((each) => publicKeyOf(privateKeyOf(each)) === key);
+  if (!isNew && !fits)
+    throw new Fault(errors['RN-BACKUP-009'], `${name ?? 'this computer'} does not have the mesh's recovery key`, {
+      next: 'Check your copy with --key-file FILE. If it is lost, make another with --new, and back up again.',
+    });
+  if (invocation.flag('dryRun')) return sayWould(context, isNew ? ['create a recovery key'] : []);
+  const path = isNew ? await replaceKey(client, context, own) : (name ?? saveRecoveryFile(own, context.env));
+  context.output.document('store-recovery-key', { path, isNew });
+  context.output.line(printable(`${path} is the mesh's recovery key. ${ADVICE}`));
+  if (isNew) context.output.note('It opens the secrets of the generations that are made from now on.');
+}
+
+/** The private half is on the disk before anything is sealed to it. Returns the file's path. */
+async function replaceKey(client: AgentClient, context: VerbContext, file: RecoveryFile): Promise<string> {
+  const digits = randomBytes(32).toString('hex');
+  const path = saveRecoveryFile({ ...file, secretsKeys: [...file.secretsKeys, digits] }, context.env);
+  const { request } = await client.call('backups.set-recovery-key', { key: publicKeyOf(privateKeyOf(digits)) });
+  await approved(client, { request, value: null }, context);
+  return path;
+}

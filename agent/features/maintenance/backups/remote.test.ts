@@ -1,0 +1,94 @@
+/** Real rclone, with another mesh's S3 endpoint and with a folder behind an alias. */
+import { randomBytes } from 'node:crypto';
+import { cpSync, mkdirSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { startAgents } from '#test/kit/agents.ts';
+import { Rclone } from './storage/rclone.ts';
+import { withLock } from './target-lock.ts';
+
+let mesh, a;
+const path = (name) => join(mesh.folder, name);
+const store = (...words) => a.robonet(['store', ...words]);
+const backup = (name, ...words) => store('backup', `my-disk:${name}`, '--credentials', path('rclone.conf'), ...words);
+const put = (content) => a.client.call('objects.put', { name: 'doc' }, { body: [Buffer.from(content)] });
+const intercept = (handle) => {
+  const { request } = Rclone.prototype;
+  vi.spyOn(Rclone.prototype, 'request').mockImplementation(async function (...values) {
+    if (handle(...values) === 'fail') throw await this.failure();
+    return request.apply(this, values);
+  });
+};
+
+beforeAll(async () => {
+  mesh = await startAgents(['a']);
+  [a] = mesh.agents;
+  mkdirSync(path('disk'));
+  writeFileSync(path('rclone.conf'), `[my-disk]\ntype = alias\nremote = ${path('disk')}\n`);
+});
+afterAll(() => mesh.stop());
+afterEach(() => vi.restoreAllMocks());
+
+test("the address and the recovery key are enough to restore from another mesh's S3 endpoint", async () => {
+  const other = await startAgents(['friend']);
+  onTestFinished(() => other.stop());
+  const [friend] = other.agents;
+  writeFileSync(path('s3.env'), (await friend.robonet(['store', 's3', '--listen', '127.0.0.1:19452', '--env'])).out);
+  const content = randomBytes(2_500_000);
+  await put(content);
+  writeFileSync(path('wrong.env'), 'AWS_ACCESS_KEY_ID=wrong\nAWS_SECRET_ACCESS_KEY=wrong');
+  const refused = await store('backup', 's3:http://127.0.0.1:19452/bucket/home', '--credentials', path('wrong.env'));
+  expect(refused.err).toContain('refuses these credentials');
+  const first = await store('backup', 's3://bucket/home', '--credentials', path('s3.env'));
+  expect(first).toMatchObject({ code: 0, err: expect.stringContaining('Your recovery key is in') });
+  writeFileSync(path('key'), (await store('key')).out);
+  const restored = await friend.robonet(['store', 'restore', '--from', 's3://bucket/home', '--key-file', path('key')]);
+  expect(restored.code, restored.err).toBe(0);
+  expect((await buffer(friend.client.stream('objects.get', { name: 'doc' }))).equals(content)).toBe(true);
+});
+
+test('a target that refuses deletes keeps every generation, in the layout of a folder', async () => {
+  intercept((method) => method === 'DELETE' && 'fail');
+  await put('first');
+  await backup('locked', '--keep', '1');
+  await put('second');
+  expect(await backup('locked')).toMatchObject({ code: 0, err: expect.stringContaining('refuses deletes') });
+  expect((await store('restore', '--from', path('disk/locked'), '--generation', '1')).code).toBe(0);
+  expect((await store('get', 'doc', '-')).out).toBe('first');
+  vi.restoreAllMocks();
+  await backup('locked');
+  expect(readdirSync(path('disk/locked/data'))).toHaveLength(1);
+});
+
+test('a cut upload of a generation is no damage, and a repair never overwrites the only intact copy', async () => {
+  await put('content');
+  await backup('cut');
+  truncateSync(path('disk/cut/generations/1.b'), 5);
+  writeFileSync(path('disk/cut/generations/2.a'), 'cut');
+  const written = [];
+  intercept((method, file) => method === 'POST' && file.startsWith('generations/') && written.push(file));
+  expect((await backup('cut')).code).toBe(0);
+  expect(written).toEqual(['generations/1.b', 'generations/1.a']);
+});
+
+test('a download that fails is not taken for a damaged generation', async () => {
+  await store('backup', path('disk/flaky'));
+  intercept((method, file) => method === 'GET' && /^generations\/./.test(file) && rmSync(path(`disk/flaky/${file}`)));
+  expect((await backup('flaky')).err).toContain('cannot be reached');
+  expect(readdirSync(path('disk/flaky/generations'))).toEqual(['1.b']);
+});
+
+test('a second run to the same target is refused', async () => {
+  const second = await withLock(a.client, 'my-disk:busy', new AbortController().signal, () => backup('busy'));
+  expect(second.err).toContain('another backup is writing');
+});
+
+test('a backup of version 0.2 restores with its store.key, also after it was copied to a remote target', async () => {
+  cpSync('test/fixtures/backup-eaa91080', path('disk/old'), { recursive: true });
+  const options = ['--key-file', path('disk/old/store.key'), '--credentials', path('rclone.conf')];
+  const checked = await store('restore', '--from', path('disk/old/backup'), ...options, '--dry-run');
+  expect(checked).toMatchObject({ code: 0, err: expect.stringContaining('an earlier version wrote it') });
+  expect((await store('restore', '--from', 'my-disk:old/backup', ...options)).code).toBe(0);
+  expect((await store('get', 'note.txt', '-')).out).toBe('written by 0.2');
+});

@@ -1,0 +1,25 @@
+import * as z from 'zod';
+import { access, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { ANY_NODE } from './contract.ts';
+import { keyOf, RECOVERY_KEY, RESULTS, schedule, SCHEDULES } from './registry.ts';
+
+export const rules: readonly WriteRule[] = [
+  onPut(SCHEDULES, schedule, (key, value, { nameOf }) => {
+    if (key !== keyOf(value)) return undefined;
+    const { host, path, everyMs, keep, parts = [] } = value;
+    const what = parts.includes('host-paths') ? "the whole mesh and its apps' host paths" : 'the whole mesh';
+    const node = host === ANY_NODE ? ANY_NODE : nameOf(host);
+    return [
+      access(`copy ${what} to ${path} as root on ${node} every ${formatLimit(everyMs)}, keeping ${keep} generations`),
+    ];
+  }),
+  onDelete(SCHEDULES, (key, { current }) => {
+    const ended = schedule.safeParse(current(SCHEDULES + key)).data;
+    return ended && [loss(`end the backups to ${ended.path}`)];
+  }),
+  onDelete(RESULTS, (key, { names }) => (names(SCHEDULES).includes(key) ? [] : undefined)),
+  onPut(RECOVERY_KEY, z.string(), (rest, key) =>
+    rest === '' ? [access(`set the recovery key ${key}, whose holder can read every secret of the mesh`)] : undefined,
+  ),
+];

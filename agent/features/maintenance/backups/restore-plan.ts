@@ -1,0 +1,215 @@
+/** Plans and applies the restore of the features' state. It creates what the mesh lacks, and replaces nothing. */
+import { isDeepStrictEqual } from 'node:util';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
+import { patient, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import { renamedSecret } from '#agent/lib/secrets/app-secrets.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { Restore, RestoreStep } from '#agent/platform/contract/backup.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { isTargetFault } from './storage/errors.ts';
+import type { VolumeRestore } from './volume-restore.ts';
+import { kindsOf } from './state/kinds.ts';
+import { keyOf, type SavedItem, SERVICE, titleOf, withNeeds } from './state/manifest.ts';
+import type { SavedState } from './saved-state.ts';
+import { omissionsOf, stateOfMesh } from './state-backup.ts';
+
+export interface Planned {
+  readonly item: SavedItem;
+  readonly step: RestoreStep;
+}
+
+export interface RestorePlan {
+  readonly steps: Planned[];
+  /** What cannot return, and why. */
+  readonly failed: TransferReport['failed'];
+  /** What stays as it is, or was never in the backup. */
+  readonly notes: string[];
+}
+
+interface Sources {
+  readonly features: readonly Feature[];
+  readonly saved: SavedState;
+  readonly volumes: VolumeRestore;
+  readonly secretsKeys: readonly string[];
+}
+
+export async function planRestore(
+  sources: Sources,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<RestorePlan> {
+  const { saved, secretsKeys } = sources;
+  const { manifest } = saved;
+  const kinds = await kindsOf(sources.features);
+  const listing = await stateOfMesh(clientFor(invocation), manifest.parts, context);
+  if (listing === undefined)
+    throw new Fault('RN-AGENT-008', 'this agent is too old to restore apps', { next: 'Run `robonet update`.' });
+  const existing = new Map(listing.items.map((item) => [keyOf(item), item]));
+  const app = invocation.text('app');
+  const needed = new Set(manifest.items.flatMap(({ needs }) => needs));
+  const wanted = manifest.items.filter((item) => item.isOnDemand !== true || needed.has(keyOf(item)));
+  const items = app === undefined ? wanted : itemsOfApp(app, manifest.items, existing, invocation);
+  const restore = await restoreContext(sources, invocation, context);
+  const omitted = omissionsOf({ items, omitted: app === undefined ? manifest.omitted : [] });
+  const plan: RestorePlan = { steps: [], failed: [], notes: omitted.map((text) => `not in the backup: ${text}`) };
+  const order = [...kinds.keys()];
+  const lost: SavedItem[] = [];
+  for (const item of items.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind))) {
+    const { kind } = item;
+    const name = kind === SERVICE ? (restore.copy?.to ?? item.name) : renamedSecret(item.name, restore.copy);
+    const current = existing.get(keyOf({ kind, name }));
+    if (current !== undefined) {
+      if (!isDeepStrictEqual(current.value, item.value)) plan.notes.push(`${titleOf(item)} exists, and stays as it is`);
+      continue;
+    }
+    try {
+      const { state } = kinds.get(kind) ?? {};
+      if (state === undefined) throw new Error('a newer version wrote it; upgrade with `robonet update`');
+      const unlisted = listing.unlisted.find((each) => each.kind === kind);
+      if (unlisted !== undefined) throw new Error(`the mesh cannot tell whether it exists: ${unlisted.error}`);
+      requireNeeds(item, lost);
+      const step = await state.plan(
+        { ...item, value: validate(state.schema, item.value) },
+        {
+          ...restore,
+          read: (id) => saved.read(kind, id),
+          readPrivate: (id) => saved.readPrivate(kind, id, secretsKeys),
+        },
+      );
+      if (typeof step === 'string') plan.notes.push(`${titleOf(item)} does not return: ${step}`);
+      else plan.steps.push({ item: name === item.name ? item : { ...item, label: name }, step });
+    } catch (error) {
+      plan.failed.push(failureOf(item, error, context));
+      lost.push(item);
+    }
+  }
+  return plan;
+}
+
+export function describeStep({ item, step: { grants = [], notes = [] } }: Planned): string {
+  const rights = grants.length === 0 ? '' : `, with ${grants.join(', ')}`;
+  return [`restore ${titleOf(item)}${rights}`, ...notes].join('; ');
+}
+
+/** Returns the titles of what was restored. One failure stops only what depends on it. */
+export async function applySteps(
+  steps: readonly Planned[],
+  failed: RestorePlan['failed'],
+  context: VerbContext,
+): Promise<string[]> {
+  const lost: SavedItem[] = [];
+  const attempt = async (item: SavedItem, work: () => Promise<unknown> | undefined): Promise<void> => {
+    try {
+      requireNeeds(item, lost);
+      await work();
+    } catch (error) {
+      failed.push(failureOf(item, error, context));
+      lost.push(item);
+    }
+  };
+  for (const { item, step } of steps)
+    await attempt(item, async () => {
+      await step.apply();
+      context.output.line(printable(`restored ${titleOf(item)}`));
+    });
+  const applied = steps.filter(({ item }) => !lost.includes(item));
+  for (const { item, step } of applied.filter((each) => each.step.verify !== undefined)) {
+    context.output.note(printable(`waiting for ${titleOf(item)}`));
+    await attempt(item, () => step.verify?.());
+  }
+  return applied.map(({ item }) => titleOf(item));
+}
+
+/** Nodes keep their names. The others are spread over the nodes with new names, or else over all. */
+export function substitutesOf(former: readonly string[], present: readonly string[]): Map<string, string> {
+  const added = present.filter((name) => !former.includes(name));
+  const takers = added.length > 0 ? added : present;
+  const absent = former.filter((name) => !present.includes(name));
+  return new Map([
+    ...present.map((name) => [name, name] as const),
+    ...absent.map((name, index) => [name, takers[index % takers.length] ?? name] as const),
+  ]);
+}
+
+function requireNeeds({ needs }: SavedItem, lost: readonly SavedItem[]): void {
+  const missing = lost.find((other) => needs.includes(keyOf(other)));
+  if (missing !== undefined) throw new Error(`it needs the ${titleOf(missing)}`);
+}
+
+function failureOf(item: SavedItem, error: unknown, { signal }: VerbContext): RestorePlan['failed'][number] {
+  signal.throwIfAborted();
+  if (isTargetFault(error)) throw error;
+  return { name: titleOf(item), error: messageOf(error) };
+}
+
+export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
+  const apps = items.filter(({ kind }) => kind === SERVICE);
+  const found = apps.find((each) => each.name === name);
+  if (found !== undefined) return found;
+  const names = apps.map((each) => each.name).join(', ') || 'none';
+  throw new Fault(objectErrors['RN-OBJECT-001'], printable(`that generation has no app "${name}"; it has ${names}`), {
+    next: 'Check the name, or choose an earlier time with --as-of.',
+  });
+}
+
+function itemsOfApp(
+  app: string,
+  items: readonly SavedItem[],
+  existing: ReadonlyMap<string, SavedItem>,
+  invocation: Invocation,
+): SavedItem[] {
+  const item = findApp(app, items);
+  const name = invocation.text('as') ?? app;
+  if (existing.has(keyOf({ kind: SERVICE, name })))
+    throw new Fault('RN-CLI-001', `${name} exists, and a restore does not replace it`, {
+      next: `Restore a copy with --as NAME, or replace only its data with --volume ${app}.`,
+    });
+  return withNeeds(item, items);
+}
+
+async function restoreContext(
+  { saved, volumes }: Sources,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<Omit<Restore, 'read' | 'readPrivate'>> {
+  const client = clientFor(invocation);
+  const status = await client.call('status', {});
+  const nodes = status.nodes
+    .filter(({ self, liveness, access }) => self || (liveness === 'up' && access?.rights.host !== false))
+    .map(({ name, capabilities }) => ({ name, architecture: capabilities?.arch ?? '' }))
+    .sort((a, b) => a.name.localeCompare(b.name));
+  const on = invocation.text('on');
+  const chosen = on === undefined ? undefined : findNode(status, on).name;
+  const substitutes = substitutesOf(
+    saved.manifest.nodes,
+    nodes.map(({ name }) => name),
+  );
+  const from = invocation.text('app') ?? '';
+  const to = invocation.text('as') ?? from;
+  const copy = to === from ? undefined : { from, to };
+  return {
+    api: withoutDeadline(client, context),
+    nodes,
+    copy,
+    nodeFor: (name) => chosen ?? substitutes.get(name) ?? status.self.name,
+    approve: ({ request = null }) => approved(client, { request, value: undefined }, context),
+    planVolumes: (service, names, node) => volumes.planService(service, names, copy?.to ?? service, node),
+  };
+}
+
+function withoutDeadline(client: AgentClient, context: VerbContext): ApiCaller {
+  return {
+    call: (method, input, options) => client.call(method, input, { ...patient(context), ...options }),
+    stream: (method, input, options) => client.stream(method, input, { ...patient(context), ...options }),
+  };
+}

@@ -1,0 +1,159 @@
+/** Records and prints how a run has ended. */
+import { finish } from '#agent/lib/objects/transfer.ts';
+import { counted } from '#agent/lib/objects/wording.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import type { Destination, Failure, Outcome, Place } from './contract.ts';
+import { ALWAYS_OMITTED } from './coverage.ts';
+import { totalBytes } from './generations.ts';
+import { findingOf, shellWord } from './report.ts';
+import type { RunResult } from './run-backup.ts';
+import { type SavedItem, SERVICE } from './state/manifest.ts';
+import type { StateResult } from './state-backup.ts';
+import type { VolumeResult } from './volume-backup.ts';
+
+export interface WholeRun {
+  readonly place: Place;
+  readonly folder: BackupFolder;
+  readonly mountPoint: string;
+  /** What `status` knew before the run. */
+  readonly known: Destination | null;
+  readonly result: RunResult;
+  readonly volumes: VolumeResult | undefined;
+  readonly state: StateResult | undefined;
+  readonly record: (outcome: Outcome) => Promise<boolean>;
+}
+
+export function countKinds(items: readonly SavedItem[]): string {
+  const groups = [...Map.groupBy(items, ({ kind }) => kind)];
+  return groups.map(([kind, { length }]) => counted(length, kind)).join(', ') || 'no apps or settings';
+}
+
+/** Returns the exit code. */
+export async function reportRun(run: WholeRun, invocation: Invocation, context: VerbContext): Promise<number> {
+  const { place, folder, mountPoint, known, result, volumes, state, record } = run;
+  const { output } = context;
+  const { path } = folder;
+  const omitted = [...(state?.omitted ?? ['apps, secrets and settings (run `robonet update`)'])];
+  const { report, generation, ...rest } = result;
+  const failure =
+    failureOf(result, shellWord(place.path)) ??
+    volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0] ??
+    stateFailureOf(state);
+  const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0) + (state?.bytes ?? 0);
+  const good = {
+    mountPoint,
+    apps: state?.items.filter(({ kind }) => kind === SERVICE).map(({ name }) => name),
+    omitted,
+    lacksSecrets: state?.lacksSecrets,
+    generation: generation.number,
+    objects: generation.entries.length,
+    bytes,
+    keep: generation.keep,
+  };
+  const vanished = await folder.vanished();
+  const vanishedOfVolumes = await folder.volumes().vanished();
+  const vanishedOfState = await folder.mesh().vanished();
+  const lost = {
+    lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0) + (state?.lostGenerations ?? 0),
+    lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0) + (state?.lostChunks ?? 0),
+    repaired: rest.repaired.length,
+    vanished: vanished.length + vanishedOfVolumes.length + vanishedOfState.length,
+    wasEmptied: await folder.wasRestarted(),
+  };
+  if ((await record(failure === undefined ? { good: { ...good, ...lost } } : { failure })) && failure === undefined) {
+    await folder.forgetLosses(vanished);
+    await folder.volumes().forgetLosses(vanishedOfVolumes);
+    await folder.mesh().forgetLosses(vanishedOfState);
+  }
+  const verifiedBytes = rest.verifiedBytes + (volumes?.verifiedBytes ?? 0);
+  report.failed.push(
+    ...(volumes?.failed.map(({ name, cause }) => ({ name, error: cause })) ?? []),
+    ...(state?.failed ?? []),
+  );
+  const document = {
+    ...report,
+    ...(volumes && { volumes: volumes.names }),
+    backup: {
+      generation: generation.number,
+      ...rest,
+      verifiedBytes,
+      vanished: lost.vanished,
+      wasEmptied: lost.wasEmptied,
+      omitted: [...omitted, ALWAYS_OMITTED],
+    },
+  };
+  finish(context, document, 'backed up', ` to ${path}`);
+  output.line(
+    `generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(verifiedBytes)} read back`,
+  );
+  if (volumes !== undefined)
+    output.line(
+      `${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied; their generation is ${volumes.generation ?? 'not written'}`,
+    );
+  if (state !== undefined) output.line(printable(countKinds(state.items)));
+  for (const text of document.backup.omitted) output.line(printable(`not in the backup: ${text}`));
+  if ((await folder.mesh().numbers()).length > generation.keep || rest.generations > generation.keep)
+    output.note(printable(`${path} refuses deletes, so it keeps all generations`));
+  // This run clears it, and it may not have been seen.
+  const earlier = known?.schedule == null ? undefined : findingOf(known);
+  const findings = [
+    ...(earlier === undefined ? [] : [`an earlier run ${earlier}`]),
+    ...(lost.wasEmptied
+      ? [`${path} held a backup at the last good run and was found empty, so it has no earlier generations`]
+      : []),
+    ...vanished.map((number) => `generation ${number} has vanished from the disk`),
+    ...vanishedOfVolumes.map((number) => `generation ${number} of the volumes has vanished from the disk`),
+    ...vanishedOfState.map((number) => `generation ${number} of apps and settings has vanished from the disk`),
+    ...(state !== undefined && state.lostChunks + state.lostGenerations > 0
+      ? ['damaged beyond repair: an earlier generation of apps and settings']
+      : []),
+    ...rest.repaired.map((name) => `repaired: ${name}`),
+    ...rest.lost.map((name) => `damaged beyond repair: an older version of ${name}`),
+    ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0
+      ? ['damaged beyond repair: an earlier generation of volumes']
+      : []),
+    ...(failure === undefined ? [] : [`${failure.cause}. ${failure.next}`]),
+  ];
+  if (!output.json) for (const text of findings) output.complain(printable(text));
+  if (known === null)
+    output.note('the backup is encrypted: keep the recovery key, which `robonet store key` prints, somewhere else');
+  // A schedule would repeat a run that is complete.
+  const hasLost =
+    (lost.vanished > 0 && !invocation.flag('scheduled')) ||
+    (invocation.flag('verify') && lost.lostVersions + lost.lostGenerations > 0);
+  return failure !== undefined || hasLost ? EXIT.partlyFailed : EXIT.ok;
+}
+
+function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {
+  const [first] = report.failed;
+  if (carried.length > 0)
+    return {
+      cause: `the store has no record of ${counted(carried.length, 'object')} in the backup, such as ${carried[0]}`,
+      next: `Bring them back with \`robonet store restore --from ${path} --missing\`, or let them go with \`robonet store backup ${path} --allow-shrink\`.`,
+    };
+  if (first !== undefined)
+    return {
+      cause: `${counted(report.failed.length, 'object')} could not be copied, such as ${first.name}: ${first.error}`,
+      next: 'Check the store with `robonet store status`, and run the backup again.',
+    };
+  if (damagedGenerations.length === 0) return undefined;
+  return {
+    cause: `generation ${damagedGenerations.join(', ')} was damaged and is set aside`,
+    next: 'Check the disk, and run the backup again with --verify.',
+  };
+}
+
+function stateFailureOf(state: StateResult | undefined): Failure | undefined {
+  const [first] = state?.failed ?? [];
+  return (
+    first && {
+      cause: `${first.name} could not be copied: ${first.error}`,
+      next: 'Check `robonet status`, and run the backup again.',
+    }
+  );
+}

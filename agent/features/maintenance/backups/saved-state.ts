@@ -1,0 +1,80 @@
+/** Reads one generation of the features' state. */
+import { json } from 'node:stream/consumers';
+import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
+import { unseal } from '#agent/lib/secrets/envelope.ts';
+import type { Envelope } from '#agent/lib/secrets/schemas.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import { contentOf, verifyContent } from './chunk-series.ts';
+import { errors } from './storage/errors.ts';
+import type { Entry } from './generations.ts';
+import { chooseGeneration } from './open-backup.ts';
+import { privateKeyOf } from './recovery-key.ts';
+import { blobName, MANIFEST, type Manifest, manifestSchema, type SavedItem } from './state/manifest.ts';
+
+export async function readManifest(folder: BackupFolder, entries: readonly Entry[] = []): Promise<Manifest> {
+  return manifestSchema.parse(await json(contentOf(folder, entries)));
+}
+
+export class SavedState {
+  readonly manifest: Manifest;
+  readonly #folder: BackupFolder;
+  readonly #streams: ReadonlyMap<string, Entry[]>;
+
+  private constructor(folder: BackupFolder, streams: ReadonlyMap<string, Entry[]>, manifest: Manifest) {
+    this.manifest = manifest;
+    this.#folder = folder;
+    this.#streams = streams;
+  }
+
+  /** The newest intact generation up to the time. Undefined for a backup from before they held state. */
+  static async open(
+    backup: BackupFolder,
+    asOf: number | undefined,
+    failed: { name: string; error: string }[],
+  ): Promise<SavedState | undefined> {
+    const folder = backup.mesh();
+    if ((await folder.numbers()).length + (await folder.vanished()).length === 0) return undefined;
+    const first = asOf === undefined ? undefined : (await folder.readGeneration(1)).generation;
+    if ((first?.time ?? 0) > (asOf ?? Infinity)) return undefined;
+    for (let until = asOf; ;) {
+      const { generation, skipped } = await chooseGeneration(folder, undefined, until);
+      const skip = (number: number, why: string): void =>
+        void failed.push({ name: `generation ${number} of apps and settings`, error: `${why}, so it was passed over` });
+      for (const { number, why } of skipped) skip(number, why);
+      const streams = Map.groupBy(generation.entries, ({ name }) => name);
+      try {
+        return new SavedState(folder, streams, await readManifest(folder, streams.get(MANIFEST)));
+      } catch (error) {
+        if (!isFault(error, 'RN-OBJECT-008')) throw error;
+        skip(generation.number, 'damaged');
+        until = (generation.time ?? 0) - 1;
+      }
+    }
+  }
+
+  read(kind: string, id: string): AsyncIterable<Uint8Array> {
+    return contentOf(this.#folder, this.#entriesOf(kind, id));
+  }
+
+  async readPrivate(kind: string, id: string, keys: readonly string[]): Promise<string> {
+    const envelope = (await json(this.read(kind, id))) as Envelope;
+    for (const key of keys) {
+      const value = unseal(blobName(kind, id), envelope, privateKeyOf(key));
+      if (value !== undefined) return value;
+    }
+    const why = keys.length === 0 ? 'this key lacks the line "secrets key"' : 'it was sealed to another secrets key';
+    throw new Fault(errors['RN-BACKUP-009'], `${why}; give the whole recovery key with --key-file`);
+  }
+
+  /** Throws unless all of the item's blobs are intact. */
+  async verify({ kind, blobs }: SavedItem): Promise<void> {
+    for (const { id } of blobs) await verifyContent(this.#folder, this.#entriesOf(kind, id));
+  }
+
+  #entriesOf(kind: string, id: string): Entry[] {
+    const entries = this.#streams.get(blobName(kind, id));
+    if (entries === undefined) throw new Fault(objectErrors['RN-OBJECT-008'], 'its content is not in the backup');
+    return entries;
+  }
+}

@@ -1,0 +1,152 @@
+/** Copies the features' state into the backup's folder `mesh`: the blobs, and then the manifest. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { withProgress } from '#agent/lib/volumes/archive.ts';
+import type { OptionalPart } from '#agent/platform/contract/backup.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import { ChunkSeries, type SeriesOptions, type SeriesResult } from './chunk-series.ts';
+import { isTargetFault } from './storage/errors.ts';
+import { type Entry, totalBytes } from './generations.ts';
+import { blobName, keyOf, MANIFEST, type Manifest, type SavedItem, titleOf } from './state/manifest.ts';
+import { readManifest } from './saved-state.ts';
+
+export interface Listing {
+  readonly items: SavedItem[];
+  readonly omitted: string[];
+  readonly unlisted: { readonly kind: string; readonly error: string }[];
+}
+
+export interface StateResult extends SeriesResult {
+  readonly items: readonly SavedItem[];
+  readonly bytes: number;
+  readonly omitted: readonly string[];
+  /** The mesh has secrets, and no recovery key to seal them to. */
+  readonly lacksSecrets: boolean;
+  /** The backup keeps its earlier copy of each. */
+  readonly failed: readonly { readonly name: string; readonly error: string }[];
+}
+
+export const omissionsOf = ({ items, omitted }: Pick<Listing, 'items' | 'omitted'>): string[] => [
+  ...new Set([...items.flatMap((item) => item.omitted), ...omitted]),
+];
+
+/** Undefined for an older agent. */
+export async function stateOfMesh(
+  client: AgentClient,
+  parts: readonly OptionalPart[],
+  { signal }: VerbContext,
+): Promise<Listing | undefined> {
+  const listing: Listing = { items: [], omitted: [], unlisted: [] };
+  try {
+    for await (const line of client.stream('backups.state', { parts }, { signal })) {
+      if ('item' in line) listing.items.push(line.item);
+      else if ('omitted' in line) listing.omitted.push(line.omitted);
+      else listing.unlisted.push(line);
+    }
+  } catch (error) {
+    if (isFault(error, 'RN-AGENT-008')) return undefined;
+    throw error;
+  }
+  return listing;
+}
+
+export class StateBackup {
+  readonly #client: AgentClient;
+  readonly #context: VerbContext;
+  readonly #series: ChunkSeries;
+  readonly #earlier: Manifest | undefined;
+  /** By name, the blobs of the next generation. */
+  readonly #blobs = new Map<string, Entry[]>();
+
+  private constructor(client: AgentClient, context: VerbContext, series: ChunkSeries, earlier: Manifest | undefined) {
+    this.#client = client;
+    this.#context = context;
+    this.#series = series;
+    this.#earlier = earlier;
+  }
+
+  static async open(
+    client: AgentClient,
+    context: VerbContext,
+    backup: BackupFolder,
+    options: SeriesOptions,
+  ): Promise<StateBackup> {
+    const series = await ChunkSeries.open(backup.mesh(), options, context.signal);
+    const entries = series.unchanged(MANIFEST, '');
+    const earlier =
+      entries &&
+      (await readManifest(backup.mesh(), entries).catch(async (error: unknown) => {
+        if (!isFault(error, 'RN-OBJECT-008')) throw error;
+        await series.setDamagedAside(entries);
+        return undefined;
+      }));
+    return new StateBackup(client, context, series, earlier);
+  }
+
+  /** Without `given`, it includes the same parts as the last run. Undefined for an older agent. */
+  async run(given: readonly OptionalPart[] | undefined, volumes: number | undefined): Promise<StateResult | undefined> {
+    const parts = [...(given ?? this.#earlier?.parts ?? [])];
+    const listing = await stateOfMesh(this.#client, parts, this.#context);
+    if (listing === undefined) return undefined;
+    const { key } = await this.#client.call('backups.recovery-key', {});
+    const failed = listing.unlisted.map(({ kind, error }) => ({ name: `each ${kind}`, error }));
+    const items = this.#carryOver((item) => listing.unlisted.some(({ kind }) => kind === item.kind));
+    for (const item of listing.items)
+      try {
+        await this.#copyBlobs(item, key);
+        items.push(item);
+      } catch (error) {
+        this.#context.signal.throwIfAborted();
+        if (!isFault(error) || isTargetFault(error)) throw error;
+        failed.push({ name: titleOf(item), error: messageOf(error) });
+        const [earlier = item] = this.#carryOver((other) => keyOf(other) === keyOf(item));
+        // With an earlier copy of a host path, the present definition is whole, and it matches the volumes.
+        const isWhole = item.blobs.every(({ id }) => this.#blobs.has(blobName(item.kind, id)));
+        items.push(isWhole ? item : earlier);
+      }
+    // An earlier copy of an app may need an image or a secret that the mesh no longer has.
+    const needed = new Set(items.flatMap(({ needs }) => needs));
+    for (const item of items) needed.delete(keyOf(item));
+    if (failed.length > 0) items.push(...this.#carryOver((item) => needed.has(keyOf(item))));
+
+    const nodes = (await this.#client.call('status', {})).nodes.map(({ name }) => name).sort();
+    const manifest: Manifest = { parts, nodes, volumes, items, omitted: listing.omitted };
+    const written = await this.#series.copy(MANIFEST, '', [Buffer.from(JSON.stringify(manifest))]);
+    const entries = [...written, ...[...this.#blobs.values()].flat()];
+    const lacksSecrets = key === null && items.some(({ blobs }) => blobs.some(({ access }) => access === 'private'));
+    const secrets = lacksSecrets ? ["secrets and apps' sources (run `robonet store recovery-key`)"] : [];
+    return {
+      ...(await this.#series.finish(entries, failed.length > 0)),
+      items,
+      bytes: totalBytes(entries),
+      omitted: [...secrets, ...omissionsOf(manifest)],
+      lacksSecrets,
+      failed,
+    };
+  }
+
+  async #copyBlobs({ kind, blobs }: SavedItem, recoveryKey: string | null): Promise<void> {
+    for (const { id, on, access } of blobs) {
+      const name = blobName(kind, id);
+      const etag = access === 'private' ? recoveryKey : '';
+      if (etag === null || this.#blobs.has(name)) continue;
+      let entries = access === 'host' ? undefined : this.#series.unchanged(name, etag);
+      if (entries === undefined) {
+        const content = this.#client.stream('backups.blob', { kind, id, on }, { signal: this.#context.signal });
+        entries = await this.#series.copy(name, etag, withProgress(content, this.#context, { bytes: 0 }));
+      }
+      this.#blobs.set(name, entries);
+    }
+  }
+
+  #carryOver(isWanted: (item: SavedItem) => boolean): SavedItem[] {
+    const items = this.#earlier?.items.filter(isWanted) ?? [];
+    for (const name of items.flatMap(({ kind, blobs }) => blobs.map(({ id }) => blobName(kind, id)))) {
+      const entries = this.#blobs.get(name) ?? this.#series.earlier.get(name);
+      if (entries !== undefined) this.#blobs.set(name, entries);
+    }
+    return items;
+  }
+}

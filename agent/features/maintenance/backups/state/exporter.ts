@@ -1,0 +1,90 @@
+/** Lists the features' state inside the agent, and reads its blobs on the nodes that have them. */
+import { text } from 'node:stream/consumers';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import type { OptionalPart } from '#agent/platform/contract/backup.ts';
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { kindsOf } from './kinds.ts';
+import { blobName, type Exported, savedItem } from './manifest.ts';
+
+interface BlobReference {
+  readonly kind: string;
+  readonly id: string;
+  readonly on?: readonly string[] | undefined;
+}
+
+/** From approved keys, so that no caller chooses who can read a blob. */
+export interface ExportPolicy {
+  recoveryKey(): string | null;
+  mayReadHostPaths(node: string): boolean;
+}
+
+export async function* listState(platform: Platform, parts: readonly OptionalPart[]): AsyncGenerator<Exported> {
+  for (const [kind, { feature, state }] of await kindsOf(platform.features))
+    try {
+      for (const item of await state.list(platform.platformOf(feature), parts)) {
+        const blobs = item.blobs?.map((blob) => ({ ...blob, access: state.blobAccess?.(blob.id) }));
+        yield { item: savedItem.parse({ ...item, kind, blobs }) };
+      }
+    } catch (error) {
+      yield { kind, error: messageOf(error) };
+    }
+  for (const { name, backup } of platform.features) {
+    const hasKeys = platform.node.store.local.list(`${name}/`, { limit: 1 }).entries.length > 0;
+    if (typeof backup === 'object' && hasKeys) yield { omitted: backup.omits };
+  }
+}
+
+export async function* readBlob(
+  platform: Platform,
+  { kind, id, on = [platform.members.self().aid] }: BlobReference,
+  { principal, signal }: ApiContext,
+): AsyncGenerator<Uint8Array> {
+  const access = (await kindsOf(platform.features)).get(kind)?.state.blobAccess?.(id);
+  // The other node cannot tell this node's scheduled run from a user of its socket.
+  if (access === 'host' && principal.kind !== 'agent' && !platform.authority.actsAsAdmin(principal)) throw onlyAdmins();
+  let failure: unknown = new Fault('RN-MESH-023', 'no node that can read it is online');
+  for (const { aid } of platform.members.online().filter((node) => on.includes(node.aid))) {
+    let hasBegun = false;
+    try {
+      for await (const piece of platform
+        .as(principal)
+        .streams.open(aid, 'backups.blob-here', { kind, id }, { signal })) {
+        hasBegun = true;
+        yield piece;
+      }
+      return;
+    } catch (error) {
+      if (hasBegun || !isFault(error)) throw error;
+      failure = error;
+    }
+  }
+  throw failure;
+}
+
+export async function* readBlobHere(
+  platform: Platform,
+  policy: ExportPolicy,
+  { kind, id }: BlobReference,
+  principal: Principal,
+): AsyncGenerator<Uint8Array> {
+  const { feature, state } = (await kindsOf(platform.features)).get(kind) ?? {};
+  if (feature === undefined || state?.readBlob === undefined) throw new Fault('RN-AGENT-008', `${kind} has no blobs`);
+  const access = state.blobAccess?.(id);
+  const mayReadHost = platform.authority.actsAsAdmin(principal) || policy.mayReadHostPaths(principal.node);
+  if (access === 'host' && !mayReadHost) throw onlyAdmins();
+  const content = state.readBlob(platform.platformOf(feature), id);
+  if (access !== 'private') return yield* content;
+  // Without a quorum, the key cannot have changed.
+  await platform.store.list('', { limit: 1 }).catch(() => undefined);
+  const key = policy.recoveryKey();
+  if (key === null) throw new Fault('RN-MESH-131', 'the mesh has no recovery key');
+  yield Buffer.from(JSON.stringify(seal(blobName(kind, id), await text(content), [{ aid: 'recovery', key }])));
+}
+
+function onlyAdmins(): Fault {
+  return new Fault('RN-MESH-131', "only an admin or an approved schedule may read an app's host paths");
+}

@@ -1,0 +1,54 @@
+/** The features' state, as a generation of the folder `mesh` lists it. Pure. */
+import * as z from 'zod';
+import { OPTIONAL_PARTS } from '#agent/platform/contract/backup.ts';
+
+/** The name of the manifest's entries. Those of a blob are called `KIND ID`. */
+export const MANIFEST = 'manifest';
+/** The kind of apps and other services. */
+export const SERVICE = 'service';
+
+export const optionalParts = z.array(z.enum(OPTIONAL_PARTS)).describe('what a backup holds only on request');
+
+export const savedBlob = z.object({
+  id: z.string().max(1_000),
+  access: z.enum(['private', 'host']).optional(),
+  on: z.array(z.string()).optional().describe('the nodes that can read it'),
+});
+
+export const savedItem = z.object({
+  kind: z.string(),
+  name: z.string(),
+  label: z.string().optional(),
+  isOnDemand: z.boolean().optional(),
+  value: z.unknown(),
+  blobs: z.array(savedBlob).default([]),
+  needs: z.array(z.string()).default([]),
+  omitted: z.array(z.string()).default([]),
+});
+export type SavedItem = z.infer<typeof savedItem>;
+
+export const exported = z.union([
+  z.object({ item: savedItem }),
+  z.object({ omitted: z.string().describe('state that no backup holds') }),
+  z.object({ kind: z.string(), error: z.string() }),
+]);
+export type Exported = z.infer<typeof exported>;
+
+export const manifestSchema = z.object({
+  parts: optionalParts,
+  nodes: z.array(z.string()),
+  /** The generation of volumes from the same run. */
+  volumes: z.int().optional(),
+  items: z.array(savedItem),
+  omitted: z.array(z.string()),
+});
+export type Manifest = z.infer<typeof manifestSchema>;
+
+export const keyOf = ({ kind, name }: Pick<SavedItem, 'kind' | 'name'>): string => `${kind} ${name}`;
+export const titleOf = ({ kind, name, label }: SavedItem): string => `${kind} ${label ?? name}`;
+export const blobName = (kind: string, id: string): string => `${kind} ${id}`;
+
+/** The item after those that it needs. */
+export function withNeeds(item: SavedItem, items: readonly SavedItem[]): SavedItem[] {
+  return [...items.filter((other) => item.needs.includes(keyOf(other))), item];
+}

@@ -1,0 +1,86 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors, isFault } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-BACKUP-001': {
+    title: 'the backup disk is not mounted',
+    why: "The folder would be on the system's own disk, where a backup fills the card and is lost with it.",
+    effect: 'Nothing was written.',
+    changedNothing: true,
+    next: 'Mount the disk and run the command again. To back up onto the system disk on purpose, add --system-disk.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
+  'RN-BACKUP-002': {
+    title: 'the backup disk cannot be used',
+    why: 'It is full, read-only or failing, or the user who runs the command may not write there.',
+    effect: 'Earlier generations, and the objects that this run has copied, can be restored.',
+    next: 'Check the disk and run the command again to resume. A lower --keep frees the space of old generations.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
+  'RN-BACKUP-003': {
+    title: 'another backup is using the folder',
+    why: 'One run could delete a file that the other needs.',
+    effect: 'Nothing was written.',
+    changedNothing: true,
+    next: 'Wait until it has finished. `robonet store backups` lists the schedules.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+  'RN-BACKUP-004': {
+    title: 'there is no such backup',
+    why: 'A backup is named by its folder and, unless it is on this computer, by --on NODE.',
+    effect: 'Nothing was changed.',
+    changedNothing: true,
+    next: 'Run `robonet store backups` to list them.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+  'RN-BACKUP-005': {
+    title: 'the credentials of the target are missing or wrong',
+    why: 'A remote target needs an access key, an SSH key or a remote of rclone that may read and write there.',
+    effect: 'Earlier generations can be restored, and the next run reuses what this one has uploaded.',
+    next: 'Check the key and its rights, and give it again with --credentials FILE.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+  'RN-BACKUP-006': {
+    title: 'rclone cannot be run',
+    why: 'It carries the files of a backup to and from a remote target.',
+    effect: 'Nothing was written.',
+    changedNothing: true,
+    next: 'Install rclone 1.60 or later, as with `sudo apt install rclone`.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+  'RN-BACKUP-007': {
+    title: 'the target cannot be reached',
+    why: 'The network or the server is down, or the address is wrong.',
+    effect: 'Earlier generations can be restored, and the next run reuses what this one has uploaded.',
+    next: 'Check the address and the connection, and run the command again to resume.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
+  'RN-BACKUP-008': {
+    title: 'the target is full',
+    why: 'Its disk is full or read-only, or its quota is used up.',
+    effect: 'Earlier generations can be restored, and the next run reuses what this one has uploaded.',
+    next: 'Make room there, or lower --keep, and run the command again to resume.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
+  'RN-BACKUP-009': {
+    title: 'the recovery key does not fit',
+    why: "A backup's secrets are sealed to a key that no node has. The first backup saves it on the computer that starts it.",
+    effect: 'Objects and volumes can be restored without it, but secrets and the apps that use them cannot.',
+    next: 'Give the whole recovery key with --key-file FILE.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+});
+
+/** A failure of a remote target ends a run, because it would repeat for every file. */
+export function isTargetFault(error: unknown): boolean {
+  return isFault(error) && ['RN-BACKUP-005', 'RN-BACKUP-007', 'RN-BACKUP-008'].includes(error.code);
+}

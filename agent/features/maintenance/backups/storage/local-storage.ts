@@ -1,0 +1,83 @@
+/** A backup in a folder of this computer. */
+import { lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { syncFolder } from '#agent/lib/objects/sync-folder.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Content, Storage } from './storage.ts';
+
+const READ_BYTES = 256 * 1024;
+
+export function ifExists<Value>(reading: Promise<Value>): Promise<Value | undefined> {
+  return reading.catch((error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? undefined : Promise.reject(error)));
+}
+
+export class LocalStorage implements Storage {
+  readonly name: string;
+  readonly isRemote: boolean = false;
+  readonly hasAtomicUploads: boolean = false;
+
+  constructor(path: string) {
+    this.name = path;
+  }
+
+  async prepare(folder: string): Promise<void> {
+    const path = join(this.name, folder);
+    await mkdir(path, { recursive: true });
+    if (!(await lstat(path)).isDirectory()) throw new Fault(errors['RN-OBJECT-008'], `${path} is a link, not a folder`);
+    for (const name of await this.list(folder))
+      if (/^(?:[0-9a-f]{32}|\d+(?:\.[ab])?)\.part$/.test(name)) await rm(join(path, name));
+    await syncFolder(dirname(path));
+  }
+
+  async list(folder: string): Promise<string[]> {
+    return (await ifExists(readdir(join(this.name, folder)))) ?? [];
+  }
+
+  async size(path: string): Promise<number | undefined> {
+    return (await ifExists(lstat(join(this.name, path))))?.size;
+  }
+
+  async get(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {
+    const file = await ifExists(open(join(this.name, path)));
+    return file?.createReadStream({ highWaterMark: READ_BYTES });
+  }
+
+  /** Follows no link at either name, and frees the space of a write that fails. */
+  async put(path: string, _size: number, content: Content): Promise<void> {
+    const final = join(this.name, path);
+    const partial = `${final}.part`;
+    await rm(partial, { force: true });
+    const file = await open(partial, 'wx');
+    try {
+      for await (const piece of content) await file.appendFile(piece);
+      await file.sync();
+    } catch (error) {
+      await file.close().then(() => rm(partial, { force: true }));
+      throw error;
+    }
+    await file.close();
+    await rename(partial, final);
+    await syncFolder(dirname(final));
+  }
+
+  async rename(from: string, to: string): Promise<void> {
+    await ifExists(rename(join(this.name, from), join(this.name, to)));
+  }
+
+  canDelete(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
+  delete(path: string): Promise<void> {
+    return rm(join(this.name, path), { force: true });
+  }
+
+  async sync(folder: string): Promise<void> {
+    await ifExists(syncFolder(join(this.name, folder)));
+  }
+
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+}

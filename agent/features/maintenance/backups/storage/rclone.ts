@@ -1,0 +1,220 @@
+/** One `rclone serve restic --stdio`: list, get, put and delete as HTTP/2 on its standard streams, with no port and no local copy. */
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Environment } from '#mesh/driver/operator/user-folder.ts';
+import { errors } from './errors.ts';
+import type { Address } from './address.ts';
+import { type Credentials, type Options, OWN_REMOTE } from './credentials.ts';
+import { runRclone, startRclone } from './programs.ts';
+import type { Content } from './storage.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+
+const WINDOW_BYTES = 4 * 1024 * 1024;
+const SESSION_MEGABYTES = 128;
+const LOG_CHARACTERS_MAX = 4_000;
+/** rclone logs the cause of a failure on another pipe than its response. */
+const LOG_DELAY_MS = 100;
+/** The server spreads a folder called `data` over subfolders. Under other names they stay as in a local backup. */
+const DATA_FOLDERS = ['data', 'volumes/data', 'mesh/data'];
+const FLAGS = ['--config=', '--contimeout=15s', '--timeout=2m', '--low-level-retries=3', '--buffer-size=0'];
+
+export interface Connection {
+  readonly address: Address;
+  readonly credentials: Credentials;
+  readonly bytesPerSecond: number | undefined;
+  readonly env: Environment;
+  readonly signal: AbortSignal;
+}
+
+type Child = Awaited<ReturnType<typeof startRclone>>;
+
+export class Rclone {
+  readonly #connection: Connection;
+  readonly #child: Child;
+  readonly #session: ClientHttp2Session;
+  readonly #ended: Promise<unknown>;
+  readonly #env: Environment;
+  #log = '';
+
+  private constructor(connection: Connection, child: Child, folder: string, env: Environment) {
+    this.#env = env;
+    this.#connection = connection;
+    this.#child = child;
+    child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      this.#log = (this.#log + text).slice(-LOG_CHARACTERS_MAX);
+    });
+    // Each request reports the end of the session.
+    const socket = (child.stdio[3] as Duplex).on('error', () => undefined);
+    this.#session = connect('http://rclone', {
+      createConnection: () => socket,
+      maxSessionMemory: SESSION_MEGABYTES,
+      settings: { initialWindowSize: WINDOW_BYTES, maxFrameSize: WINDOW_BYTES / 4 },
+    });
+    this.#session.on('error', () => undefined).on('connect', (session) => session.setLocalWindowSize(8 * WINDOW_BYTES));
+    const stop = (): void => void child.kill('SIGKILL');
+    connection.signal.addEventListener('abort', stop);
+    this.#ended = once(child, 'exit').then(() => {
+      connection.signal.removeEventListener('abort', stop);
+      this.#session.destroy();
+      return rm(folder, { recursive: true, force: true });
+    });
+  }
+
+  static async start(connection: Connection): Promise<Rclone> {
+    const { credentials, bytesPerSecond } = connection;
+    const folder = await mkdtemp(join(tmpdir(), 'robonet-rclone-'));
+    try {
+      const knownHosts = join(folder, 'known_hosts');
+      await writeFile(knownHosts, `${credentials.knownHosts ?? ''}\n`);
+      const limit = bytesPerSecond === undefined ? [] : [`--bwlimit=${bytesPerSecond}B`];
+      const words = ['serve', 'restic', 'robonetbackup:', '--stdio', ...FLAGS, ...limit];
+      const env = environmentOf(connection, knownHosts);
+      return new Rclone(connection, await startRclone(words, env), folder, env);
+    } catch (error) {
+      await rm(folder, { recursive: true });
+      throw error;
+    }
+  }
+
+  /** The response's body, or undefined for the status 404. An error of `upload.content` is thrown as it is. */
+  async request(
+    method: 'GET' | 'POST' | 'DELETE',
+    path: string,
+    upload?: { readonly size: number; readonly content: Content },
+  ): Promise<AsyncIterable<Uint8Array> | undefined> {
+    if (this.#session.destroyed || this.#session.closed) throw await this.failure();
+    const headers = { ':method': method, ':path': urlOf(path), accept: 'application/vnd.x.restic.rest.v2' };
+    const cancel = new AbortController();
+    const stream = this.#session.request(
+      { ...headers, ...(upload && { 'content-length': upload.size }) },
+      { signal: cancel.signal },
+    );
+    const responded = new Promise<number | undefined>((resolve) => {
+      stream.on('response', (response) => resolve(response[':status']));
+      stream.on('error', () => resolve(undefined)).on('close', () => resolve(undefined));
+    });
+    if (upload !== undefined)
+      await send(upload.content, stream, responded).catch((error: unknown) => {
+        cancel.abort();
+        throw error;
+      });
+    const status = await responded;
+    if (status === 200 && method === 'GET') return this.#bodyOf(stream);
+    stream.resume();
+    if (status === 200) return undefined;
+    cancel.abort();
+    if (status === 404 && method === 'GET') return undefined;
+    throw await this.failure();
+  }
+
+  /** Explains the request that has just failed. */
+  async failure(): Promise<Fault> {
+    await systemClock.sleep(LOG_DELAY_MS);
+    this.#connection.signal.throwIfAborted();
+    const { address } = this.#connection;
+    if (!lastEntryOf(this.#log).includes('list failed')) return faultOf(address, this.#log);
+    // The server logs a failed listing without its cause.
+    const listing = runRclone(['lsf', `${topOf(address)}/generations`, ...FLAGS, '--low-level-retries=1'], this.#env);
+    return faultOf(address, await listing.then(() => '', messageOf));
+  }
+
+  async stop(): Promise<void> {
+    this.#child.kill('SIGKILL');
+    await this.#ended;
+  }
+
+  async *#bodyOf(stream: ClientHttp2Stream): AsyncGenerator<Uint8Array> {
+    try {
+      yield* stream as AsyncIterable<Uint8Array>;
+    } catch {
+      throw await this.failure();
+    }
+  }
+}
+
+/** Stops early if the server responds, which it then does with an error. */
+async function send(content: Content, stream: ClientHttp2Stream, responded: Promise<unknown>): Promise<void> {
+  const over = new AbortController();
+  void responded.then(() => over.abort());
+  for await (const piece of content) {
+    if (over.signal.aborted) break;
+    if (!stream.write(piece)) await once(stream, 'drain', { signal: over.signal }).catch(() => undefined);
+  }
+  stream.end();
+}
+
+/** The name of a remote becomes part of the names of variables. */
+function asVariable(remote: string): string {
+  return remote.replaceAll(/\W/g, '_');
+}
+
+function topOf(address: Address): string {
+  return `${address.kind === 'rclone' ? asVariable(address.remote) : OWN_REMOTE}:${address.path}`;
+}
+
+function lastEntryOf(log: string): string {
+  return log.split(/^\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d /m).at(-1) ?? '';
+}
+
+function urlOf(path: string): string {
+  const index = DATA_FOLDERS.findIndex((folder) => path.startsWith(`${folder}/`));
+  return index < 0 ? `/top/${path}` : `/files${index}${path.slice(path.lastIndexOf('/'))}`;
+}
+
+/** Credentials go into variables, which other users cannot read as they can arguments. */
+function environmentOf({ address, credentials, env }: Connection, knownHosts: string): Environment {
+  const top = topOf(address);
+  const upstreams = [`"top=${top}"`, ...DATA_FOLDERS.map((folder, index) => `"files${index}=${top}/${folder}"`)];
+  const remotes = {
+    ...credentials.remotes,
+    [OWN_REMOTE]: optionsOf(address, credentials.remotes[OWN_REMOTE] ?? {}, knownHosts),
+    robonetbackup: { type: 'combine', upstreams: upstreams.join(' ') },
+  };
+  const variables = Object.fromEntries(
+    Object.entries(env).filter(([name]) => !/^(?:AWS_|RCLONE_|JOURNAL_STREAM|INVOCATION_ID)/.test(name)),
+  );
+  for (const [remote, options] of Object.entries(remotes))
+    for (const [option, value] of Object.entries(options)) {
+      const refersToRemotes = remote !== 'robonetbackup' && (option === 'remote' || option === 'upstreams');
+      const text = refersToRemotes ? value.replaceAll(/(?<=^|[\s="])[\w.-]+(?=:)/g, asVariable) : value;
+      variables[`RCLONE_CONFIG_${asVariable(remote)}_${option}`.toUpperCase()] = text;
+    }
+  return { ...variables, AWS_EC2_METADATA_DISABLED: 'true' };
+}
+
+function optionsOf(address: Address, given: Options, knownHosts: string): Options {
+  if (address.kind === 'rclone') return given;
+  if (address.kind === 'sftp') {
+    const { user, host, port } = address;
+    const withoutShell = { shell_type: 'none', disable_hashcheck: 'true', set_modtime: 'false' };
+    return { ...withoutShell, ...given, type: 'sftp', user, host, port, known_hosts_file: knownHosts };
+  }
+  const endpoint = address.endpoint ?? given['endpoint'] ?? '';
+  return { provider: endpoint === '' ? 'AWS' : 'Other', no_head: 'true', ...given, type: 's3', endpoint };
+}
+
+function faultOf({ text }: Address, log: string): Fault {
+  const last = lastEntryOf(log);
+  const cause = last
+    .replaceAll(/\s+/g, ' ')
+    .replace(/^.*(?:rcat error|remove error|error in ListJSON|failed to create upstream "[^"]*"): /, '')
+    .slice(0, 300)
+    .trim();
+  const detail = cause === '' ? '' : ` (${cause})`;
+  if (last.includes('knownhosts:'))
+    return new Fault(errors['RN-BACKUP-005'], `${text} has another host key than the known ones${detail}`, {
+      next: 'If the server is genuine, put all of its keys into ~/.ssh/known_hosts with `ssh-keyscan`, and give --credentials again.',
+    });
+  // Version 3 of SFTP has no code for a full disk.
+  if (/no space|quota|Insufficient ?Storage|StorageFull|cap.exceeded|status code: 507|SSH_FX_FAILURE/i.test(last))
+    return new Fault(errors['RN-BACKUP-008'], `${text} is full, or takes no more data${detail}`);
+  if (/denied|Forbidden|Unauthorized|AccessKey|Signature|Authorization|authenticate|private key/i.test(last))
+    return new Fault(errors['RN-BACKUP-005'], `${text} refuses these credentials${detail}`);
+  return new Fault(errors['RN-BACKUP-007'], `${text} cannot be reached${detail}`);
+}

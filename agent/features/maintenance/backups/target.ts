@@ -1,0 +1,77 @@
+/** Opens the folder or remote address that a command names. */
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import type { RecoveryFile } from '#agent/lib/objects/recovery-file.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { type Address, addressOf } from './storage/address.ts';
+import { badCredentials, type Credentials, credentialsSchema } from './storage/credentials.ts';
+import { credentialsInEnvironment, credentialsInFile, personalSshKey } from './storage/find-credentials.ts';
+import { LocalStorage } from './storage/local-storage.ts';
+import { installRclone } from './storage/programs.ts';
+import type { Storage } from './storage/storage.ts';
+import type { Place } from './contract.ts';
+
+export interface Target {
+  readonly storage: Storage;
+  /** The credentials that a restore needs, for the recovery file. */
+  readonly toKeep: RecoveryFile['targets'];
+}
+
+/** An address, or a folder of this computer, which is either the agent's node or an operator's. */
+export async function placeOf(client: AgentClient, typed: string): Promise<Place> {
+  const address = addressOf(typed);
+  if (address !== undefined) return { path: address.text };
+  return { path: resolve(typed), ...((await client.remote()) === undefined ? {} : { computer: hostname() }) };
+}
+
+/** The caller closes the storage. */
+export async function openTarget(
+  typed: string,
+  keys: RecoveryFile,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<Target> {
+  const address = addressOf(typed);
+  if (address === undefined) return { storage: new LocalStorage(typed), toKeep: {} };
+  if (invocation.flag('scheduled')) await installRclone();
+  const own = await credentialsOf(address, keys, invocation, context);
+  const { RemoteStorage } = await import('./storage/remote-storage.ts');
+  const storage = await RemoteStorage.open({
+    address,
+    credentials: own ?? (await personalSshKey(address, context.env)),
+    bytesPerSecond: invocation.number('bandwidth'),
+    env: { PATH: process.env['PATH'], ...context.env },
+    signal: context.signal,
+  });
+  return { storage, toKeep: own === undefined ? {} : { [address.text]: JSON.stringify(own) } };
+}
+
+/** From `--credentials`, the recovery file, the mesh's secret or the environment. Undefined for SFTP without any. */
+export async function credentialsOf(
+  address: Address,
+  keys: RecoveryFile,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<Credentials | undefined> {
+  const env = { PATH: process.env['PATH'], ...context.env };
+  const file = invocation.text('credentials');
+  if (file !== undefined) return credentialsInFile(address, file, env);
+  const stored = keys.targets[address.text] ?? (await secretOfMesh(address, invocation));
+  if (stored === null) return address.kind === 'sftp' ? undefined : credentialsInEnvironment(address, env);
+  try {
+    return credentialsSchema.parse(JSON.parse(stored));
+  } catch {
+    throw badCredentials(`the stored credentials of ${address.text} are damaged`, 'Add --credentials FILE.');
+  }
+}
+
+/** A backup can be listed with its key and without an agent. */
+function secretOfMesh({ text: path }: Address, invocation: Invocation): Promise<string | null> {
+  return clientFor(invocation)
+    .call('backups.credentials', { path })
+    .catch((error: unknown) => (isFault(error) && !invocation.flag('scheduled') ? null : Promise.reject(error)));
+}

@@ -1,0 +1,48 @@
+import * as z from 'zod';
+import type { StateKind } from '#agent/platform/feature.ts';
+import { renamedSecret } from '#agent/lib/secrets/app-secrets.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
+
+/** Null is every node. */
+const saved = z.object({ nodes: z.array(z.string()).nullable() });
+
+const secrets: StateKind<z.infer<typeof saved>> = {
+  kind: 'secret',
+  schema: saved,
+  list: async (platform) => {
+    const service = await platform.use('secrets');
+    const members = platform.members.list();
+    const { entries } = platform.store.at('approved/', envelope).local.list('');
+    return entries.map(({ key: name, value: { ephemeralKey } }) => {
+      const readers = members.filter(({ aid }) => service.readers(name).includes(aid));
+      const nodes = readers.length === members.length ? null : readers.map((node) => node.name).sort();
+      if (readers.length === 0)
+        return { name, value: { nodes }, omitted: [`the secret ${name}, which no node can read`] };
+      // Each value has an ephemeral key of its own.
+      return {
+        name,
+        value: { nodes },
+        blobs: [{ id: `${name} ${ephemeralKey}`, on: readers.map(({ aid }) => aid).sort() }],
+      };
+    });
+  },
+  blobAccess: () => 'private',
+  async *readBlob(platform, id) {
+    const [name = ''] = id.split(' ');
+    const service = await platform.use('secrets');
+    yield Buffer.from(await service.read(name, 'the backup', { allowStale: true, isUse: false }));
+  },
+  plan: async ({ name: original, value, blobs = [] }, { api, approve, copy, nodes: all, nodeFor, readPrivate }) => {
+    const text = await readPrivate(blobs[0]?.id ?? '');
+    const name = renamedSecret(original, copy);
+    const nodes = [...new Set(value.nodes?.map(nodeFor) ?? all.map((node) => node.name))];
+    const readers = await api.call('secrets.readers', { name, nodes });
+    return {
+      notes: [`for ${nodes.join(', ')}`],
+      apply: () => api.call('secrets.set', { name, envelope: seal(name, text, readers) }).then(approve),
+    };
+  },
+};
+
+export const kinds: readonly StateKind[] = [secrets];

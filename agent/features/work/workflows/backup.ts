@@ -1,0 +1,51 @@
+import type * as z from 'zod';
+import type { StateKind } from '#agent/platform/feature.ts';
+import { describeProblem } from '#agent/lib/workflows/check.ts';
+import { type Workflow, workflowSchema } from '#agent/lib/workflows/definition.ts';
+import { scheduleRecord } from '#agent/lib/workflows/records.ts';
+import { Repository } from './repository.ts';
+
+const savedSchedule = scheduleRecord.pick({ sentence: true, steps: true });
+
+/** Whoever restores a workflow becomes its author. */
+const AUTHORSHIP = 'your rights as its author';
+
+const workflows: StateKind<Workflow> = {
+  kind: 'workflow',
+  schema: workflowSchema,
+  list: ({ store }) => {
+    const repository = new Repository(store);
+    const saved = repository.saved.list().filter(({ value }) => value.schedule === undefined);
+    return saved.map(({ key, value }) => ({ name: key, value: repository.definition(value.version) }));
+  },
+  plan: async ({ value: definition }, { api, approve }) => {
+    const wanted = { workflow: definition, inputs: {}, isSaved: true };
+    const shown = await api.call('workflows.grant-request', wanted);
+    const problems = await api.call('workflows.check', { definition, inputs: {} });
+    return {
+      grants: [AUTHORSHIP, ...(shown === null ? [] : [shown.input.steps])],
+      notes: problems.map((problem) => `only if the other steps solve this: ${describeProblem(problem)}`),
+      apply: async () => {
+        await api.call('workflows.apply', { definition, dryRun: true });
+        const grant = await api.call('workflows.grant-request', wanted);
+        if (grant !== null) await approve(await api.call('approvals.request', { name: 'workflows.grant', ...grant }));
+        await api.call('workflows.apply', { definition });
+      },
+    };
+  },
+};
+
+const schedules: StateKind<z.infer<typeof savedSchedule>> = {
+  kind: 'schedule',
+  schema: savedSchedule,
+  // A restored schedule gets a new id, so its sentence identifies it.
+  list: ({ store }) =>
+    new Repository(store).saved
+      .list()
+      .flatMap(({ value: { schedule } }) =>
+        schedule === undefined ? [] : [{ name: `"${schedule.sentence}"`, value: savedSchedule.parse(schedule) }],
+      ),
+  plan: ({ value }, { api }) => ({ grants: [AUTHORSHIP], apply: () => api.call('schedule-add', value) }),
+};
+
+export const kinds: readonly StateKind[] = [workflows, schedules];

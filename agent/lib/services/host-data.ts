@@ -1,0 +1,12 @@
+import type { ServiceSpec } from './spec.ts';
+
+/** These belong to the machine. A service that mounts them watches or controls it, and keeps no data there. */
+const OF_THE_SYSTEM =
+  /^\/(?:$|(?:dev|proc|sys|run|tmp|boot|lib|usr|var\/(?:run|log|lib\/(?:robonet|docker|containers)))(?:\/|$)|(?:etc|var|var\/lib|etc\/(?:localtime|timezone|machine-id|os-release))$)/;
+
+/** The host paths in which a service may keep data. */
+export function dataPathsOf({ containers = {}, grant }: ServiceSpec): string[] {
+  const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
+  const paths = [...mounts.flatMap((mount) => (mount.type === 'host' ? [mount.source] : [])), ...(grant?.write ?? [])];
+  return [...new Set(paths)].filter((path) => !OF_THE_SYSTEM.test(path)).sort();
+}

@@ -1,0 +1,169 @@
+import { expect, test } from 'vitest';
+import {
+  blankNode,
+  CATEGORIES,
+  deployExample,
+  destroy,
+  eventually,
+  provision,
+  sh,
+  siteHosts,
+  startS3,
+} from './stage/backup-site.ts';
+import { tinyImage } from './stage/container-image.ts';
+import { useLan } from './stage/lan.ts';
+
+const TIMEOUT_MS = 1_200_000;
+const laptop = (script, stdin?) => sh(lan.host('laptop'), script, stdin);
+const nas = (script) => sh(lan.host('nas'), script);
+const sftp = (folder) => `admin@${lan.host('nas').address}:${folder}`;
+// Each start calls the NAS, so a copy with a network would show there.
+const notes = (address) => `services:
+  web:
+    image: localhost/tiny:1
+    ports: ['8081:8080']
+    command: [sh, -c, 'wget -T 3 -qO- http://${address}:81/; [ ! -e /data/broken ] && exec httpd -f -p 8080 -h /data']
+    volumes: [data:/data, /srv/media:/media, ./site:/www:ro]
+volumes:
+  data:
+`;
+
+/** What each feature lists, without times and nodes. */
+async function listings() {
+  const commands = {
+    'app list': ['name', 'image', 'digest', 'command', 'links'],
+    'secret list': ['name'],
+    'image list': ['digest', 'tags', 'isPushed'],
+    'name list': ['name', 'service'],
+    'volume list': ['service', 'name'],
+    'kv list': ['key', 'value'],
+    'store ls': ['name', 'etag'],
+    'config get images.insecure': ['key', 'value'],
+    'workflow list': ['name', 'version'],
+    'alerts rules': ['name', 'repeatMs'],
+    'plugin list': ['name', 'digest'],
+    'operator list': ['name', 'role'],
+    schedule: ['sentence'],
+    'https status': ['fingerprint'],
+  };
+  const found = {};
+  for (const [command, fields] of Object.entries(commands)) {
+    const values = new Set();
+    JSON.parse(await laptop(`robonet ${command} --json 2>/dev/null || true`), (key, value) => {
+      if (fields.includes(key)) values.add(JSON.stringify(value));
+      return value;
+    });
+    expect.soft(values.size, command).toBeGreaterThan(0);
+    found[command] = values;
+  }
+  return found;
+}
+
+const lan = useLan(() => [...siteHosts(), blankNode('a')]);
+
+test(
+  'a mesh uses every feature that has state',
+  async () => {
+    await provision(lan.host('laptop'), 'home', [lan.host('a')]);
+    await startS3(lan.host('nas'), [lan.host('laptop')]);
+    await deployExample(lan.host('laptop'), lan.host('nas'));
+    await nas(`systemd-run sh -c 'busybox httpd -f -vv -p 81 2>/root/calls'`);
+    await sh(lan.host('a'), 'mkdir -p /srv/media; echo film >/srv/media/film; chown -R 1234 /srv/media');
+    await laptop('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }));
+    await laptop(
+      'mkdir -p notes/site; echo page >notes/site/page; cat >notes/compose.yaml',
+      notes(lan.host('nas').address),
+    );
+    await laptop(`robonet app up notes --yes
+robonet app exec notes web -- sh -c 'echo remembered >/data/index.html'
+robonet kv put colour green; echo text | robonet store put - note.txt; robonet name add printer --port 631 --on a
+printf 'name: tidy\\nsteps:\\n  one:\\n    run: echo hello\\n' >tidy.yaml; robonet workflow apply tidy.yaml
+echo 'repeat: 2h' >alerts.yaml; robonet alerts apply alerts.yaml
+robonet do --yes 'every night tell me if any node is hot'
+robonet operator add kim "$(HOME=/tmp/kim robonet operator key 2>/dev/null)" --role user
+robonet plugin new greeter; robonet plugin install ./greeter --sign --on a --yes
+robonet https local`);
+    expect(await laptop('robonet status')).toContain('feeds has data and no backup');
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'an SFTP server that is unknown, off or full gets its own error, and one that refuses deletes works',
+  async () => {
+    const { address } = lan.host('nas');
+    expect(await laptop(`! robonet store backup ${sftp('home')}`)).toContain('host key');
+    await nas(`chown admin /srv/small
+sed -i 's/^Subsystem.*/Subsystem sftp internal-sftp -P remove,rmdir,rename,posix-rename/' /etc/ssh/sshd_config; systemctl restart ssh`);
+    await laptop(`ssh-keyscan ${address} >>.ssh/known_hosts 2>/dev/null`);
+    expect(await laptop(`! robonet store backup ${sftp('/srv/small/home')}`)).toContain('is full');
+    await laptop(`robonet store backup ${sftp('/srv/small/home')} --off`);
+    const first = await laptop(`robonet store backup ${sftp('home')} --keep 1`);
+    expect(first).toContain('not in the backup: /srv/media of notes');
+    expect(first).toContain('not in the backup: pulled images');
+    await nas('systemctl stop ssh');
+    expect(await laptop(`! robonet store backups ${sftp('home')}`)).toContain('cannot be reached');
+    await nas('systemctl start ssh');
+    expect(await laptop(`robonet kv put size large; robonet store backup ${sftp('home')}`)).toContain(
+      'refuses deletes',
+    );
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a scheduled drill starts each app without a network, notices data that does not start, and leaves nothing',
+  async () => {
+    await laptop(
+      'robonet store backup s3://bucket/home --credentials s3.env --every 1d --drill-every 30d --include images,host-paths',
+    );
+    const status = await eventually(
+      lan.host('laptop'),
+      `robonet status >status || true; grep -E 'notes: .* a drill .* ago' status; cat status`,
+    );
+    for (const app of ['feeds', 'notes'])
+      expect(status).toMatch(new RegExp(`${app}: backed up .* ago, restored in a drill`));
+    await laptop(`robonet app exec notes web -- touch /data/broken; robonet store backup ${sftp('home')}`);
+    expect(await laptop(`! robonet store drill ${sftp('home')} --app notes`)).toContain('notes: FAILED');
+    expect(await nas('grep -c url: calls')).toBe('1');
+    expect(
+      await sh(
+        lan.host('a'),
+        'podman ps -a; podman network ls; nft list tables; ls /var/lib/robonet/features/services',
+      ),
+    ).not.toContain('drill');
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'after the loss of the node and the laptop, the address and the key bring everything back',
+  async () => {
+    const before = await listings();
+    await destroy(lan.host('laptop'), lan.host('nas'), [lan.host('a')]);
+    const node = await lan.lab.addHost(blankNode('new'));
+    await provision(lan.host('laptop'), 'second', [node]);
+    await laptop('robonet store restore --from s3://bucket/home --key-file recovery.key --yes');
+    expect(await eventually(lan.host('nas'), `${CATEGORIES} -kL --location-trusted`)).toContain('Before the fire');
+    expect(await laptop('robonet app exec notes web -- cat /data/index.html /media/film /www/page')).toBe(
+      'remembered\nfilm\npage',
+    );
+    expect(await sh(node, 'stat -c %u /srv/media /srv/media/film')).toBe('1234\n1234');
+    expect(await laptop('robonet app export feeds feeds; cat feeds/.env')).toContain('DB_PASSWORD=hunter11');
+    expect(await listings()).toEqual(before);
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'one app returns under another name, beside the original',
+  async () => {
+    const restore = 'robonet store restore --from s3://bucket/home --key-file recovery.key --yes --app feeds';
+    expect(await laptop(`! ${restore}`)).toContain('feeds exists');
+    await laptop(`${restore} --as copy`);
+    expect(
+      await eventually(lan.host('nas'), `${CATEGORIES.replace('feeds', 'copy')} -kL --location-trusted`),
+    ).toContain('Before the fire');
+  },
+  TIMEOUT_MS,
+);
