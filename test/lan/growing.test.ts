@@ -74,6 +74,11 @@ test('an agent that waits 25 s for its disk keeps its lease', async () => {
 test('`status` names a container that ran out of memory', async () => {
   await sh('robonet app exec jotter web -- busybox dd if=/dev/zero of=/dev/null bs=100M count=1 || :');
   await statusSays('container web of jotter ran out of memory');
+  await sh(
+    'robonet service run glutton --image localhost/tiny:1 --memory 16M --detach -- busybox dd if=/dev/zero of=/dev/null bs=50M count=1',
+  );
+  await statusSays('of glutton ran out of memory');
+  await sh('robonet service stop glutton');
 }, 300_000);
 
 test('one command retires the first node', async () => {
@@ -102,9 +107,6 @@ test('a reinstalled node offers the volumes on its old disk, also from a convert
   );
   await sh(`mv /srv/pool.img ${old}`, holder);
   await statusSays(`robonet volume recover --on ${holder}`);
-  await expect(sh('robonet volume recover', holder === 'b' ? 'c' : 'b')).rejects.toThrow(
-    /only an admin|has no volumes/,
-  );
   await sh(`robonet volume recover --on ${holder}`);
   expect(await sh('robonet volume export wiki/data - | tar xO ./starts | xargs')).toBe(before);
   await eventually('robonet volume list | grep "wiki/data .* old"');

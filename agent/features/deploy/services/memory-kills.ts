@@ -9,12 +9,20 @@ import { DAY, SECOND } from '#core/time/time.ts';
 const REPORTED_MS = DAY;
 const TICK_MS = 10;
 
+/**
+ * For a node whose kernel log is closed or names no unit. Prints the units that count a kill in their control group, or
+ * have just ended by SIGKILL. A container's unit ends a moment after its process.
+ */
+const KILLED_UNITS = `grep -rls '^oom_kill [1-9]' --include=memory.events --include=memory.oom_control /sys/fs/cgroup/system.slice/robonet-* /sys/fs/cgroup/memory/system.slice/robonet-* || :
+sleep 5; journalctl -q -o cat --since=-20s _PID=1 | grep -E 'Main process exited.*status=(137|9/KILL)' || :`;
+const UNIT = /robonet-(?:container|service)-([a-z0-9-]+)(?:\.([^/\s]+))?\.service/g;
+
 interface Kill {
   /** Since boot. */
   readonly at: number;
   readonly process: string;
-  /** Its own limit was reached, not the end of the node's memory. */
-  readonly isAtLimit: boolean;
+  /** Its own limit was reached, not the end of the node's memory. Undefined without the kernel's log. */
+  readonly isAtLimit?: boolean;
   readonly service: string | undefined;
   readonly container: string | undefined;
 }
@@ -23,15 +31,14 @@ interface Kill {
 export function parseKills(log: string): readonly Kill[] {
   const lines = log.matchAll(/^\[ *([\d.]+)\].* oom-kill:constraint=(\w+)(.*?),task=(.*),pid=\d+/gm);
   return [...lines].map(([, seconds, constraint, groups = '', process = '']) => {
-    const [, service, container] =
-      /task_memcg=.*?\/robonet-(?:container|service)-([a-z0-9-]+)(?:\.([^/]+))?\.service/.exec(groups) ?? [];
+    const [[, service, container] = []] = (groups.split('task_memcg=')[1] ?? '').matchAll(UNIT);
     const isAtLimit = constraint === 'CONSTRAINT_MEMCG';
     return { at: Number(seconds) * SECOND, process, isAtLimit, service, container };
   });
 }
 
 export class MemoryKills {
-  #count = 0;
+  #count: number | undefined;
   /** The last kill of each container, service or other process. */
   readonly #kills = new Map<string, Kill>();
 
@@ -39,23 +46,30 @@ export class MemoryKills {
   async check(): Promise<void> {
     if (!hasSystemd()) return;
     const count = Number(/^oom_kill (\d+)/m.exec(await readFile('/proc/vmstat', 'latin1'))?.[1] ?? 0);
-    if (count === this.#count) return;
+    const earlier = this.#count;
+    this.#count = count;
+    if (count === (earlier ?? 0)) return;
     const log = await runAsRoot({ script: 'dmesg 2>/dev/null | grep -F oom-kill: || :', words: [] });
     // A node in a container sees its host's log, also from before its own start.
     const startTicks = Number((await readFile('/proc/1/stat', 'latin1')).split(' ')[21]);
-    for (const kill of parseKills(log)) if (kill.at >= startTicks * TICK_MS) this.#kills.set(subjectOf(kill), kill);
-    this.#count = count;
+    const kills = parseKills(log).filter(({ at }) => at >= startTicks * TICK_MS);
+    if (earlier !== undefined && !log.includes('task_memcg=')) {
+      const units = (await runAsRoot({ script: KILLED_UNITS, words: [] })).matchAll(UNIT);
+      for (const [, service, container] of units) kills.push({ at: sinceBoot(), process: '', service, container });
+    }
+    for (const kill of kills) this.#kills.set(subjectOf(kill), kill);
   }
 
   /** `services` are those on this node. A task that reached its own limit has reported that itself. */
   problems(services: readonly string[]): readonly Problem[] {
     return [...this.#kills].flatMap(([subject, { at, isAtLimit, service }]): Problem[] => {
-      const isRelevant = service === undefined ? !isAtLimit : services.includes(service);
+      const isRelevant = service === undefined ? isAtLimit === false : services.includes(service);
       if (!isRelevant || sinceBoot() - at > REPORTED_MS) return [];
-      const text = isAtLimit
-        ? `${subject} ran out of memory at its limit, and was killed`
-        : `the node ran out of memory, and the kernel killed ${subject}`;
-      const next = `${isAtLimit ? 'Raise its limit' : 'Find the largest user with `robonet top`, and limit it'} with \`mem_limit\` or --memory. This is listed for a day.`;
+      const text =
+        isAtLimit !== false
+          ? `${subject} ran out of memory, and the kernel killed a process in it`
+          : `the node ran out of memory, and the kernel killed ${subject}`;
+      const next = `${isAtLimit === true ? 'Raise its limit' : 'Check `robonet top`, and adjust the limits'} with \`mem_limit\` or --memory. This is listed for a day.`;
       return [{ code: 'OUT_OF_MEMORY', severity: 'warning', subject, text, next }];
     });
   }

@@ -27,6 +27,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     rpc: { call: async () => ({ isPromised: true, snapshots: standby, failure: null }) },
     node: { ownStatus: () => ({}) },
     streams: { open },
+    node: { ownStatus: () => ({ mesh: { quorum: 1 } }) },
     workloads: { services: { stop: vi.fn() } },
     clock: { now: () => ({ wall: 0 }) },
     signal: new AbortController().signal,

@@ -70,7 +70,7 @@ export class Holder {
   /** Keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
   async askQuorum(): Promise<void> {
     const { entry, lease } = this.#set;
-    if (!lease.hasWaited(entry.value, sinceBoot())) return;
+    if (!lease.hasWaited(entry.value, sinceBoot()) || this.#set.guard.supersededBy(entry.value) !== undefined) return;
     const isConfirmed = lease.hasWritten(entry.revision) && lease.isPinned === entry.value.isPinned;
     if (!isConfirmed || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))
       await this.#set.write((record) => this.#wanted(record));

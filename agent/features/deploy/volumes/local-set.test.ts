@@ -50,7 +50,7 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
   expect(record).toHaveBeenCalledOnce();
 });
 
-test("the fence of a superseded holder closes despite its pin, and gets no standby's tokens unless it gets all", () => {
+test("the fence of a superseded holder closes despite its pin, and gets no standby's tokens unless it gets all", async () => {
   const nodes = [{ aid: 'a' }, { aid: 'b', address: '192.0.2.2:7411' }, { aid: 'c', address: '192.0.2.3:7411' }];
   const platform = {
     members: { self: () => nodes[0], list: () => nodes },
@@ -58,12 +58,13 @@ test("the fence of a superseded holder closes despite its pin, and gets no stand
     runDirectory: '/run/robonet',
   };
   const entry = { value: { holder: 'a', epoch: 1, waitMs: 0, isPinned: true, standbys: ['b', 'c'] }, revision: 1 };
-  const set = new LocalSet({ platform, sets: { local: new Map([['db', entry]]) } }, 'db', '1');
+  const set = new LocalSet({ platform, sets: { get: vi.fn(), local: new Map([['db', entry]]) } }, 'db', '1');
   set.lease.onWritten(entry, 0);
   set.applyLease();
   set.guard.onResponse(entry.value, 'b', true);
   set.applyLease();
   expect(set.fence.setDeadline.mock.calls).toEqual([[Infinity], [0]]);
+  await expect(set.write((record) => record)).rejects.toThrow('were taken over');
   set.delegate(
     new Map([
       ['b', { port: 7411, seed: 's' }],

@@ -85,7 +85,10 @@ test("a loss is dated by the former holder's clock", async () => {
     entry,
     read: async () => entry,
     swap,
+    guard: { confirm: vi.fn() },
     parts: {
+      sets: { local: new Map([['db', entry]]) },
+      promises: { issue: vi.fn() },
       platform: { members: { list: () => members }, clock: { now: () => ({ wall: 9e9 }) }, node: { record: vi.fn() } },
     },
     lease: { promise: () => true, beforeTakeover: () => 0 },

@@ -8,7 +8,7 @@ import * as z from 'zod';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { isAbsent, type Parts } from './parts.ts';
+import { isAbsent, memberOf, type Parts } from './parts.ts';
 import type { VolumeSet } from './records.ts';
 
 const saved = z.object({
@@ -45,7 +45,7 @@ export class TakeoverGuard {
   /** While this names a standby, the service must not run. */
   supersededBy(record: VolumeSet): string | undefined {
     const { supersededBy } = this.#stateIn(record);
-    return record.standbys.find((node) => node === supersededBy);
+    return record.standbys.find((node) => node === supersededBy && memberOf(this.#parts, node) !== undefined);
   }
 
   /** The standbys that must answer before the service starts. `hasQuorum`: this agent has read the record with one. */
