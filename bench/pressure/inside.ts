@@ -51,10 +51,12 @@ async function measure(mesh: AppMesh, durationMs: number): Promise<Pressure> {
 }
 
 const lab = await Lab.up();
+let mesh: AppMesh | undefined;
 try {
-  const mesh = await AppMesh.powerOn(lab, true);
-  const figures = await measure(mesh, Number(process.argv[2]) * 60_000).finally(() => mesh.machine.remove());
+  mesh = await AppMesh.powerOn(lab, true);
+  const figures = await measure(mesh, Number(process.argv[2]) * 60_000);
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } finally {
+  await mesh?.machine.remove();
   await lab.down();
 }

@@ -132,6 +132,8 @@ export class LocalSet {
       const { value, revision } = await this.read();
       if (value.holder !== this.self || !this.lease.hasWaited(value, sinceBoot()))
         throw refused(`this node does not hold the volumes of ${this.service}`);
+      // After a quorum repair its own quorum would let it begin an epoch, or hand over to a second writer.
+      if (this.guard.supersededBy(value) !== undefined) throw refused(`the volumes of ${this.service} were taken over`);
       const followsTakeover = value.waitMs > 0;
       const next = { ...change(followsTakeover ? withFork(value) : value), waitMs: 0 };
       const askedAt = sinceBoot();

@@ -3,7 +3,7 @@
  * and responses are single-use tokens, derived from a seed that the holder got over the encrypted link.
  */
 import { createHmac, randomBytes } from 'node:crypto';
-import { createSocket, type Socket } from 'node:dgram';
+import { createSocket } from 'node:dgram';
 import type { Platform } from '#agent/platform/feature.ts';
 import { TOKEN_CHARACTERS, TOKEN_PAIRS, type TokenPair } from '#agent/platform/workloads/fence.ts';
 
@@ -30,7 +30,7 @@ export function tokensOf(seed: string): readonly TokenPair[] {
 export class PromiseServer {
   readonly #platform: Platform;
   readonly #issued = new Map<string, Issued>();
-  #socket: Socket | undefined;
+  #hasSocket = false;
   /** Undefined until the socket is bound. */
   #port: number | undefined;
 
@@ -40,7 +40,7 @@ export class PromiseServer {
 
   /** `promise` decides each request. The ticket stays the same until it is used or the record changes. */
   issue(service: string, revision: number, promise: () => boolean): Ticket | undefined {
-    this.#socket ??= this.#listen();
+    if (!this.#hasSocket) this.#listen();
     if (this.#port === undefined) return undefined;
     let issued = this.#issued.get(service);
     if (issued?.revision !== revision || issued.tokens.size < TOKEN_PAIRS) {
@@ -51,7 +51,8 @@ export class PromiseServer {
     return { port: this.#port, seed: issued.seed };
   }
 
-  #listen(): Socket {
+  #listen(): void {
+    this.#hasSocket = true;
     const { node, signal, log } = this.#platform;
     const socket = createSocket({ type: 'udp4', signal }).unref();
     socket.on('error', ({ message }) => log('warning', `leases of volumes cannot be renewed over UDP: ${message}`));
@@ -59,7 +60,7 @@ export class PromiseServer {
       const response = this.#respond(request.toString('latin1'));
       if (response !== undefined && port !== 0) socket.send(response, port, address);
     });
-    return socket.bind(node.port, () => {
+    socket.bind(node.port, () => {
       this.#port = socket.address().port;
     });
   }

@@ -79,8 +79,13 @@ export class Recovery {
     const folders = await findOldFolders(platform);
     const found: FoundVolumes[] = [];
     for (const folder of folders) {
-      const unmount = (): Promise<unknown> => runAsRoot({ script: UNMOUNT, words: [] });
-      found.push(...(await this.#mount.run(() => this.#recoverFolder(folder, named, dryRun).finally(unmount))));
+      await this.#mount.run(async () => {
+        try {
+          found.push(...(await this.#recoverFolder(folder, named, dryRun)));
+        } finally {
+          await runAsRoot({ script: UNMOUNT, words: [] });
+        }
+      });
     }
     if (folders.length === 0 || (named !== undefined && found.length === 0))
       throw notFound(
