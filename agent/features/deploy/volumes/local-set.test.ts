@@ -57,7 +57,10 @@ test("the fence of a superseded holder closes despite its pin, and gets no stand
     state: { file: () => ({ writeJson: vi.fn() }) },
     runDirectory: '/run/robonet',
   };
-  const entry = { value: { holder: 'a', epoch: 1, waitMs: 0, isPinned: true, standbys: ['b', 'c'] }, revision: 1 };
+  const entry = {
+    value: { id: '1', holder: 'a', epoch: 1, waitMs: 0, isPinned: true, standbys: ['b', 'c'] },
+    revision: 1,
+  };
   const set = new LocalSet({ platform, sets: { get: vi.fn(), local: new Map([['db', entry]]) } }, 'db', '1');
   set.lease.onWritten(entry, 0);
   set.applyLease();
