@@ -61,6 +61,7 @@ export async function run({ rounds, say }: SuiteOptions): Promise<SuiteResult> {
 
 async function measure(browser: Browser, url: string): Promise<Readonly<Record<string, number>>> {
   const { page } = await openPage(browser, url);
+  await page.getByRole('link', { name: 'Nodes', exact: true }).click();
   const loadMs = await page.evaluate<number>(TABLE_SHOWN);
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
@@ -78,7 +79,7 @@ async function measure(browser: Browser, url: string): Promise<Readonly<Record<s
     await page.evaluate('new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))');
     clickCpuMs.push(1_000 * ((await busySeconds()) - atStart));
   }
-  await page.getByLabel('Filter Nodes').pressSequentially('node-499', { delay: 100 });
+  await page.getByLabel('Filter All nodes').pressSequentially('node-499', { delay: 100 });
   await page.getByRole('link', { name: 'node-499' }).click();
   await page.locator('canvas').first().waitFor();
   const slowestInput = await page.evaluate<number>('slowestInput');

@@ -22,7 +22,7 @@ const NOTES = `services:
     command: [sh, -c, 'grep -qs $$GREETING /data/index.html || echo $$GREETING >>/data/index.html; echo started; exec httpd -f -p 8080 -h /data']
     environment: {GREETING: hello, ADMIN_PASSWORD: casaos}
     ports: ['8081:8080']
-    volumes: ['/DATA/AppData/$AppID/data:/data']
+    volumes: ['/DATA/AppData/$AppID/data:/data', '/DATA/AppData/$AppID/config:/config']
   helper:
     image: localhost/tiny:1
     command: [sh, -c, 'echo helping; exec sleep 9999']
@@ -164,13 +164,44 @@ test('an error is shown at its line, and a bad update undoes itself with its dat
 
 test('a snapshot is restored', async () => {
   await sh(`robonet app exec notes web -- sh -c 'echo mistake >>/data/index.html'`);
-  await click(
-    /^Restore /,
-    page.getByRole('table', { name: 'Snapshots' }).getByRole('row', { name: /before an update/ }),
-  );
+  const marked = page.getByRole('row', { name: /before an update/ });
+  for (let turns = 0; turns < 4 && (await marked.count()) === 0; turns += 1) await click('Next');
+  await click(/^Restore /, marked);
   await confirmPlan('Restore');
   await reports('data is back');
   await serves('hello\nwelcome');
+});
+
+test('a backup is run, and an app is restored from it', async () => {
+  await sh(`mkdir -p /srv/backup; robonet store backup /srv/backup --on ${NODES[0]} --every 1d --system-disk --yes`);
+  await visit('backups');
+  await shows('succeeded');
+  await sh(`robonet app exec notes web -- sh -c 'echo mistake >>/data/index.html'`);
+  await click('Restore notes');
+  await confirmPlan('Restore');
+  await reports('back from the backup');
+  await serves('hello\nwelcome');
+  await click('Back up now /srv/backup');
+  await click('Back up now', dialog());
+  await reports('backup is running');
+});
+
+test('an app is rolled back with its data', async () => {
+  await visit('apps/notes');
+  await click(/^Roll back with data/);
+  await confirmPlan('Roll back with data');
+  await reports('notes is running');
+  await serves('hello');
+});
+
+test('a pasted Compose file is installed', async () => {
+  await visit('apps');
+  await click('Paste a Compose file');
+  await page.getByLabel('Name', { exact: true }).fill('Photos');
+  await page.getByLabel('compose.yaml').fill("services: {web: {image: 'localhost/tiny:1', ports: ['8083:8080']}}");
+  await click('Show the plan');
+  await confirmPlan('Install');
+  await reports('photos is running');
 });
 
 test('a large file goes up and comes down', async () => {
@@ -212,8 +243,13 @@ test('by keyboard alone, an admin device installs an app with its own password, 
   await desk.close();
 });
 
-test("the phone restarts and stops an admin's protected app", async () => {
+test("the phone restarts and stops an admin's protected app, but cannot reach its private values", async () => {
   await visit('apps/recipes');
+  await click('Compose file');
+  await page.getByLabel('compose.yaml').fill("services: {web: {image: 'localhost/${ADMIN_PASSWORD}'}}");
+  await click('Show the plan');
+  await dialog().getByText('only an admin may use the private files').waitFor();
+  await click('Back');
   await click('Restart');
   await confirmPlan('Restart');
   await reports('recipes was restarted');

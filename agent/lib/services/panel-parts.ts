@@ -126,7 +126,7 @@ function fieldSentence({ container, field, key, before, after }: FieldDiff): str
 
 async function follow(
   { api, progress, sign }: ActionContext,
-  { request, link }: Change,
+  { link }: Change,
   started: DeploymentView,
 ): Promise<ActionResult> {
   const { name, id } = started;
@@ -138,11 +138,10 @@ async function follow(
   ) {
     const { text, tone } = describeDeployment(view);
     if (tone === 'critical') return { message: text, tone };
-    if (view.phase === 'done')
-      return {
-        message: `${name} is ${request.target.kind === 'stop' ? 'stopped' : 'running'}.`,
-        ...(link && { link }),
-      };
+    if (view.phase === 'done') {
+      const [service] = await api.call('services.list', { name });
+      return { message: `${name} is ${service?.spec.replicas === 0 ? 'stopped' : 'running'}.`, ...(link && { link }) };
+    }
     if (view.unplaced !== undefined) return { message: text, tone, ...(link && { link }) };
     if (view.request !== null && !signed.has(view.request)) {
       signed.add(view.request);

@@ -22,4 +22,5 @@ export const MANAGER_METHODS: ReadonlySet<string> = new Set<keyof Api>([
   'volumes.restore',
   'volumes.dismiss',
   'backups.run',
+  'backups.restore-app',
 ]);

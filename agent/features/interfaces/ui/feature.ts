@@ -8,6 +8,7 @@ export const ui: Feature = {
     'alerts',
     'approvals',
     'apps',
+    'autoupdate',
     'backups',
     'catalog',
     'ingress',

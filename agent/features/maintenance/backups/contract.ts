@@ -3,6 +3,7 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './storage/errors.ts';
+import { serviceName } from '#agent/lib/services/spec.ts';
 import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
@@ -142,6 +143,12 @@ export const contract = {
     },
   },
   streams: {
+    'backups.restore-here': {
+      summary: "Import an app's volumes from a scheduled backup of this node.",
+      access: 'work',
+      input: z.object({ name: serviceName, path, dryRun }),
+      output: z.boolean(),
+    },
     'backups.blob-here': {
       summary: "Content of a feature's state on this node. Private content is sealed to the recovery key.",
       access: 'work',
@@ -268,6 +275,13 @@ export const contract = {
       risk: 'write',
       input: z.strictObject({ node: nodeReference.optional(), path, drill: withDrill, dryRun }),
       output: running,
+    },
+    'backups.restore-app': {
+      summary: "Return an existing app's volumes to its newest scheduled backup. Their present contents are kept.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ name: serviceName, dryRun }),
+      output: z.object({ at: time }),
     },
     'backups.forget': {
       summary: 'End the schedule of a backup and stop reporting on it. Its files stay.',

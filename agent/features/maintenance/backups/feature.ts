@@ -12,6 +12,7 @@ export const backups: Feature = {
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   // `status` tells of an app without a backup.
   background: ({ node: { store } }, wake) => {

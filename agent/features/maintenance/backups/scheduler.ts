@@ -82,7 +82,7 @@ export class Scheduler {
     }
   }
 
-  runNow(path: string, wantsDrill: boolean, isDryRun: boolean): { isRunning: boolean } {
+  #ownSchedule(path: string): Schedule {
     const { aid: host, name } = this.#platform.members.self();
     const schedule = this.#registry.schedules().find((each) => this.runnerOf(each) === host && each.path === path);
     if (schedule === undefined)
@@ -94,6 +94,21 @@ export class Scheduler {
       throw new Fault('RN-MESH-131', `the backup may no longer run: ${ended}`, {
         next: 'Add --every to become its author.',
       });
+    return schedule;
+  }
+
+  /** Imports the volumes of a service. A dry run verifies their archives. */
+  async restore(path: string, service: string, isDryRun: boolean): Promise<void> {
+    const schedule = this.#ownSchedule(path);
+    const words = ['restore', '--from', path, '--volume', service, '--quiet', isDryRun ? '--dry-run' : '--yes'];
+    const cause = await this.#platform.authority.withAgentToken('backups', (token) =>
+      this.#runStoreCommand(schedule, words, token),
+    );
+    if (cause !== undefined) throw new Fault(errors['RN-BACKUP-010'], cause);
+  }
+
+  runNow(path: string, wantsDrill: boolean, isDryRun: boolean): { isRunning: boolean } {
+    const schedule = this.#ownSchedule(path);
     const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
     if (isDryRun) return { isRunning: attempts.isRunning };
     Object.assign(attempts, { nextAt: 0, isRequested: true, wantsDrill: wantsDrill || attempts.wantsDrill });
@@ -165,8 +180,7 @@ export class Scheduler {
 
   /** Returns why it failed. */
   async #execute(schedule: Schedule, attempts: Attempts, token: string): Promise<string | undefined> {
-    const { workloads, runDirectory } = this.#platform;
-    const { path, keep, systemDisk, author, parts, bytesPerSecond = 0 } = schedule;
+    const { path, keep, systemDisk, parts, bytesPerSecond = 0 } = schedule;
     const options = [
       ...['--scheduled', '--quiet', '--keep', String(keep)],
       ...(systemDisk ? ['--system-disk'] : []),
@@ -175,12 +189,23 @@ export class Scheduler {
       ...(attempts.wantsDrill || this.#isDrillDue(schedule) ? ['--drill'] : []),
     ];
     attempts.wantsDrill = false;
+    return this.#runStoreCommand(schedule, ['backup', path, ...options], token, attempts);
+  }
+
+  /** Returns why it failed. */
+  async #runStoreCommand(
+    { path, author }: Schedule,
+    words: readonly string[],
+    token: string,
+    attempts?: Attempts,
+  ): Promise<string | undefined> {
+    const { workloads, runDirectory } = this.#platform;
     const run = (await workloads.launcher())({
       kind: 'backup',
       name: path,
       principal: { kind: author.kind, name: author.name, via: 'scheduled backup' },
       id: randomUUID(),
-      command: [...selfCommand(), '--socket', join(runDirectory, SOCKET_NAME), 'store', 'backup', path, ...options],
+      command: [...selfCommand(), '--socket', join(runDirectory, SOCKET_NAME), 'store', ...words],
       environment: {},
       secrets: { ROBONET_SESSION: token },
       timeoutMs: LIMITS.runMsMax,
@@ -188,7 +213,7 @@ export class Scheduler {
       grant: { user: 'root' },
       hasInput: false,
     });
-    attempts.stop = () => run.stop();
+    if (attempts !== undefined) attempts.stop = () => run.stop();
     const timer = systemClock.after(LIMITS.runMsMax, () => run.stop()).unref();
     let stderr = '';
     run.stdout.resume();

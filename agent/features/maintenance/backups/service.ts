@@ -5,6 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { ANY_NODE, type AppBackup, type Place } from './contract.ts';
 import { errors } from './storage/errors.ts';
+import { restoreApp } from './app-restore.ts';
 import type { Bucket } from './generations.ts';
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
@@ -142,6 +143,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           );
         return platform.as(principal).rpc.call(runner, 'backups.run-here', input, { signal });
       },
+      'backups.restore-app': ({ name, dryRun }, { principal }) =>
+        restoreApp({ platform, registry, scheduler }, name, dryRun, principal),
       'backups.forget': async ({ node, dryRun, ...place }) => {
         const where =
           node === undefined || isRemoteAddress(place.path, true)
@@ -156,6 +159,10 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.run-here': ({ path, drill, dryRun }) => scheduler.runNow(path, drill, dryRun),
     },
     streams: {
+      async *'backups.restore-here'({ name, path, dryRun }) {
+        await scheduler.restore(path, name, dryRun);
+        yield true;
+      },
       'backups.blob-here': (blob, { principal }) => readBlobHere(platform, policy, blob, principal),
     },
     problems: () => [

@@ -8,14 +8,32 @@ export interface Facts {
   hasUpdate(app: ServiceView): boolean;
 }
 
-export function readFacts(_api: ApiCaller): Promise<Facts> {
-  return Promise.resolve({
-    hasUpdate: () => false,
+const UNKNOWN: Cell = { text: 'unknown', tone: 'muted' };
+
+/** A part that cannot be read is shown as unknown, and the apps stay listed. */
+export async function readFacts(api: ApiCaller): Promise<Facts> {
+  const [backups, updates] = await Promise.all([
+    api.call('backups.apps', {}).catch(() => undefined),
+    api.call('autoupdate.list', {}).catch(() => undefined),
+  ]);
+  const hasUpdate = ({ name }: ServiceView): boolean =>
+    updates?.apps.some((app) => app.name === name && app.available.length > 0) === true;
+  const backupOf = ({ name }: ServiceView): Cell => {
+    const backup = backups?.find((app) => app.name === name);
+    if (backup === undefined) return UNKNOWN;
+    return backup.backedUpAt === null
+      ? { text: 'never', tone: backup.hasData ? 'warning' : 'muted' }
+      : { value: backup.backedUpAt, unit: 'time' };
+  };
+  return {
+    hasUpdate,
     entriesOf: (app) => [
       ['Link', linkOf(app)],
+      ['Last backup', backupOf(app)],
       ['Runs on', app.replicas.map(({ node }) => node).join(', ')],
+      ['Update', hasUpdate(app) ? { text: 'available', tone: 'active' } : null],
     ],
-  });
+  };
 }
 
 function linkOf({ links = [] }: ServiceView): Cell {

@@ -1,11 +1,17 @@
 /** An app's data, and the versions and snapshots that it can return to. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
-import { deployAction, toneCell } from '#agent/lib/services/panel-parts.ts';
+import { deployAction } from '#agent/lib/services/panel-parts.ts';
 import type { Action, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
 
 const PAGE_ROWS = 5;
+const VERSION_STATES = {
+  current: { text: 'current', tone: 'active' },
+  replaced: { text: 'earlier', tone: 'muted' },
+  unproven: { text: 'earlier', tone: 'muted' },
+  failed: { text: 'failed', tone: 'critical' },
+} as const;
 
 export async function volumesTable({ api }: PanelRequest, { name }: ServiceView): Promise<Table> {
   const [volumes, sizes] = await Promise.all([
@@ -35,20 +41,9 @@ export async function volumesTable({ api }: PanelRequest, { name }: ServiceView)
   };
 }
 
-export async function versionsTable({ api, formatDate }: PanelRequest, app: ServiceView): Promise<Table> {
-  const { name } = app;
-  const [changes, snapshots] = await Promise.all([
-    api.call('services.history', { name }),
-    app.spec.volumes === undefined ? [] : api.call('volumes.snapshots', { volume: name }).catch(() => []),
-  ]);
-  const firsts = changes.filter(
-    ({ version }, index) => changes.findIndex((other) => other.version === version) === index,
-  );
-  const rows = firsts.toReversed().flatMap(({ version, at, spec, outcome }): Row | readonly Row[] => {
-    if (version === null) return [];
-    const isCurrent = version === app.version;
-    const images = Object.values(spec?.containers ?? {}).map(({ image }) => image);
-    const snapshot = snapshots.findLast(({ updates = [] }) => updates.some(({ from }) => from === version)) ?? null;
+export async function versionsTable({ api, formatDate }: PanelRequest, { name }: ServiceView): Promise<Table> {
+  const versions = await api.call('services.versions', { name });
+  const rows = versions.toReversed().map(({ version, at, state, images, snapshot }): Row => {
     const rollBack = (label: string, data: string, restore?: string): Action => {
       const request = { name, target: { kind: 'rollback', version }, restore } as const;
       const summary = `Return ${name} to its version of ${at === null ? 'before' : formatDate(at)}. ${data}`;
@@ -60,17 +55,13 @@ export async function versionsTable({ api, formatDate }: PanelRequest, app: Serv
         ? []
         : [rollBack('Roll back with data', `Its data returns to ${formatDate(snapshot.at)}.`, snapshot.id)]),
     ];
-    const hasFailed = outcome === 'failed';
-    const state = isCurrent
-      ? ({ text: 'current', tone: 'active' } as const)
-      : ({ text: 'earlier', tone: 'muted' } as const);
     return {
       cells: [
         { value: at, unit: 'date' },
-        hasFailed ? toneCell('failed') : state,
-        { text: [...new Set(images)].join(', '), code: true },
+        VERSION_STATES[state],
+        { text: [...new Set(images.map(({ image }) => image))].join(', '), code: true },
       ],
-      actions: isCurrent || hasFailed ? [] : actions,
+      actions: state === 'current' || state === 'failed' ? [] : actions,
     };
   });
   return {

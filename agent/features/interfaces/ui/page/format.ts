@@ -32,7 +32,8 @@ const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   watts: (value) => `${short(value)} W`,
   volts: (value) => `${Number(value.toFixed(2))} V`,
   count: short,
-  date: (value) => formatDate(value, Date.now()),
+  // Several snapshots may share a minute.
+  date: (value) => formatDate(value, Date.now(), undefined, 'medium'),
   time: (value) => {
     const age = Date.now() - value;
     return Math.abs(age) < 5_000

@@ -1,9 +1,14 @@
 /** Dates as people say them, for the server and the browser. */
 
 /** "today 07:14" or "Mar 3, 2026 07:14". */
-export function formatDate(at: number, now: number, timeZone?: string): string {
+export function formatDate(
+  at: number,
+  now: number,
+  timeZone?: string,
+  timeStyle: 'short' | 'medium' = 'short',
+): string {
   const dayOf = (time: number): string => new Date(time).toLocaleDateString('en', { dateStyle: 'medium', timeZone });
-  const clock = new Date(at).toLocaleTimeString('en', { timeStyle: 'short', hourCycle: 'h23', timeZone });
+  const clock = new Date(at).toLocaleTimeString('en', { timeStyle, hourCycle: 'h23', timeZone });
   return `${dayOf(at) === dayOf(now) ? 'today' : dayOf(at)} ${clock}`;
 }
 

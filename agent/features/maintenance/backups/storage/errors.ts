@@ -78,6 +78,14 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  'RN-BACKUP-010': {
+    title: "an app's data was not restored completely",
+    why: 'The backup could not be read, or the app did not stop or start.',
+    effect: 'Some of its volumes may be restored. Their earlier contents are kept.',
+    next: 'Remove the cause and restore it again, or return to a snapshot. Then start the app.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
 });
 
 /** A failure of a remote target ends a run, because it would repeat for every file. */

@@ -1,0 +1,78 @@
+/** Returns the volumes of an existing app to a scheduled backup, without a client that has the backup's disk. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { isProtected, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { errors } from './storage/errors.ts';
+import type { Registry } from './registry.ts';
+import type { Scheduler } from './scheduler.ts';
+
+const POLL_MS = 500;
+
+interface Parts {
+  readonly platform: Platform;
+  readonly registry: Registry;
+  readonly scheduler: Scheduler;
+}
+
+/** It goes on if the caller disconnects. Returns when the backup was made. */
+export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by: Principal): Promise<{ at: number }> {
+  const { platform } = parts;
+  // The restoring process acts as the agent, which no protection stops.
+  if (isProtected(platform, name) && !platform.authority.actsAsAdmin(by))
+    throw onlyAdmins(name, 'restore its data', by);
+  const acting = platform.as(by);
+  const [app] = await acting.api.call('services.list', { name });
+  const volumes = Object.keys(app?.spec.volumes ?? {});
+  const next = `Run \`robonet store restore --from TARGET --app ${name}\` where the backup is.`;
+  if (volumes.length === 0) throw new Fault(errors['RN-BACKUP-004'], `${name} has no volumes`, { next });
+  const source = newestBackup(parts, name);
+  if (source === undefined) throw new Fault(errors['RN-BACKUP-004'], `no scheduled backup holds ${name}`, { next });
+  const { runner, path, at } = source;
+  if (dryRun) return { at };
+
+  const run = (isCheck: boolean): Promise<unknown> =>
+    Array.fromAsync(acting.streams.open(runner, 'backups.restore-here', { name, path, dryRun: isCheck }));
+  // It would otherwise start between the imports, on data from two times.
+  const mustStop = volumes.length > 1 && app?.spec.replicas !== 0;
+  if (mustStop) await deploy(acting, name, 'stop');
+  let isConsistent = true;
+  try {
+    await run(true);
+    isConsistent = false;
+    await run(false);
+    isConsistent = true;
+  } catch (error) {
+    if (isConsistent || !mustStop) throw error;
+    throw new Fault(errors['RN-BACKUP-010'], `${name} stays stopped: ${messageOf(error)}`, { cause: error });
+  } finally {
+    if (mustStop && isConsistent) await deploy(acting, name, 'start');
+  }
+  return { at };
+}
+
+function newestBackup(
+  { registry, scheduler }: Parts,
+  name: string,
+): { runner: string; path: string; at: number } | undefined {
+  const holding = registry.schedules().flatMap((schedule) => {
+    const good = registry.find(schedule)?.lastGood;
+    const runner = scheduler.runnerOf(schedule);
+    return runner !== undefined && good?.apps?.includes(name) === true
+      ? [{ runner, path: schedule.path, at: good.at }]
+      : [];
+  });
+  return holding.sort((a, b) => b.at - a.at)[0];
+}
+
+async function deploy({ api, clock, signal }: Platform, name: string, kind: 'stop' | 'start'): Promise<void> {
+  const { id } = await api.call('services.deploy', { name, target: { kind } });
+  for (;;) {
+    const view = await api.call('services.deployment', { name, id });
+    if (view?.phase === 'done') return;
+    const obstacle = view === null ? 'it was changed meanwhile' : (view.error?.message ?? view.unplaced);
+    if (obstacle !== undefined) throw new Fault(errors['RN-BACKUP-010'], `${name} did not ${kind}: ${obstacle}`);
+    await clock.sleep(POLL_MS, { signal });
+  }
+}
