@@ -27,11 +27,9 @@ const DOCKER_CAPABILITIES =
 export const DOCKER_SETTINGS = `[containers]
 default_capabilities = ${JSON.stringify(DOCKER_CAPABILITIES.split(' '))}
 default_sysctls = []
+shm_size = "67108864"
 env = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 `;
-
-/** Podman would add a variable, and an account for a numeric user. */
-export const DOCKER_OPTIONS = ['--unsetenv=container', '--passwd-entry=\n'];
 
 /** A service's name has no dot. */
 export const podmanName = (service: string, container: string): string => `robonet-${service}.${container}`;

@@ -19,11 +19,17 @@ const DOCKER_DNS = '127.0.0.11';
 /**
  * `write_hosts FILE PEERS NODE` renews the marked lines in place, because the file is mounted.
  * `route_peers PID` replaces the rules in the network namespace of that process.
+ * `allow_hairpin` lets a container reach its own published ports, which Podman 4.3 does not.
  */
 export const PEER_FUNCTIONS = `write_hosts() {
   { grep -av '${MARK}$' "$1" || true; sed "s/^@node/$3/" "$2"; } >"$1.new"
   cat "$1.new" 1<>"$1"
   truncate --reference="$1.new" "$1"
+}
+allow_hairpin() {
+  for port in "/sys/class/net/$(cat bridge)/brif/"*; do
+    grep -q 1 "$port/hairpin_mode" || ip link set dev "\${port##*/}" type bridge_slave hairpin on
+  done
 }
 route_peers() { sed "s/@node/$(cat gateway)/" peers.nft | nsenter --target="$1" --net nft -f /dev/stdin; }`;
 

@@ -6,7 +6,6 @@ import { PATH } from '../sandbox/sandbox.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import {
   containerArguments,
-  DOCKER_OPTIONS,
   endpointArguments,
   healthCheckOf,
   namesOf,
@@ -38,13 +37,14 @@ ff02::1\tip6-allnodes
 ff02::2\tip6-allrouters`;
 
 /**
- * `configured COMMAND…` applies containers.conf on top of the node's settings, or before Podman 4.6 in their place.
+ * `create_like_docker` applies containers.conf on top of the node's settings, and adds no account for a numeric user.
+ * Before Podman 4.6 the file replaces those settings, and a user without an account would have no HOME.
  * `make_workdir CONTAINER FOLDER` creates a missing working folder, as Docker does. It follows no link of the image.
  * `is_stopped` is false for a container that Podman has lost track of, as after a SIGKILL.
  */
-const FUNCTIONS = `configured() {
-  if grep -q ' 4\\.[0-5]\\.' version; then setting=CONTAINERS_CONF; else setting=CONTAINERS_CONF_OVERRIDE; fi
-  env "$setting=$PWD/containers.conf" "$@"
+const FUNCTIONS = `create_like_docker() {
+  if grep -q ' 4\\.[0-5]\\.' version; then CONTAINERS_CONF=$PWD/containers.conf podman --log-level=error create "$@"
+  else CONTAINERS_CONF_OVERRIDE=$PWD/containers.conf podman --log-level=error create --passwd-entry='\n' "$@"; fi
 }
 make_workdir() {
   root=$(realpath "$(podman mount "$1")")
@@ -85,7 +85,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
   const [, imageName = '', ...command] = words.slice(words.indexOf('--'));
   const common = [
     ...RUN_OPTIONS,
-    ...DOCKER_OPTIONS,
+    '--unsetenv=container',
     // Many programs look for this file to learn that they are in a container.
     `--volume=${join(folder, 'dockerenv')}:/.dockerenv:ro`,
     ...environment.options,
@@ -120,7 +120,7 @@ ${PEER_FUNCTIONS}
 ${environment.functions}
 ${hosts.functions}
 create() {
-  id=$(configured podman --log-level=error create --name="$container" ${hostNumber === undefined ? '' : address} ${quoted(common)} "$@")
+  id=$(create_like_docker --name="$container" ${hostNumber === undefined ? '' : address} ${quoted(common)} "$@")
   ${spec.workdir === undefined ? '' : `make_workdir "$container" ${quoted([spec.workdir])}`}
 }
 case $1 in
@@ -237,7 +237,8 @@ function hostsOf(context: ServiceContext, { name }: PlannedContainer, spec: Cont
   ];
   const direct = `write_hosts ${name}.hosts peers.direct ${node}`;
   // The rules include the one that keeps other containers away from the loopback addresses.
-  const routed = `if route_peers "$1"; then
+  const routed = `allow_hairpin || true
+  if route_peers "$1"; then
     nsenter --target="$1" --net sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet' || true
     write_hosts ${name}.hosts peers.virtual ${node}
   else ${direct}; fi`;

@@ -3,7 +3,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { serviceFiles } from './container-files.ts';
-import { planOf } from './container-plan.ts';
+import { peerFiles } from './container-peers.ts';
+import { keepsVolumes, planOf } from './container-plan.ts';
 import { hasEnded, launchErrorOf } from './container-units.ts';
 import { isInTheWay, listenersIn, whyUnreachable } from './listening.ts';
 import { containerGrants, containerSpec, isBoundToNode, startOrder } from './container-spec.ts';
@@ -136,4 +137,53 @@ test('a warning does not hide why a container cannot start', () => {
   expect(launchErrorOf('Error: no space\ntime="1" level=warning msg="cgroups"\nSee "systemctl status"\n')).toBe(
     'Error: no space',
   );
+});
+
+test.each([
+  ['rtprio', 1, ['real-time priority']],
+  ['nice', 40, ['raised priority']],
+  ['memlock', -1, ['locked memory']],
+  ['memlock', 65_536, []],
+  ['nofile', -1, []],
+])('the limit %s=%d applies only with the grants %j', (name, hard, grants) => {
+  const plain = { image: 'a', ulimits: { [name]: { soft: 0, hard } } };
+  const granted = { ...plain, hasGrantedUlimits: true };
+  const applies = (spec) =>
+    containerArguments(spec, image.digest, placement, String).includes(`--ulimit=${name}=0:${hard}`);
+  expect(containerGrants({ granted })).toEqual(grants);
+  expect([applies(granted), applies(plain)]).toEqual([true, grants.length === 0]);
+});
+
+const planFor = (specs, previous?) => {
+  const containers = Object.fromEntries(Object.entries(specs).map(([name, spec]) => [name, { spec, image }]));
+  return planOf({}, { containers }, previous);
+};
+
+test('containers have distinct addresses, and keep them when others are added', () => {
+  const named = (names) => Object.fromEntries(names.map((name) => [name, {}]));
+  const property = fc.property(fc.uniqueArray(fc.uuid(), { minLength: 32, maxLength: 32 }), (names) => {
+    const before = planFor(named(names.slice(0, 16)));
+    const { containers } = planFor(named(names), before);
+    expect(containers.slice(0, 16)).toEqual(before.containers);
+    expect(new Set(containers.map(({ hostNumber }) => hostNumber)).size).toBe(32);
+  });
+  fc.assert(property, { seed: 1, numRuns: 20 });
+});
+
+test('a container that waits for a condition does not hold up an independent one', () => {
+  const { containers } = planFor({ web: { dependsOn: { db: 'healthy' } }, db: {}, cache: {} });
+  expect(containers.map(({ name }) => name)).toEqual(['db', 'cache', 'web']);
+});
+
+test.each([
+  [{ paths: { data: '/a', more: '/b' } }, true],
+  [{ paths: { data: '/b' } }, false],
+  [{ paths: { data: '/a' }, fence: 'fence.service' }, false],
+])('containers keep running when their volumes become %j: %s', (volumes, isKept) =>
+  expect(keepsVolumes({ volumes: { paths: { data: '/a' } } }, volumes)).toBe(isKept),
+);
+
+test("a peer's name or address cannot add a rule or a line", () => {
+  const peers = [{ names: ['a\nb'] }, { names: ['a'], address: '192.0.2.1; flush ruleset' }];
+  expect(peerFiles(peers)).toEqual(peerFiles([]));
 });

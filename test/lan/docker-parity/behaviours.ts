@@ -10,7 +10,7 @@ const shell = (script: string): readonly string[] => ['sh', '-c', script.replace
 const idle = 'while :; do sleep 1 & wait; done';
 const log = ['log:/log'];
 
-export function composeFile(mode: string): string {
+export function composeFile(mode: string, host: string): string {
   const services = {
     plain: { ports: ['8080:8080', '127.0.0.1:8081:8080'], volumes: [...log, 'seeded:/data'], restart: 'always' },
     user: {
@@ -85,6 +85,8 @@ export function composeFile(mode: string): string {
   };
   return JSON.stringify({
     name: PROJECT,
+    // The meshes share a LAN.
+    'x-robonet': { publish: { name: `${host}-shop` } },
     services: Object.fromEntries(Object.entries(services).map(([name, each]) => [name, { image: IMAGE, ...each }])),
     volumes: { log: {}, seeded: {}, empty: {} },
     configs: { note: { content: 'a note' } },
@@ -119,7 +121,7 @@ export const AFTER_START: Probes = {
     "another's hostname": resolves('box'),
     alias: resolves('other'),
     'alias with dots': resolves('api.example.test'),
-    'name of an exited container': can('timeout 3 ping -c 1 setup'),
+    'name of an exited container': can('timeout 3 ping -c 1 setup | grep PING'),
     'DNS server at 127.0.0.11': can('nslookup -type=a db. 127.0.0.11'),
     'resolv.conf': can('grep "nameserver 127.0.0.11" /etc/resolv.conf'),
     'unpublished port of a sibling': get('user:80'),
@@ -148,7 +150,8 @@ export const AFTER_START: Probes = {
     umask: status('Umask'),
     'default working folder': 'readlink /proc/1/cwd',
     "image's command": "tr '\\0' ' ' </proc/1/cmdline",
-    'default variables': "tr '\\0' '\\n' </proc/1/environ | cut -d= -f1 | sort",
+    'default variables': "tr '\\0' '\\n' </proc/1/environ | cut -d= -f1 | grep -vx TERM | sort",
+    'TERM without a terminal': can('grep TERM= /proc/1/environ'),
     'standard input': 'readlink /proc/1/fd/0',
     'standard output': 'readlink /proc/1/fd/1 | cut -d: -f1',
     'blocked signals': status('SigBlk'),

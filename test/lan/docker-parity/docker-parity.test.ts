@@ -26,6 +26,9 @@ const DIFFERENCES = {
   'address range': { row: '10.89.0.0/16' },
   'mode of the root folder': { row: 'mode 555' },
   'mount options of a volume': { row: '`nosuid`' },
+  'TERM without a terminal': { row: '`TERM`', only: 'podman4' },
+  'account of a numeric user': { row: 'numeric `user`', only: 'podman4' },
+  'HOME of a numeric user': { row: '`HOME`', only: 'podman4' },
   '/tmp under read_only': { row: '| `read_only`', warning: 'stay writable' },
   'cap_add for a user': { row: '| `cap_add`', warning: 'gets these capabilities too' },
 };
@@ -44,7 +47,7 @@ const ROBONET = {
   ready: 'robonet app list --check',
   exec: (container) => `robonet app exec -i ${PROJECT} ${container} -- sh`,
   run: (container) => `robonet app run -i ${PROJECT} ${container} -- sh`,
-  restart: `robonet app restart ${PROJECT}`,
+  restart: `robonet app restart ${PROJECT} --yes`,
 };
 
 const trees = await engineTrees();
@@ -68,7 +71,7 @@ async function observe(name, system) {
         seen[behaviour] = outputs[index].trim().replace(/\s+/g, ' ');
     }
   };
-  const up = (mode) => sh(`cat >compose.yaml; ${system.up} 2>&1`, composeFile(mode));
+  const up = (mode) => sh(`cat >compose.yaml; ${system.up} 2>&1`, composeFile(mode, name));
 
   if (system === ROBONET) await found(host);
   await sh(system.load, await tinyImage({ name: IMAGE, text: 'hello', applets: APPLETS }));
@@ -86,7 +89,7 @@ async function observe(name, system) {
   await sh(system.restart);
   await probe(AFTER_RESTART);
   await probe(ONE_OFF, system.run);
-  return { seen, printed };
+  return { name, seen, printed };
 }
 
 test('containers observe the same as under Docker, apart from the documented differences', async () => {
@@ -97,8 +100,11 @@ test('containers observe the same as under Docker, apart from the documented dif
   ]);
   const broken = Object.entries(docker.seen).filter(([, output]) => /^$|not found|No such file/.test(output));
   expect.soft(broken).toEqual([]);
-  const compared = ({ seen }) => Object.fromEntries(Object.entries(seen).filter(([key]) => !(key in DIFFERENCES)));
-  for (const each of ours) expect.soft(compared(each)).toEqual(compared(docker));
+  for (const { name, seen } of ours) {
+    const isListed = (behaviour) => behaviour in DIFFERENCES && (DIFFERENCES[behaviour].only ?? name) === name;
+    const expected = Object.entries(docker.seen).filter(([behaviour]) => !isListed(behaviour));
+    expect.soft(seen, name).toMatchObject(Object.fromEntries(expected));
+  }
 
   const guide = readFileSync(new URL('../../../docs/guides/apps.md', import.meta.url), 'utf8');
   for (const [behaviour, { row, warning }] of Object.entries(DIFFERENCES)) {

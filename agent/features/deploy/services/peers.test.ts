@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { peersOf } from './peers.ts';
+
+const ports = [{ host: 15_432, container: 5_432 }];
+const app = (name, containers) => ({ name, address: '192.0.2.1', spec: { env: {}, secrets: {}, containers } });
+const own = app('wiki', { web: { networks: ['home', 'my_db_default'] } });
+const namesFrom = (...others) => peersOf(own, [], [own, ...others]).flatMap(({ names }) => names);
+
+test("another project's default network leads to its published ports", () => {
+  expect(peersOf(own, [], [app('my-db', { db: { ports } })])).toMatchObject([
+    { names: ['db', 'my-db-db-1'], address: '192.0.2.1', ports },
+  ]);
+});
+
+test.each([{ ports }, { networks: ['home'] }, { networks: ['home'], ports: [{ ...ports[0], address: '127.0.0.1' }] }])(
+  'the container %j is no peer',
+  (db) => expect(namesFrom(app('other', { db }))).toEqual([]),
+);
+
+test('an app that joins a network cannot take a domain or a name that is in use', () => {
+  const first = app('first', { db: { networks: ['home'], ports } });
+  const late = app('late', { db: { networks: ['home'], ports, aliases: ['WEB', 'localhost', 'bank.example'] } });
+  expect(namesFrom(first, late)).toEqual(['db', 'first-db-1', 'late-db-1']);
+});
