@@ -116,10 +116,11 @@ test('a PostgreSQL connection stays open through an update of the web container,
   const session = await sh(`set -o pipefail; {
     echo 'select pg_backend_pid();'
     timeout 90 sh -c 'until [ -s session ]; do sleep 1; done'
-    sed -i s/WORKERS=2/WORKERS=3/ feeds/.env; robonet app up feeds --yes >&2
+    sed -i s/WORKERS=2/WORKERS=3/ feeds/.env; robonet app up feeds --yes >plan 2>&1
     echo 'select pg_backend_pid();'
   } | robonet app run -i feeds db -- sh -c 'PGPASSWORD=$POSTGRES_PASSWORD psql -At -h db -U postgres' | tee session`);
   expect(session).toMatch(/^(\d+)\n\1$/);
+  expect(await sh('cat plan')).toContain('Container web restarts');
   expect(await sh('robonet app exec feeds web -- env')).toContain('WORKER_POOL_SIZE=3');
   expect(await eventually(categories)).toContain('Boards');
   expect(await sh(nginxHost)).toBe(before);

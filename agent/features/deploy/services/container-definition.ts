@@ -1,5 +1,11 @@
 /** Completes and checks the containers of a definition before it is stored. */
-import { isBoundToNode, startOrder, type ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  isBoundToNode,
+  startOrder,
+  type ContainerSpec,
+  ulimitGrants,
+} from '#agent/platform/workloads/container-spec.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -24,7 +30,14 @@ export async function withPins(
   for (const [key, each] of Object.entries(spec.containers)) {
     const earlier = before?.containers?.[key];
     const kept = each.pin ?? (earlier?.image === each.image ? earlier.pin : undefined);
-    containers[key] = { ...each, pin: kept ?? (await (await parts.platform.use('images')).pin(each.image, dryRun)) };
+    // A definition from release 0.2 keeps its version until its limits change.
+    const isFromRelease = earlier?.hasGrantedUlimits === undefined && isDeepStrictEqual(earlier?.ulimits, each.ulimits);
+    const granted = !isFromRelease && ulimitGrants(each).size > 0 && { hasGrantedUlimits: true };
+    containers[key] = {
+      ...each,
+      ...granted,
+      pin: kept ?? (await (await parts.platform.use('images')).pin(each.image, dryRun)),
+    };
   }
   const pinned = { ...spec, containers };
   if (spec.on.length > 0 || !isBoundToNode(effectiveContainers(spec))) return pinned;

@@ -1,9 +1,11 @@
 /** What a person must know about a change, besides its fields. */
+import { containerChanges } from '#agent/lib/services/container-changes.ts';
 import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
 import type { Effect } from '#agent/lib/services/deployment.ts';
 import type { AppSource } from '#agent/lib/services/source.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { isPrivileged, withdraws } from '#agent/lib/services/versions.ts';
+import { isSelected } from '../nodes.ts';
 import type { Draft } from './draft.ts';
 
 export interface PlannedChange {
@@ -17,7 +19,31 @@ export interface PlannedChange {
 }
 
 export function effectsOf(draft: Draft, change: PlannedChange): readonly Effect[] {
-  return [...ports(draft, change), ...fallback(draft, change), ...outsideFiles(change), ...grants(draft, change)];
+  return [
+    ...restarts(draft, change),
+    ...ports(draft, change),
+    ...fallback(draft, change),
+    ...outsideFiles(change),
+    ...grants(draft, change),
+  ];
+}
+
+function restarts({ name, current, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {
+  const { replicas, versions } = parts.records.placementOf(name);
+  const [replica] = replicas;
+  if (isUnchanged || replica === undefined || spec.containers === undefined || spec.replicas === 0) return [];
+  const effect = (subject: string, text: string): Effect => ({ kind: 'restart', level: 'notice', subject, text });
+  const node = parts.nodes.find(replica.node);
+  if (node !== undefined && !isSelected(node, spec))
+    return [effect(name, `All containers restart, because ${name} leaves ${node.name}.`)];
+  const { replaced, replacedIfValuesChanged, removed } = containerChanges(versions[replica.version] ?? current, spec);
+  return [
+    ...replaced.map((each) => effect(each, `Container ${each} restarts.`)),
+    ...replacedIfValuesChanged.map((each) =>
+      effect(each, `Container ${each} restarts only if its own private values have changed.`),
+    ),
+    ...removed.map((each) => effect(each, `Container ${each} is removed.`)),
+  ];
 }
 
 function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {
