@@ -37,14 +37,13 @@ ff02::1\tip6-allnodes
 ff02::2\tip6-allrouters`;
 
 /**
- * `create_like_docker` applies containers.conf on top of the node's settings, and adds no account for a numeric user.
- * Before Podman 4.6 the file replaces those settings, and a user without an account would have no HOME.
+ * `create_like_docker` applies containers.conf on top of the node's settings, or before Podman 4.6 in their place.
  * `make_workdir CONTAINER FOLDER` creates a missing working folder, as Docker does. It follows no link of the image.
  * `is_stopped` is false for a container that Podman has lost track of, as after a SIGKILL.
  */
 const FUNCTIONS = `create_like_docker() {
-  if grep -q ' 4\\.[0-5]\\.' version; then CONTAINERS_CONF=$PWD/containers.conf podman --log-level=error create "$@"
-  else CONTAINERS_CONF_OVERRIDE=$PWD/containers.conf podman --log-level=error create --passwd-entry='\n' "$@"; fi
+  if grep -q ' 4\\.[0-5]\\.' version; then setting=CONTAINERS_CONF; else setting=CONTAINERS_CONF_OVERRIDE; fi
+  env "$setting=$PWD/containers.conf" podman --log-level=error create "$@"
 }
 make_workdir() {
   root=$(realpath "$(podman mount "$1")")
@@ -141,7 +140,7 @@ once)
   container=$2; number=$3; user=$4; term=$5; shift 5
   [ $# != 0 ] || set -- ${quoted(command)}
   store_secrets >/dev/null 2>&1 || true
-  create --interactive --log-driver=none --sdnotify=ignore --tty=false \${term:+--tty "--env=TERM=$term"} \\
+  create --rm --interactive --log-driver=none --sdnotify=ignore --tty=false \${term:+--tty "--env=TERM=$term"} \\
     \${user:+"--user=$user"} -- ${imageName} "$@"
   ${start} --attach --interactive --detach-keys= "$container";;
 created) on_created "$(sed -n 's/.*"pid": *\\([0-9]*\\).*/\\1/p')" >/dev/null 2>&1 || true;;

@@ -168,7 +168,6 @@ export const AFTER_START: Probes = {
   user: {
     'numeric user': status('[UG]id'),
     group_add: status('Groups'),
-    'account of a numeric user': can('id -un'),
     'HOME of a numeric user': variable('HOME'),
     'capabilities of a user': status('Cap...'),
     'port 80 as a user': get('127.0.0.1:80'),

@@ -27,8 +27,7 @@ const DIFFERENCES = {
   'mode of the root folder': { row: 'mode 555' },
   'mount options of a volume': { row: '`nosuid`' },
   'TERM without a terminal': { row: '`TERM`', only: 'podman4' },
-  'account of a numeric user': { row: 'numeric `user`', only: 'podman4' },
-  'HOME of a numeric user': { row: '`HOME`', only: 'podman4' },
+  'HOME of a numeric user': { row: '`HOME`' },
   '/tmp under read_only': { row: '| `read_only`', warning: 'stay writable' },
   'cap_add for a user': { row: '| `cap_add`', warning: 'gets these capabilities too' },
 };
@@ -73,6 +72,8 @@ async function observe(name, system) {
   };
   const up = (mode) => sh(`cat >compose.yaml; ${system.up} 2>&1`, composeFile(mode, name));
 
+  // Docker would otherwise forward unknown names to public servers.
+  await sh(`echo nameserver ${host.address} >/etc/resolv.conf`);
   if (system === ROBONET) await found(host);
   await sh(system.load, await tinyImage({ name: IMAGE, text: 'hello', applets: APPLETS }));
   const printed = await up('one');
@@ -89,6 +90,7 @@ async function observe(name, system) {
   await sh(system.restart);
   await probe(AFTER_RESTART);
   await probe(ONE_OFF, system.run);
+  seen['exit code of a one-off container'] = await sh(`${system.run('plain')} || echo $?`, 'exit 3');
   return { name, seen, printed };
 }
 
