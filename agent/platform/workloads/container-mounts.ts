@@ -14,23 +14,36 @@ export const file = (path: string, content: string, mode = 0o600): BundledFile =
 });
 /** Holds bind mounts of volumes' folders, so nothing may delete it recursively. */
 const SUBPATHS = '/run/robonet-subpaths';
+/** A volume that holds only this folder counts as empty. */
+const STAGING = '.robonet-filling';
 
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 
 /**
+ * `copy_whole FOLDER VOLUME` moves the files into place only when all are copied, so that a killed copy is repeated.
  * `fill VOLUME IMAGE FOLDER` fills an empty volume with the image's folder, as Docker does. An image's links lead nowhere outside it.
  * `give VOLUME IMAGE USER` hands a new volume to the container's user, who under Docker would have been given a folder with mkdir and chown.
  * `host_path PATH` creates a missing folder, as Docker does, but not in the place of a disk that is not mounted.
  * `hold_folder MOUNTPOINT VOLUME NAME…` binds a folder of a volume. Another container could replace it with a link
  * before Podman resolves its path, so this binds the working directory after checking where that is.
  */
-export const MOUNT_FUNCTIONS = `is_empty() { [ -z "$(ls -A "$1")" ]; }
+export const MOUNT_FUNCTIONS = `is_empty() { case $(ls -A "$1") in '' | ${STAGING}) ;; *) false;; esac; }
 is_new() { is_empty "$1" && [ "$(stat -c %u "$1")" = 0 ]; }
+copy_whole() (
+  cd -P "$2"; volume=$PWD
+  rm -rf ${STAGING}
+  if ! is_empty "$1"; then
+    mkdir ${STAGING} && cd -P ${STAGING} && [ "$PWD" = "$volume/${STAGING}" ] && cp -a "$1/." . || exit
+    find . -mindepth 1 -maxdepth 1 -exec mv -t "$volume" {} +
+    rmdir "$volume/${STAGING}"
+  fi
+  chown --reference="$1" "$volume"; chmod --reference="$1" "$volume"
+)
 fill() {
   is_empty "$1" || return 0
   root=$(realpath "$(podman image mount "$2")")
   source=$(realpath -e "$root$3" 2>/dev/null) || source=
-  case $source in "$root"/*) if [ -d "$source" ]; then cp -a "$source/." "$1/" || { find "$1" -mindepth 1 -delete; return 1; }; fi;; esac
+  case $source in "$root"/*) if [ -d "$source" ]; then copy_whole "$source" "$1"; fi;; esac
   podman image unmount "$2" >/dev/null
 }
 give() {

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { serviceFiles } from './container-files.ts';
+import { MOUNT_FUNCTIONS } from './container-mounts.ts';
 import { peerFiles } from './container-peers.ts';
 import { keepsVolumes, planOf } from './container-plan.ts';
 import { hasEnded, launchErrorOf } from './container-units.ts';
@@ -186,4 +187,15 @@ test.each([
 test("a peer's name or address cannot add a rule or a line", () => {
   const peers = [{ names: ['a\nb'] }, { names: ['a'], address: '192.0.2.1; flush ruleset' }];
   expect(peerFiles(peers)).toEqual(peerFiles([]));
+});
+
+test('a volume whose filling broke off is filled again, and one with data is left alone', () => {
+  const script = `${MOUNT_FUNCTIONS}
+    top=$(mktemp -d); trap 'rm -r "$top"' EXIT; cd "$top"
+    mkdir -p image/data volume; chmod 750 image/data; touch image/data/one image/data/.two
+    podman() { echo "$top/image"; }
+    (cp() { touch "$3/half"; exit 137; }; fill "$top/volume" - /data) || true
+    fill "$top/volume" - /data; rm volume/one
+    fill "$top/volume" - /data; ls -A volume; stat -c %a volume`;
+  expect(spawnSync('sh', ['-ec', script], { encoding: 'utf8' })).toMatchObject({ stdout: '.two\n750\n', stderr: '' });
 });
