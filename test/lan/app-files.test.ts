@@ -17,13 +17,16 @@ const sh = async (script, stdin?) =>
       stdin,
     })
   ).trim();
-const inApp = (script) => sh(`robonet app exec home web -- sh -c '${script}' | xargs`);
+const inApp = (script) => sh(`robonet app exec home web -- sh -ec '${script}' | xargs`);
 
 const lan = useLan(
   () => [{ name: 'a', kind: 'full', programs: { robonet: robonetProgram() } }],
   async () => {
     await found(lan.host('a'));
-    await sh('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'from the image' }));
+    await sh(
+      'robonet image push -',
+      await tinyImage({ name: 'localhost/tiny:1', text: 'from the image', applets: ['mv'] }),
+    );
     await sh(
       'cat > compose.yaml; mkdir -p config/site; echo first > config/settings; chown 1000 config/settings; robonet app up',
       COMPOSE,
