@@ -36,6 +36,7 @@ import {
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { DAY } from '#core/time/time.ts';
 import { dependantsOf, nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
@@ -514,7 +515,14 @@ export const vocabulary: Vocabulary = {
       also: STATE_WORDS,
       slots: { name },
       input: ({ name }) => ({ name }),
-      answer: (all, { name }) => ({ text: [`The uptime of ${name} is unknown.`, ...all.map(stateOf)].join(' ') }),
+      answer: (all, { name }, context) =>
+        all.every(isUp)
+          ? { text: [...all.map(stateOf), `The uptime of ${name} is unknown.`].join(' ') }
+          : problemsOf(
+              undefined,
+              { name, range: { from: context.now - 7 * DAY, to: undefined, text: 'in the last 7 days' } },
+              context,
+            ),
     }),
     frame({
       method: 'services.list',

@@ -110,7 +110,7 @@ export const vocabulary: Vocabulary = {
       commands: ['volume list'],
       examples: ['how much disk space does {volume} use'],
       nouns: [
-        'disk space, much space, much disk, much storage, disk usage, how big, how large, size, much data, much room',
+        'disk space, much space, much disk, much storage, disk usage, how big, how large, size, much data, much room, enough space, enough room',
       ],
       also: 'take, take up, use, using, used',
       slots: { volume },

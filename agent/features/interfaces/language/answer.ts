@@ -126,6 +126,8 @@ function mainClauses(stage: Graph, conclusion: Conclusion, names: readonly strin
   }
   if (anomalies !== null) {
     const odd = [...new Set(anomalies.map(({ name }) => name))];
+    if (odd.length > 0 && names.length === 1)
+      return [`${listOf(odd)} has ${counted(anomalies.length, 'unusual finding')}`];
     if (odd.length > 0)
       return [`${listOf(odd)} ${odd.length === 1 ? 'stands' : 'stand'} out among ${counted(names.length, 'node')}`];
     if (!lacksPeers(stepOf(stage, 'scatter')?.questions ?? [], names.length))

@@ -14,7 +14,7 @@ const REQUESTS =
   `(?:can|could|would|will) you(?: please)?(?: be so \\w+ as to| be \\w+ enough to| be an? \\w+ and| care to| perhaps| be able to| mind| possibly| maybe)?|do you (?:mind|think you (?:can|could))|any chance you (?:can|could)
   |(?:i|we) (?:would |really |just )?(?:like|love|want|need)(?: you)?(?: to)?|(?:me )?(?:want|need)(?: you)? to|(?:me )?want|need(?= (?:reboot|restart|shut|know|see))|mind|i would (?:really |greatly )?(?:appreciate(?: it)?|be (?:very |most )?(?:grateful|happy|glad)|love it)(?: if you(?: could| would)?| for)?
   |it would be (?:great|nice|good|helpful|lovely|awesome) if you(?: could| would)?|i (?:was wondering|wonder) if you(?: could| would| can)?|would it be possible (?:for you )?to
-  |be (?:an?|so) \\w+ (?:and|as to)|(?:may|can|could|might) i (?:ask|get|trouble|bother) you to|(?:i am )?sorry (?:to|for) (?:\\w+ ){1,4}(?:, )?but|i hate to \\w+(?: you)?(?: ,)? but|feel free to|help me(?: to)?(?= (?:re|up|sh|st|mo|ba))
+  |be (?:an?|so) \\w+ (?:and|as to)|(?:may|can|could|might) i (?:ask|get|trouble|bother) you to|i hate to \\w+(?: you)?(?: ,)? but|feel free to|help me(?: to)?(?= (?:re|up|sh|st|mo|ba))
   |(?:if|when|whenever) you (?:have|get|have got|find|can spare) (?:a|the|some) (?:spare |free )?(?:sec|second|minute|moment|chance|time)
   |lets|(?:it is )?time to|try(?: to|(?= \\w+ing )|(?!.* again))|just|now|first(?! (?:\\d+|few|one|lines?|entry|entries|error|(?:run|backup|snapshot) of|version|time)\\b)|then|also|next(?! run of| backup| scheduled)|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
     /\n */g,
@@ -22,7 +22,9 @@ const REQUESTS =
   );
 
 const anywhere = new RegExp(`(?<!\\S)(?:, )?(?:${ANYWHERE.join('|')})(?!\\S)`);
-const greeting = new RegExp(`^(?:${GREETINGS.join('|')}|,)(?= [^?])(?! version)`);
+const greeting = new RegExp(
+  `^(?:(?:i am )?sorry (?:to|for) (?:\\w+ ){1,4}(?:, )?but|${GREETINGS.join('|')}|,)(?= [^?])(?! version)`,
+);
 const request = new RegExp(`^(?:${REQUESTS})(?: ,)?(?= )`);
 const tagQuestion = /(?:, )?(?:(?:can|could|would|will) you|ok \?)(?: \?)?$(?<=, .*)/;
 const HESITATION = /^(?:u+[hm]+|e+r+m?|a+h+|h+m+|m+)$/;

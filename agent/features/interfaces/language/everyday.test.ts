@@ -43,8 +43,9 @@ test('a name that cannot be loaded is not called meaningless', async () => {
 
 test.each([
   ["what is the wiki's password", undefined],
+  ['repaint the attic pi', undefined],
   ['turn up the heating', undefined],
-  ['how do I stop the wiki', 'service stop'],
+  ['stop the wiki gently', 'service stop'],
 ])('suggests only a related command: %s', async (sentence, command) => {
   expect((await readOnNamedMesh(sentence)).command).toBe(command);
 });

@@ -40,7 +40,7 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   ],
   [
     [/^(is|are|will|would|do|does|what)\b/, /\bif .+ (dies|fails|breaks|crashes|goes (down|offline))\b/],
-    'sentences do not predict the effect of a failure. `robonet store status` and `robonet volume list` show the copies of your data',
+    'sentences do not predict the effect of this failure. Ask "what happens if NODE fails". `robonet store status` and `robonet volume list` show the copies of your data',
   ],
   [
     [/^(search|grep)\b/, /\b(logs?|output)\b/],
@@ -51,6 +51,8 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
 export function explained(rejection: Rejection, sentence: string, lexicon: Lexicon): Rejection {
   const words = utteranceOf(sentence, lexicon)?.words ?? [];
   const text = textOf(words);
+  if (/^how (?:to|(?:do|can|should) (?:i|we)) /.test(text) && rejection.command !== undefined)
+    return { ...rejection, message: `see \`robonet ${rejection.command} --help\``, choices: [], command: undefined };
   const lacksPis =
     lexicon.get('pis') === undefined &&
     lexicon.tag(words).tokens.some((token) => token.kind === 'unknown' && PIS.test(token.text));

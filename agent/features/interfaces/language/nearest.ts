@@ -90,7 +90,14 @@ export function nearestCommand(
             ),
         );
       const covered = content.filter((word) => own.some((gram) => gram.start <= word.start && gram.next >= word.next));
-      return { command: frame.commands[0], covered: covered.length };
+      const lacksName = slots.some(
+        ({ type, isRequired, words }) =>
+          isRequired === true &&
+          isNameType(type) &&
+          !own.some(({ key, typed }) => words.has(key) || typesOf(typed).includes(type)),
+      );
+      const hasOnlyNames = covered.every(({ text, typed }) => isNode(text) || typesOf(typed).length > 0);
+      return { command: frame.commands[0], covered: lacksName || hasOnlyNames ? 0 : covered.length };
     });
   const kindsOf = ({ text, typed }: (typeof words)[number]): readonly string[] =>
     isNode(text) ? [keyOf('node')] : typesOf(typed).map(({ nouns }) => keyOf(nouns.split(',')[0] ?? ''));

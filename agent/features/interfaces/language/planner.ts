@@ -169,7 +169,9 @@ async function readInAnyWording(
   const bare = withoutReason(sentence, {
     isName: (word) =>
       (mesh.lexicon.get(word)?.kind === 'name' && !/^pis?$/.test(word)) ||
-      [...names.values()].some((list) => list.includes(word)),
+      [...names].some(
+        ([type, list]) => list.includes(word) || (word.includes('.') && type.unlisted?.test(word) === true),
+      ),
     isVerbOfChange: (word) =>
       changeVerbsOf(frames).has(word) || (mesh.lexicon.get(word)?.kind === 'change' && !/(?:ing|s)$/.test(word)),
   });

@@ -44,6 +44,10 @@ const QUALIFIER = new RegExp(
 );
 const SEVERAL = /\b(?:all|every\w*|each|both|nodes|machines|pis|apps|services)\b/i;
 const REFERENCE = /\b(?:it|its|them|that one)\b/i;
+const DOUBT = /^(?:is (?:it|that (?:true|right|so))|(?:can|could) you (?:check|look)|any ideas?(?: why)?|why)\??$/i;
+/** Circumstances that do not change what a question about the present asks. */
+const CIRCUMSTANCE =
+  /(?<=^(?:is|are|how is|how are) .*) (?:(?:after|despite|following) (?:the|that|this|all|my) [a-z ]+|(?:in|with) this [a-z]+|for (?:my|the) (?:wife|husband|partner|kids|family|son|daughter|parents|guests))(?=\??$)/i;
 const BOUNDARIES_MAX = 6;
 
 export interface Known {
@@ -68,6 +72,7 @@ export function withoutReason(sentence: string, known: Known): readonly string[]
     ({ start, conjunction = 'so' }) => conjunction === 'so' && isReason(text.slice(0, start), undefined, known),
   );
   const endings = boundaries.filter(({ end, conjunction }) => isReason(text.slice(end), conjunction, known));
+  if (CIRCUMSTANCE.test(text)) return [text.replace(CIRCUMSTANCE, '')];
   return [undefined, ...openings]
     .flatMap((opening) =>
       [undefined, ...endings].flatMap((ending) => {
@@ -110,10 +115,13 @@ function complete(request: string, reason: string, known: Known): string | undef
   const own = wordsIn(request).filter((word) => known.isName(word));
   const others = [...new Set(wordsIn(reason))].filter((word) => known.isName(word) && !own.includes(word));
   const [other] = others;
-  if (own.length === 0 && REFERENCE.test(request)) {
-    const isClear = other !== undefined && others.length === 1 && isTopic(other, reason);
-    return isClear ? request.replace(REFERENCE, other) : undefined;
-  }
+  const topic =
+    own.length === 0 && other !== undefined && others.length === 1 && isTopic(other, reason) ? other : undefined;
+  if (topic !== undefined && DOUBT.test(request)) return `status of ${topic}`;
+  if (own.length === 0 && REFERENCE.test(request)) return topic && request.replace(REFERENCE, topic);
+  // "The nas makes a noise, is the disk ok?"
+  if (topic !== undefined && !SEVERAL.test(request) && (QUESTION.test(request) || /\b(?:back|undo)\b/i.test(request)))
+    return request.replace(/\??$/, ` ${topic}$&`);
   if (other === undefined) return request;
   // "Reboot all nodes, the nas is busy" may exclude it, and "restart web, mqtt is stuck too" may include it.
   const mayChangeTargets =
@@ -123,11 +131,13 @@ function complete(request: string, reason: string, known: Known): string | undef
 
 /** Whether the name is the subject or object itself. In "the light in the kitchen is on", it is neither. */
 function isTopic(name: string, reason: string): boolean {
-  const words = wordsIn(reason).filter((word) => !/^(?:the|my|our|pi|app|node|service|think|new)$/.test(word));
+  const words = wordsIn(reason).filter(
+    (word) => !/^(?:the|my|our|pi|app|node|service|think|new|version|update)$/.test(word),
+  );
   const at = words.indexOf(name);
   const before = words[at - 1] ?? '';
   const after = words[at + 1];
-  const endsPhrase = after === undefined || new RegExp(`^(?:${FINITE_VERB}|to|any|anymore|now|again)$`).test(after);
+  const endsPhrase = after === undefined || new RegExp(`^(?:${FINITE_VERB}|to|by|any|anymore|now|again)$`).test(after);
   return endsPhrase && !/^(?:in|on|of|at|to|from|by|near|for|behind|under)$/.test(before);
 }
 

@@ -15,8 +15,8 @@ interface File {
   readonly isPackaged: boolean;
 }
 
-/** Packages list `/bin/ls` or `/usr/bin/ls` for the same file. */
-const keyOf = (digest: string, path: string): string => `${digest} ${path.replace(/^\/?(?:usr\/)?/, '')}`;
+/** Without the folder, because a file may be reached through a link, as `/bin/ls` is. */
+const keyOf = (digest: string, path: string): string => `${digest} ${path.replace(/.*\//, '')}`;
 
 export function fileFindings(evidence: Evidence): readonly Finding[] {
   const records = evidence('packaged').map((line) => ({

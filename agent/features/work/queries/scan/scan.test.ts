@@ -32,6 +32,7 @@ listen 22 /usr/sbin/sshd ssh.service
 const ROUTINE = `
 package usr/bin/su upgraded; chmod u+s usr/bin/su; package etc/cron.daily/apt upgraded
 listen 8081 /usr/bin/conmon robonet-container-wiki.web.service
+listen 10053 /usr/lib/podman/aardvark-dns run-1.scope
 put var/lib/containers/layer/su su; chmod u+s var/lib/containers/layer/su
 `;
 /** The change, its finding, and whether a first scan of a single node reports it. */

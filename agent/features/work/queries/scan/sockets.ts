@@ -5,6 +5,8 @@ import type { Finding } from './finding.ts';
 
 const MESH_UNIT = /\/robonet(?:-colonize|-(?:service|container|plugin)-[^/]+)?\.service(?:\/|$)/;
 const SYSTEM_PROGRAM = /^\/(?:usr\/)?(?:s?bin|lib|libexec)\//;
+/** Podman starts it outside the app's unit, and it listens only on the app's network. */
+const CONTAINER_DNS = /^\/usr\/lib(?:exec)?\/podman\/aardvark-dns$/;
 const ANCESTORS_MAX = 16;
 
 export type SocketJudge = (inode: string) => Pick<Finding, 'risk' | 'warning' | 'digest'>;
@@ -29,6 +31,7 @@ export function socketJudge(evidence: Evidence, agentPid: number): SocketJudge {
     const pids = (holders.get(inode) ?? []).map(pidIn);
     if (pids.some((pid) => isOfMesh(pid))) return { risk: 'none' };
     const program = programs.get(pids[0] ?? '') ?? '';
+    if (CONTAINER_DNS.test(program)) return { risk: 'none' };
     // `robonet ui` runs outside the agent.
     if (program !== '' && program === programs.get(String(agentPid))) return { risk: 'none' };
     const isServer = program === '' || (SYSTEM_PROGRAM.test(program) && !GENERAL_PURPOSE.test(program));
