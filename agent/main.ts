@@ -3,5 +3,9 @@ import { processArguments, runProcess } from '#core/node/command-line/process.ts
 import { loadProgram } from './load-program.ts';
 
 const binding = process.send === undefined ? undefined : process.env['ROBONET_BIND'];
-if (binding === undefined) void loadProgram(processArguments()[0]).then(runProcess);
+// The colonize role runs the provisioner from this executable. The commands that it starts are `robonet` again.
+const isProvisioner = process.env['ROBONET_PROGRAM'] === 'provision';
+delete process.env['ROBONET_PROGRAM'];
+if (isProvisioner) void import('#provisioner/commands/program.ts').then(({ program }) => runProcess(program));
+else if (binding === undefined) void loadProgram(processArguments()[0]).then(runProcess);
 else void import('#agent/platform/workloads/ports.ts').then(({ passPort }) => passPort(binding));

@@ -5,6 +5,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { addContext, readContexts } from '#mesh/driver/operator/contexts.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
+import { leaveOtherAgents } from '#provisioner/agents/copy-agents.ts';
 import { escrowFolder, EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { colonizeHost, type ColonizeOptions, type FleetHost } from '#provisioner/fleet/colonize-host.ts';
 import { inParallel, serialQueue } from '#provisioner/fleet/fleet.ts';
@@ -77,6 +78,10 @@ export async function colonize(
           kept.push(root);
         },
       });
+      if (founder.root !== null && outcome.kind === 'joined') {
+        screen.news(first, { kind: 'phase', text: 'copying the agent for other processors' });
+        await leaveOtherAgents(images, founder.root, context.signal);
+      }
       outcomes.push(outcome);
       screen.ended(outcome);
       rest = others;

@@ -24,12 +24,14 @@ declare module '#core/node/command-line/invocation.ts' {
     undo: true;
     upgrade: true;
     verbose: true;
+    verify: true;
     watch: true;
     yes: true;
   }
   interface TextOptions {
     agents: true;
     confirm: true;
+    exportAgents: true;
     found: true;
     hostKeys: true;
     inventory: true;
@@ -41,6 +43,7 @@ declare module '#core/node/command-line/invocation.ts' {
     personalise: true;
     policy: true;
     recipes: true;
+    removeKey: true;
     seed: true;
     sshKey: true;
     sudoPasswordFile: true;

@@ -38,6 +38,11 @@ export const watchOptions: readonly OptionSpec[] = [
     text: 'with --policy known-vendor: the vendor to accept (repeatable; default: Raspberry Pi)',
     repeatable: true,
   },
+  {
+    flags: '--verify',
+    text: 'with --watch: give each new machine the rights of a verified member, so that it holds apps and data at once',
+  },
+  { flags: '--remove-key <key>', text: 'with --watch: remove this public SSH key from each machine that has joined' },
   { flags: '--every <duration>', text: 'with --watch: time between scans (default 1m)', parse: parseScanTime },
   { flags: '--once', text: 'with --watch: scan once, and fail if provisioning is not possible' },
 ];
@@ -112,9 +117,14 @@ export const runOptions: readonly OptionSpec[] = [
   {
     flags: '--podman',
     text: 'also install Podman, so that the hosts can run containers',
-    conflicts: ['undo', 'watch'],
+    conflicts: ['undo'],
   },
   agentsOption,
+  {
+    flags: '--export-agents <folder>',
+    text: 'only write the bundled agents into this folder',
+    conflicts: ['agents', 'dryRun', 'scan', 'watch', 'undo'],
+  },
   { flags: '--parallel <count>', text: `hosts at a time (default 10, at most ${parallelMax})`, parse: parseParallel },
   { flags: '-y, --yes', text: 'do not prompt; with --scan, select every candidate' },
   { flags: '--undo', text: 'remove the hosts from the mesh and uninstall the agent' },

@@ -6,6 +6,8 @@ import { completionVerb } from '#core/node/command-line/completion.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { dryRunOption, type ProgramSpec, under, type VerbContext } from '#core/node/command-line/verb.ts';
 import { nearest } from '#core/terminal/suggest.ts';
+import { findAgentImages } from '#provisioner/agents/agent-images.ts';
+import { exportAgents } from '#provisioner/agents/copy-agents.ts';
 import { colonize, undo } from './colonize.ts';
 import { doctor } from './doctor.ts';
 import { imageVerb } from './image.ts';
@@ -125,6 +127,11 @@ export const program: ProgramSpec = {
 };
 
 async function run(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const folder = invocation.text('exportAgents');
+  if (folder !== undefined) {
+    await exportAgents(findAgentImages(null), folder);
+    return EXIT.ok;
+  }
   const scanning = invocation.flag('scan');
   const hosts = hostsOf(invocation);
   if (scanning && hosts.length > 0)

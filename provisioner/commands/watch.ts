@@ -160,11 +160,14 @@ class Watch {
     }
     this.#say(key, row, 'adopting', 'is being provisioned');
     const decision = decide(row, this.#welcome);
+    const isUnattended = decision.kind === 'adopt' && decision.invited === null && !this.#invocation.flag('verify');
     const outcome = await colonizeHost(this.#run.reach.bind(host), {
       images: findAgentImages(this.#invocation.text('agents') ?? null),
-      sponsor: decision.kind === 'adopt' && decision.invited === null ? sponsor.unattended() : sponsor,
+      sponsor: isUnattended ? sponsor.unattended() : sponsor,
       found: null,
       escrow: this.#invocation.flag('escrow') ? new EscrowStore(escrowFolder(this.#context.env)) : null,
+      podman: this.#invocation.flag('podman'),
+      mayConfigure: () => Promise.resolve(this.#invocation.flag('configureHost')),
       dryRun: false,
       report: () => undefined,
       signal: this.#context.signal,
@@ -177,6 +180,8 @@ class Watch {
       return;
     }
     this.#memory = adopted(this.#memory, key);
+    if (!(await this.#removeKey(host)))
+      this.#say(key, row, 'adopting', 'still accepts the SSH key; remove it from ~/.ssh/authorized_keys there');
     this.#say(
       key,
       row,
@@ -184,6 +189,22 @@ class Watch {
       outcome.kind === 'joined' ? `is a member: ${outcome.fingerprint}` : 'is a member already',
       outcomeDocument(outcome),
     );
+  }
+
+  /** Otherwise the node that provisions would stay root on every machine. Returns false if the key remains. */
+  async #removeKey(host: NamedHost): Promise<boolean> {
+    const key = this.#invocation.text('removeKey');
+    if (key === undefined) return true;
+    const encoded = /AAAA[A-Za-z0-9+/]{40,}/.exec(key)?.[0];
+    if (encoded === undefined) return false;
+    try {
+      const session = await this.#run.reach.bind(host).connect(this.#context.signal);
+      const argv = ['sed', '-i', `\\,${encoded},d`, '.ssh/authorized_keys'];
+      return (await session.run({ argv }).finally(() => session.close())).exitCode === 0;
+    } catch (error) {
+      if (isFault(error)) return false;
+      throw error;
+    }
   }
 
   #say(key: string, row: HostRow | null, event: string, text: string, outcome: object | null = null): void {

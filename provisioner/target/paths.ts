@@ -9,6 +9,8 @@ export const packagedExecutablePath = '/usr/bin/robonet';
 export const packagedUnitPath = '/usr/lib/systemd/system/robonet.service';
 /** The agent's state; the manifest lies in it. */
 export const stateDir = '/var/lib/robonet';
+/** In the state folder: compressed agents, with which a node provisions others. */
+export const agentsFolderName = 'agents';
 /** What a colonization created, for undo. */
 export const manifestPath = `${stateDir}/provisioned.json`;
 /** Beside the executable, because only a rename within one file system is atomic. */

@@ -7,3 +7,7 @@ export const REPORT_CHARACTERS_MAX = 400;
 export const REPORTS_PER_MINUTE_MAX = 6;
 /** How long a card with an open invitation may be silent before every member reports it. */
 export const CARD_SILENT_MS_MAX = 10 * MINUTE;
+/** A compressed agent that a node keeps for provisioning others. */
+export const AGENT_BYTES_MAX = 128 * 1024 * 1024;
+/** Lines of its activity that `robonet colonize` shows. */
+export const REPORTS_SHOWN = 20;

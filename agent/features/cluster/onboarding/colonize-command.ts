@@ -3,7 +3,8 @@ import { applianceFacts, findProvision, lastReports, tryOptions } from './coloni
 import { planOff, planOn } from './colonize/plan.ts';
 import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { requireRoot } from '#agent/service/service.ts';
-import { localClient } from '#agent/cli/connection.ts';
+import { clientFor, localClient } from '#agent/cli/connection.ts';
+import { assignRole, endRole, readRole, roleLines } from './role-command.ts';
 import { changed } from './service-command.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -16,13 +17,26 @@ const HERE = {
 } as const;
 
 export async function showRole(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const status = await localClient(invocation).call('status', {}, { signal });
+  const client = clientFor(invocation);
+  const [status, role] = await Promise.all([client.call('status', {}, { signal }), readRole(client, signal)]);
   const nodes = status.nodes.filter((node) => node.liveness === 'up' && colonizes(node)).map(({ name }) => name);
   const facts = applianceFacts();
   const here = facts.isActive ? 'on' : facts.isEnabled ? 'failing' : 'off';
   const options = /^OPTIONS=("?)(.*)\1$/m.exec(facts.options ?? '')?.[2] ?? null;
   const reports = here === 'off' ? [] : lastReports();
-  output.document('colonize', { nodes, here, options, reports });
+  if (role !== null && here === 'off') {
+    const isHere = role.holder === status.self.name;
+    output.document('colonize', {
+      nodes,
+      here: isHere ? 'on' : 'off',
+      options: role.options.join(' '),
+      reports: role.reports,
+      role,
+    });
+    output.line(...roleLines(role), '', ...role.reports.map((line) => printable(line)));
+    return undefined;
+  }
+  output.document('colonize', { nodes, here, options, reports, ...(role && { role }) });
   const lines = [
     `nodes that provision new machines: ${nodes.join(', ') || 'none'}`,
     `this node: ${HERE[here]}`,
@@ -37,6 +51,8 @@ export async function showRole(invocation: Invocation, { output, signal }: VerbC
 export async function switchOn(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const executable = findProvision();
+  const isForMesh = invocation.text('on') !== undefined || (invocation.text('context') || 'local') !== 'local';
+  if (executable === undefined || isForMesh) return assignRole(invocation, context);
   const words = invocation.arguments;
   const steps = planOn(applianceFacts(), executable, words);
   if (steps.length > 0 && !invocation.flag('dryRun')) {
@@ -47,15 +63,22 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
         'this node is not a voter: it can invite machines once the mesh trusts it; until then, add --via VOTER',
       );
     output.note('checking the options with a LAN scan that changes nothing');
-    await tryOptions(executable, words, signal);
+    await tryOptions([executable], words, signal);
   }
   if (await changed(steps, invocation, context, 'colonize on', 'this node already has the role with these options'))
-    output.line('This node now has the colonize role. Run `sudo robonet colonize` to see its activity.');
+    output.line(
+      'This node now has the colonize role. Run `sudo robonet colonize` to see its activity.',
+      "It uses root's SSH keys. For a role with its own key that moves if its node fails, add --on NODE.",
+    );
   return undefined;
 }
 
 export async function switchOff(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  if (await changed(planOff(applianceFacts()), invocation, context, 'colonize off', 'this node does not have the role'))
+  const steps = planOff(applianceFacts());
+  const hasMeshRole = (await readRole(clientFor(invocation), context.signal)) !== null;
+  if (hasMeshRole && steps.length === 0) return endRole(invocation, context);
+  if (hasMeshRole) context.output.note('The role of the mesh stays on; run this again to end it too.');
+  if (await changed(steps, invocation, context, 'colonize off', 'this node does not have the role'))
     context.output.line('This node no longer provisions new machines.');
   return undefined;
 }

@@ -7,26 +7,29 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 const colonizeVerb: VerbSpec = {
   name: 'colonize',
   summary: 'show or set which nodes provision new machines automatically',
-  examples: [['robonet colonize', "the nodes with the role, and this node's recent activity"]],
+  examples: [['robonet colonize', 'the node with the role, its SSH key and its recent activity']],
   run: async (invocation, context) => (await import('./colonize-command.ts')).showRole(invocation, context),
   verbs: [
     {
       name: 'on',
       summary: 'watch the LAN and provision new machines, now and after every reboot',
       description:
-        "Runs `provision --watch` as a service on this node, with root's SSH keys; `provision` must be installed. The options are first checked with a scan that changes nothing. Without --policy, new machines are only reported.",
+        "A node runs `provision --watch` with an SSH key of its own, whose public half is printed; a voter takes over if it fails. This needs approval. Without --on, a node that has `provision` installed runs it as a local service instead, with root's SSH keys. The options are first checked with a scan that changes nothing. Without --policy, new machines are only reported.",
       arguments: [
         { form: '[option...]', text: 'options for `provision --watch`, after --; use absolute paths', isForeign: true },
       ],
-      options: [dryRunOption],
+      options: [
+        { flags: '--on <node>', text: 'the node for the role (default: the one that answers this command)' },
+        dryRunOption,
+      ],
       examples: [
         [
-          'sudo robonet colonize on -- --policy known-vendor --user pi --accept-new',
+          'robonet colonize on --on attic -- --policy known-vendor --user pi --podman --verify',
           'provision every new Raspberry Pi that accepts the SSH key',
         ],
       ],
       exits: [
-        [EXIT.failed, 'provision, systemd or a mesh is missing, or the options are invalid'],
+        [EXIT.failed, 'a mesh is missing, or the options are invalid'],
         [EXIT.notPermitted, 'not root'],
       ],
       run: async (invocation, context) => (await import('./colonize-command.ts')).switchOn(invocation, context),

@@ -1,12 +1,69 @@
 /** What the onboarding feature offers to clients and other features. */
 import * as z from 'zod';
 import { REPORT_CHARACTERS_MAX } from '#agent/lib/onboarding/limits.ts';
+import { ARCHITECTURES, keyPair, watchOptions } from './colonize/assignment.ts';
 import { SUBJECTS } from './reports/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
-import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+
+const arch = z.enum(ARCHITECTURES);
+const activity = z.object({
+  /** Of the role that the provisioner runs with; null if it is not running. */
+  revision: z.number().nullable(),
+  architectures: z.array(arch).describe('those that the holder has an agent for'),
+  reports: z.array(z.string()).describe("the holder's latest activity, oldest first"),
+});
+export type RoleActivity = z.infer<typeof activity>;
+
+export const roleView = activity.omit({ revision: true }).extend({
+  holder: z.string().nullable().describe('the node that provisions now'),
+  standbys: z.array(z.string()).describe('nodes that can take over'),
+  options: watchOptions,
+  publicKey: z.string().describe('the SSH key that new machines must accept'),
+});
+export type RoleView = z.infer<typeof roleView>;
 
 export const contract = {
+  rpc: {
+    'onboarding.activity': {
+      summary: "This node's part in the colonize role.",
+      access: 'read',
+      input: z.object({}),
+      output: activity,
+    },
+    'onboarding.key': {
+      summary: 'The SSH key of the colonize role, for a node that may hold the role.',
+      access: 'site',
+      input: z.object({}),
+      output: keyPair.nullable(),
+    },
+  },
+  streams: {
+    'onboarding.agent': { summary: 'A compressed agent.', access: 'site', input: z.object({ arch }), output: 'bytes' },
+  },
   api: {
+    'onboarding.role': {
+      summary: 'The colonize role of the mesh; null if it is off.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: roleView.nullable(),
+    },
+    'onboarding.set-role': {
+      summary: 'Give a node the colonize role, or end the role with null.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ role: z.strictObject({ node: nodeReference, options: watchOptions }).nullable() }),
+      output: z.object({ request: z.string() }),
+    },
+    'onboarding.add-agent': {
+      summary: 'Keep the request body as the gzipped agent for new machines of an architecture.',
+      role: 'admin',
+      risk: 'write',
+      upload: true,
+      input: z.strictObject({ arch }),
+      output: z.null(),
+    },
     report: {
       summary: 'Report a failed card or update to all members.',
       role: 'admin',

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, name, text } from '#agent/platform/documents/shared.ts';
+import { roleView } from './contract.ts';
 
 export const documents = {
   reported: documentOf('reported', {
@@ -19,12 +20,14 @@ export const documents = {
     steps: z.array(text).optional(),
     running: flag.optional(),
     changed: flag.optional(),
+    role: roleView.optional().describe('after `colonize on`'),
   }).describe('`agent install`, `uninstall`, `start`, `stop`; `colonize on`, `off`'),
   colonize: documentOf('colonize', {
     nodes: z.array(name).describe('members that are online and have the role'),
     here: z.enum(['on', 'off', 'failing']).describe('`failing`: enabled, but its service is not running'),
     options: text.nullable().describe('the options of `provision --watch` on this node'),
     reports: z.array(text).describe('its latest log lines, oldest first'),
+    role: roleView.optional().describe('the role that moves between nodes'),
   }).describe('`colonize`'),
 } as const;
 

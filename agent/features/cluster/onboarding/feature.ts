@@ -8,6 +8,7 @@ export const onboarding: Feature = {
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: true,

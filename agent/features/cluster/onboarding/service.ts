@@ -19,14 +19,8 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
   const discovery = await platform.use('discovery');
   const { presence } = discovery;
 
-  const role = new ColonizeRole(runDirectory);
-  platform.announce({ skills: role.skills });
-  hardware.onPoll(() => {
-    const change = role.look();
-    if (change === null) return;
-    node.record(change);
-    platform.announce({ skills: role.skills });
-  });
+  const role = new ColonizeRole(platform);
+  hardware.onPoll(() => role.check());
 
   const newcomer = new SeedJoiner({
     node,
@@ -60,7 +54,22 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
   });
   const reports = shareReports(node);
   return {
+    rpc: {
+      'onboarding.activity': async () => (await role.mesh()).activity(),
+      'onboarding.key': async (_, { from }) => (await role.mesh()).keyFor(from),
+    },
+    streams: {
+      async *'onboarding.agent'({ arch }) {
+        yield* (await role.mesh()).materials.read(arch);
+      },
+    },
     api: {
+      'onboarding.role': async () => (role.isAssigned ? (await role.mesh()).view() : null),
+      'onboarding.set-role': async (wanted) => ({ request: await (await role.mesh()).request(wanted.role) }),
+      'onboarding.add-agent': async ({ arch }, { body }) => {
+        await (await role.mesh()).materials.write(arch, body, 'upload');
+        return null;
+      },
       report: reports.send,
       blink: async ({ node: reference }) => {
         const { self } = node.ownStatus();
@@ -77,10 +86,11 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     },
     ready: () => void newcomer.settle().catch(platform.fatal),
     problems: () => cards.problems(),
-    stop: () => {
+    stop: async () => {
       newcomer.stop();
       cards.stop();
       face.stop();
+      await role.stop();
     },
   };
 }

@@ -2,6 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
+import { REPORTS_SHOWN } from '#agent/lib/onboarding/limits.ts';
 import { UNIT_NAME } from '#agent/platform/host/paths.ts';
 import { hasSystemd } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -13,7 +14,6 @@ import { type ApplianceFacts, OWN_UNIT_PATH } from './plan.ts';
 const PLACES = [PACKAGED_APPLIANCE.executable, '/usr/local/bin/provision'];
 const SERVICE_ENVIRONMENT = { HOME: '/root', PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
 const ANSWER_MS = 2 * MINUTE;
-const REPORTS_SHOWN = 20;
 const failureSchema = z.object({ error: z.object({ message: z.string(), next: z.string() }) });
 
 /** The service's current state. */
@@ -33,30 +33,35 @@ export function applianceFacts(): ApplianceFacts {
   };
 }
 
-/** Finds a `provision` executable for the service. Throws if there is none or the role would not survive a reboot. */
-export function findProvision(): string {
-  if (!hasSystemd())
-    throw new Fault('RN-AGENT-042', 'the colonize role needs systemd, which this machine does not have', {
-      next: "Start `provision --watch` from this machine's init system instead.",
-    });
-  if (spawnSync('systemctl', ['is-enabled', UNIT_NAME], { timeout: ANSWER_MS }).status !== 0)
-    throw new Fault('RN-AGENT-042', 'the agent is not installed as a service, so it would not start after a reboot', {
-      next: 'Run `sudo robonet agent install` first.',
-    });
-  const found = PLACES.find((path) => existsSync(path));
-  if (found !== undefined) return found;
-  throw new Fault('RN-AGENT-042', `provision was not found at ${PLACES.join(' or ')}`, {
-    next: `Install the package robonet-provision, or: sudo install provision-linux-${process.arch} /usr/local/bin/provision`,
-  });
+/** The `provision` for a service of this machine's own, if it has one and the service would survive a reboot. */
+export function findProvision(): string | undefined {
+  const isInstalled =
+    hasSystemd() && spawnSync('systemctl', ['is-enabled', UNIT_NAME], { timeout: ANSWER_MS }).status === 0;
+  return isInstalled ? PLACES.find((path) => existsSync(path)) : undefined;
 }
 
-/** Runs one scan that adopts nothing, in the service's folder and environment, so that the user sees errors directly. */
-export async function tryOptions(executable: string, words: readonly string[], signal: AbortSignal): Promise<void> {
-  const options = { cwd: '/', env: SERVICE_ENVIRONMENT, timeout: ANSWER_MS, signal };
+/** Writes the agents of this computer's `provision` into the folder. Without that program the folder stays empty. */
+export function exportAgents(folder: string): void {
+  spawnSync('provision', ['--export-agents', folder], { timeout: ANSWER_MS });
+}
+
+/** Runs one scan that adopts nothing, by default in the service's environment, so that the user sees errors directly. */
+export async function tryOptions(
+  [executable = '', ...first]: readonly string[],
+  words: readonly string[],
+  signal: AbortSignal,
+  env: NodeJS.ProcessEnv = SERVICE_ENVIRONMENT,
+): Promise<void> {
+  const options = { cwd: '/', env, timeout: ANSWER_MS, signal };
   const said = await new Promise<string | null>((resolve) => {
-    execFile(executable, ['--watch', '--once', '--dry-run', '--json', ...words], options, (error, stdout, stderr) => {
-      resolve(error === null ? null : `${stdout}${stderr}`.trim() || error.message);
-    }).stdin?.end();
+    execFile(
+      executable,
+      [...first, '--watch', '--once', '--dry-run', '--json', ...words],
+      options,
+      (error, stdout, stderr) => {
+        resolve(error === null ? null : `${stdout}${stderr}`.trim() || error.message);
+      },
+    ).stdin?.end();
   });
   signal.throwIfAborted();
   if (said === null) return;

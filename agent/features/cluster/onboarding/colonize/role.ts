@@ -1,27 +1,59 @@
-/** The agent's view of the colonize role: it checks for the runtime folder that systemd keeps while the appliance runs. */
+/** Announces whether this node provisions new machines, for the mesh's role or with a service of its own. */
 import { existsSync } from 'node:fs';
-import type { EventRecord } from '#mesh/node/state/views.ts';
+import type { Platform } from '#agent/platform/feature.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
+import type { MeshRole } from './mesh-role.ts';
 
 export class ColonizeRole {
-  readonly #folder: string;
-  #isOn: boolean;
+  readonly #platform: Platform;
+  readonly #unwatch: () => void;
+  #mesh: Promise<MeshRole> | undefined;
+  #meshSkills: readonly string[] = [];
+  #isOn: boolean | undefined;
 
-  constructor(runDirectory: string) {
-    this.#folder = `${runDirectory}-${COLONIZE}`;
-    this.#isOn = existsSync(this.#folder);
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#unwatch = platform.store.onChange('approved/', () => this.check());
+    this.check();
   }
 
-  get skills(): readonly string[] {
-    return this.#isOn ? [COLONIZE] : [];
+  get isAssigned(): boolean {
+    return this.#platform.store.local.list('approved/').entries.length > 0;
   }
 
-  /** Checks again; null if nothing changed. */
-  look(): Pick<EventRecord, 'code' | 'severity' | 'text'> | null {
-    if (existsSync(this.#folder) === this.#isOn) return null;
-    this.#isOn = !this.#isOn;
-    return this.#isOn
-      ? { code: 'COLONIZE_BEGAN', severity: 'notice', text: 'this node watches the LAN for new machines' }
-      : { code: 'COLONIZE_ENDED', severity: 'notice', text: 'this node has stopped watching the LAN for new machines' };
+  /** Loaded on first use. */
+  mesh(): Promise<MeshRole> {
+    const announce = (skills: readonly string[]): void => {
+      this.#meshSkills = skills;
+      this.check();
+    };
+    this.#mesh ??= import('./mesh-role.ts').then((module) => new module.MeshRole(this.#platform, announce));
+    return this.#mesh;
+  }
+
+  check(): void {
+    const { node, runDirectory, announce, health } = this.#platform;
+    if (this.#mesh === undefined && this.isAssigned)
+      void health.loop('loading the colonize role', { graceMs: 0 }).run(() => this.mesh());
+    // systemd keeps this folder while the service runs.
+    const skills = [...this.#meshSkills, ...(existsSync(`${runDirectory}-${COLONIZE}`) ? [COLONIZE] : [])];
+    const isOn = skills.includes(COLONIZE);
+    if (this.#isOn === !isOn)
+      node.record(
+        isOn
+          ? { code: 'COLONIZE_BEGAN', severity: 'notice', text: 'this node watches the LAN for new machines' }
+          : {
+              code: 'COLONIZE_ENDED',
+              severity: 'notice',
+              text: 'this node has stopped watching the LAN for new machines',
+            },
+      );
+    this.#isOn = isOn;
+    announce({ skills });
+  }
+
+  async stop(): Promise<void> {
+    this.#unwatch();
+    await (await this.#mesh)?.stop();
   }
 }

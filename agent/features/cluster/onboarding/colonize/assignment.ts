@@ -1,0 +1,42 @@
+/** The colonize role of the mesh, and which node holds it. Pure. */
+import * as z from 'zod';
+import type { NodeView } from '#mesh/node/state/views.ts';
+
+export const ROLE_KEY = 'approved/colonize';
+/** Announced by a node that has the SSH key, and so can take the role. */
+export const READY_SKILL = 'colonize-ready';
+export const ARCHITECTURES = ['arm64', 'x64'] as const;
+export type Architecture = (typeof ARCHITECTURES)[number];
+
+export const watchOptions = z
+  .array(z.string().regex(/^\P{Cc}{1,200}$/u))
+  .max(64)
+  .readonly();
+
+export const assignment = z.object({
+  /** Holds the role while it is online. */
+  node: z.string(),
+  /** Took the request, so it has the key and the agents first. */
+  origin: z.string(),
+  options: watchOptions,
+  publicKey: z.string().max(200),
+});
+export type Assignment = z.infer<typeof assignment>;
+
+/** The nodes that may have the private key, in the order in which they take the role. */
+export function candidatesOf({ node }: Assignment, members: readonly NodeView[]): readonly NodeView[] {
+  return members
+    .filter(({ aid, voter, access }) => (aid === node || voter) && access?.suspended == null)
+    .toSorted((a, b) => Number(b.aid === node) - Number(a.aid === node) || (a.aid < b.aid ? -1 : 1));
+}
+
+/** Nodes may disagree for a moment. That is safe, because two provisioners make a machine a member once. */
+export function holderOf(role: Assignment, members: readonly NodeView[]): NodeView | undefined {
+  return candidatesOf(role, members).find(({ self, liveness, capabilities }) => {
+    const isOnline = self || liveness === 'up' || liveness === 'suspect';
+    return isOnline && capabilities?.skills.includes(READY_SKILL) === true && capabilities.drain === undefined;
+  });
+}
+
+export const keyPair = z.object({ public: z.string().max(200), private: z.string().max(1_000) });
+export type KeyPair = z.infer<typeof keyPair>;

@@ -1,0 +1,119 @@
+/** What a node needs to provision others: the SSH key, and a compressed agent for each architecture. */
+import { randomUUID } from 'node:crypto';
+import { createReadStream, createWriteStream, existsSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import * as z from 'zod';
+import { AGENT_BYTES_MAX } from '#agent/lib/onboarding/limits.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
+import { agentsFolderName } from '#provisioner/target/paths.ts';
+import { type Architecture, type KeyPair, keyPair } from './assignment.ts';
+
+/** `sources` says where each stored agent came from, so that an outdated one is replaced. */
+const saved = z.object({ key: keyPair.optional(), sources: z.record(z.string(), z.string()) });
+
+export class Materials {
+  readonly agentsFolder: string;
+  readonly #directory: string;
+  readonly #file: StateFile;
+  #saved: z.infer<typeof saved>;
+  #packing: Promise<void> | undefined;
+
+  constructor({ state, stateDirectory, directory }: Platform) {
+    this.agentsFolder = join(stateDirectory, agentsFolderName);
+    this.#directory = directory;
+    this.#file = state.file({ name: 'colonize.json', isCache: true });
+    this.#saved = this.#file.readJson((json) => saved.parse(json)).value ?? { sources: {} };
+  }
+
+  get key(): KeyPair | undefined {
+    return this.#saved.key;
+  }
+
+  saveKey(key: KeyPair): void {
+    this.#save({ key });
+  }
+
+  async ensureKey(): Promise<KeyPair> {
+    const { utils } = (await import('ssh2')).default;
+    while (this.#saved.key === undefined) {
+      const key = utils.generateKeyPairSync('ed25519', { comment: 'robonet-colonize' });
+      // ssh2 cannot read a key of its own that begins with a zero byte.
+      if (!(utils.parseKey(key.private) instanceof Error)) this.saveKey(key);
+    }
+    return this.#saved.key;
+  }
+
+  /** Returns the path for `--identity`. */
+  writeIdentity(): string {
+    const path = join(this.#directory, 'id_ed25519');
+    replaceFile(path, Buffer.from(this.key?.private ?? ''), 0o600);
+    return path;
+  }
+
+  has(arch: Architecture): boolean {
+    return isOwn(arch) || existsSync(this.#pathOf(arch));
+  }
+
+  isFrom(arch: Architecture, source: string): boolean {
+    return this.#saved.sources[arch] === source && existsSync(this.#pathOf(arch));
+  }
+
+  async *read(arch: Architecture): AsyncGenerator<Uint8Array> {
+    if (!this.has(arch)) throw new Fault('RN-PROV-026', `this node has no agent for ${arch}`);
+    await this.packIfOwn(arch);
+    yield* createReadStream(this.#pathOf(arch));
+  }
+
+  async packIfOwn(arch: Architecture): Promise<void> {
+    if (!isOwn(arch) || this.isFrom(arch, buildIdentity.build)) return;
+    this.#packing ??= pipeline(createReadStream(process.execPath), createGzip({ level: 1 }), (packed) =>
+      this.write(arch, packed, buildIdentity.build),
+    ).finally(() => {
+      this.#packing = undefined;
+    });
+    await this.#packing;
+  }
+
+  async write(arch: Architecture, chunks: AsyncIterable<Uint8Array>, source: string): Promise<void> {
+    ensureDirectory(this.agentsFolder);
+    const partial = join(this.agentsFolder, `${randomUUID()}.part`);
+    try {
+      await pipeline(limited(chunks), createWriteStream(partial, { flush: true }));
+      await rename(partial, this.#pathOf(arch));
+    } finally {
+      await rm(partial, { force: true });
+    }
+    this.#save({ sources: { ...this.#saved.sources, [arch]: source } });
+  }
+
+  #pathOf(arch: Architecture): string {
+    return join(this.agentsFolder, `robonet-linux-${arch}.gz`);
+  }
+
+  #save(change: Partial<z.infer<typeof saved>>): void {
+    const next = { ...this.#saved, ...change };
+    this.#file.writeJson(next);
+    this.#saved = next;
+  }
+}
+
+/** Whether the running executable is the agent for this architecture. */
+export function isOwn(arch: Architecture): boolean {
+  return buildIdentity.packaged && arch === process.arch;
+}
+
+async function* limited(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > AGENT_BYTES_MAX) throw new Fault('RN-PROV-026', 'the file is too large for a compressed agent');
+    yield chunk;
+  }
+}

@@ -1,0 +1,214 @@
+/** This node's part in the colonize role of the mesh: it stands by, or runs `provision --watch`. */
+import { createInterface } from 'node:readline';
+import { REPORTS_SHOWN } from '#agent/lib/onboarding/limits.ts';
+import type { RunningLoop } from '#agent/platform/control/loops.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
+import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
+import { type RootUnit, startRootUnit } from '#agent/platform/workloads/root-unit.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { RoleActivity, RoleView } from '../contract.ts';
+import {
+  type Architecture,
+  ARCHITECTURES,
+  type Assignment,
+  assignment,
+  candidatesOf,
+  holderOf,
+  type KeyPair,
+  READY_SKILL,
+  ROLE_KEY,
+} from './assignment.ts';
+import { isOwn, Materials } from './materials.ts';
+
+const CHECK_MS = 5 * SECOND;
+const FETCH_RETRY_MS = 60 * SECOND;
+const REPORT_CHARACTERS_MAX = 500;
+
+export class MeshRole {
+  readonly materials: Materials;
+  readonly #platform: Platform;
+  readonly #announce: (skills: readonly string[]) => void;
+  readonly #loop: RunningLoop;
+  #watcher: { readonly unit: RootUnit; readonly revision: number; failure?: Error } | undefined;
+  #reports: readonly string[] = [];
+  #fetched = { revision: 0, at: 0 };
+
+  constructor(platform: Platform, announce: (skills: readonly string[]) => void) {
+    this.#platform = platform;
+    this.#announce = announce;
+    this.materials = new Materials(platform);
+    const wakeOn = [(wake: () => void) => platform.store.onChange(ROLE_KEY, wake)];
+    this.#loop = platform.loop('provisioning new machines', { every: CHECK_MS, wakeOn, startNow: true }, () =>
+      this.#reconcile(),
+    );
+  }
+
+  /** The key stays the same, so that cards which were written earlier still work. */
+  async request(role: Pick<Assignment, 'node' | 'options'> | null): Promise<string> {
+    const { store, members } = this.#platform;
+    if (role === null)
+      return (await store.requestApproval({ writes: [{ kind: 'delete', key: ROLE_KEY }] }, 'colonize off')).request;
+    const publicKey = this.#role()?.publicKey ?? (await this.materials.ensureKey()).public;
+    const value: Assignment = {
+      node: members.find(role.node).aid,
+      origin: members.self().aid,
+      options: role.options,
+      publicKey,
+    };
+    return (await store.requestApproval({ writes: [{ kind: 'put', key: ROLE_KEY, value }] }, 'colonize on')).request;
+  }
+
+  async view(): Promise<RoleView | null> {
+    const { members, rpc } = this.#platform;
+    const role = this.#role();
+    if (role === undefined) return null;
+    const holder = holderOf(role, members.list());
+    const activity = holder && (await unlessFault(rpc.call(holder.aid, 'onboarding.activity', {})));
+    const standbys = candidatesOf(role, members.list()).filter(
+      ({ aid, capabilities }) => aid !== holder?.aid && capabilities?.skills.includes(READY_SKILL) === true,
+    );
+    return {
+      holder: activity?.revision === role.revision ? (holder?.name ?? null) : null,
+      standbys: standbys.map(({ name }) => name),
+      options: role.options,
+      publicKey: role.publicKey,
+      architectures: activity?.architectures ?? [],
+      reports: activity?.reports ?? [],
+    };
+  }
+
+  activity(): RoleActivity {
+    return {
+      revision: this.#watcher?.failure === undefined ? (this.#watcher?.revision ?? null) : null,
+      architectures: ARCHITECTURES.filter((arch) => this.materials.has(arch)),
+      reports: [...this.#reports],
+    };
+  }
+
+  keyFor(aid: string): KeyPair | null {
+    const role = this.#role();
+    return role !== undefined && this.#isCandidate(role, aid) ? (this.materials.key ?? null) : null;
+  }
+
+  async stop(): Promise<void> {
+    this.#loop.stop();
+    await this.#loop.ended;
+    await this.#stopWatcher();
+  }
+
+  #role(): (Assignment & { readonly revision: number }) | undefined {
+    const entry = this.#platform.store.local.get(ROLE_KEY);
+    return entry && { ...assignment.parse(entry.value), revision: entry.revision };
+  }
+
+  #isCandidate(role: Assignment, aid: string): boolean {
+    return candidatesOf(role, this.#platform.members.list()).some((node) => node.aid === aid);
+  }
+
+  async #reconcile(): Promise<void> {
+    const { members, clock } = this.#platform;
+    const role = this.#role();
+    if (role === undefined || !this.#isCandidate(role, members.self().aid)) {
+      await this.#stopWatcher();
+      return this.#announce([]);
+    }
+    const sources = members
+      .list()
+      .filter(
+        ({ aid, self, liveness }) =>
+          !self && liveness === 'up' && (aid === role.origin || this.#isCandidate(role, aid)),
+      );
+    await this.#fetchKey(role, sources);
+    if (role.revision !== this.#fetched.revision || clock.mono() - this.#fetched.at > FETCH_RETRY_MS) {
+      for (const arch of ARCHITECTURES) await this.#fetchAgent(arch, role, sources);
+      this.#fetched = { revision: role.revision, at: clock.mono() };
+    }
+    if (this.#watcher === undefined) this.#announce([READY_SKILL]);
+    const isHolder = holderOf(role, members.list())?.self === true;
+    const failure = this.#watcher?.failure;
+    if (!isHolder || failure !== undefined || this.#watcher?.revision !== role.revision) await this.#stopWatcher();
+    if (isHolder && this.#watcher === undefined) await this.#startWatcher(role, role.revision);
+    this.#announce(isHolder && failure === undefined ? [READY_SKILL, COLONIZE] : [READY_SKILL]);
+    if (failure !== undefined) throw failure;
+  }
+
+  async #fetchKey({ publicKey }: Assignment, sources: readonly NodeView[]): Promise<void> {
+    if (this.materials.key?.public === publicKey) return;
+    for (const { aid } of sources) {
+      const key = await unlessFault(this.#platform.rpc.call(aid, 'onboarding.key', {}));
+      if (key?.public === publicKey) return this.materials.saveKey(key);
+    }
+    throw new Fault('RN-AGENT-042', 'no reachable node has the SSH key of the colonize role', {
+      next: 'For a new key, run `robonet colonize off` and then `robonet colonize on`.',
+    });
+  }
+
+  /** A node of that architecture has the current agent. Copies are older, and the origin's is the newest of them. */
+  async #fetchAgent(
+    arch: Architecture,
+    { origin, revision }: Assignment & { readonly revision: number },
+    sources: readonly NodeView[],
+  ): Promise<void> {
+    const { streams, signal } = this.#platform;
+    const stamp = `${buildIdentity.build} ${String(revision)}`;
+    if (isOwn(arch) || this.materials.isFrom(arch, stamp)) return;
+    const native = sources.filter(({ capabilities }) => capabilities?.arch === arch);
+    const ordered = [
+      ...native,
+      ...sources.filter(({ aid }) => aid === origin),
+      ...(this.materials.has(arch) ? [] : sources),
+    ];
+    for (const { aid } of new Set(ordered)) {
+      const theirs = await unlessFault(this.#platform.rpc.call(aid, 'onboarding.activity', {}));
+      if (theirs?.architectures.includes(arch) !== true) continue;
+      await unlessFault(this.materials.write(arch, streams.open(aid, 'onboarding.agent', { arch }, { signal }), stamp));
+      if (this.materials.isFrom(arch, stamp)) return;
+    }
+  }
+
+  async #startWatcher({ options, publicKey }: Assignment, revision: number): Promise<void> {
+    const { materials } = this;
+    for (const arch of ARCHITECTURES) await materials.packIfOwn(arch);
+    const command = [
+      ...['/usr/bin/env', 'ROBONET_PROGRAM=provision', `HOME=${this.#platform.directory}`, ...selfCommand()],
+      ...['--watch', '--no-escrow', '--agents', materials.agentsFolder],
+      ...['--identity', materials.writeIdentity(), '--remove-key', publicKey],
+      ...options,
+    ];
+    const unit = await startRootUnit(command);
+    this.#watcher = { unit, revision };
+    createInterface({ input: unit.child.stdout }).on('line', (line) => this.#report(line));
+    void unit.ended.then((error = new Error('the provisioner has exited')) => {
+      if (this.#watcher?.unit !== unit) return;
+      this.#watcher.failure = error;
+      this.#report(error.message);
+    });
+  }
+
+  async #stopWatcher(): Promise<void> {
+    const unit = this.#watcher?.unit;
+    this.#watcher = undefined;
+    unit?.child.stop();
+    await unit?.ended;
+  }
+
+  #report(line: string): void {
+    const text = line.slice(0, REPORT_CHARACTERS_MAX);
+    if (text === this.#reports.at(-1)) return;
+    this.#reports = [...this.#reports, text].slice(-REPORTS_SHOWN);
+    this.#platform.log('info', `colonize: ${text}`);
+  }
+}
+
+async function unlessFault<Value>(work: Promise<Value>): Promise<Value | undefined> {
+  try {
+    return await work;
+  } catch (error) {
+    if (isFault(error)) return undefined;
+    throw error;
+  }
+}

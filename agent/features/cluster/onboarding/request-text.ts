@@ -1,0 +1,11 @@
+import { access, change, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import { assignment, ROLE_KEY } from './colonize/assignment.ts';
+
+export const rules: readonly WriteRule[] = [
+  onPut(ROLE_KEY, assignment, (_name, { node, origin, options }, { nameOf }) => [
+    access(
+      `let ${nameOf(node)} or a voter add machines to the mesh, with agents from ${nameOf(origin)}: provision --watch ${options.join(' ')}`,
+    ),
+  ]),
+  onDelete(ROLE_KEY, () => [change('stop adding new machines to the mesh')]),
+];

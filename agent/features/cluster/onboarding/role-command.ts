@@ -1,0 +1,115 @@
+/** The colonize role that moves between nodes, as `robonet colonize` sets and shows it. */
+import { createReadStream, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
+import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import { exportAgents, tryOptions } from './colonize/appliance.ts';
+import { ARCHITECTURES } from './colonize/assignment.ts';
+import type { RoleView } from './contract.ts';
+
+const START_MS_MAX = 3 * MINUTE;
+const REQUEST = { kind: 'act', operation: 'store-write', targets: [] } as const;
+
+/** Null also if no agent runs here, or an older one. */
+export async function readRole(client: AgentClient, signal: AbortSignal): Promise<RoleView | null> {
+  return client.call('onboarding.role', {}, { signal }).catch((error: unknown) => {
+    if (isFault(error, 'RN-AGENT-001') || isFault(error, 'RN-AGENT-008')) return null;
+    throw error;
+  });
+}
+
+export function roleLines({ holder, standbys, options, publicKey, architectures }: RoleView): readonly string[] {
+  const missing = holder === null ? [] : ARCHITECTURES.filter((arch) => !architectures.includes(arch));
+  return [
+    `${holder ?? 'No node'} provisions new machines: provision --watch ${options.join(' ')}`,
+    standbys.length === 0 ? 'No other voter is ready to take over yet.' : `Ready to take over: ${standbys.join(', ')}`,
+    ...missing.map(
+      (arch) =>
+        `It has no agent for ${arch}. To add one, run \`robonet colonize on --on ${holder ?? ''}\` on a computer with provision.`,
+    ),
+    '',
+    'In Raspberry Pi Imager, enable SSH with this public key and with your own. This one is removed after joining.',
+    publicKey,
+  ].map((line) => printable(line));
+}
+
+export async function assignRole(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const status = await client.call('status', {}, { signal });
+  const node = findMember(membersOf(status), invocation.text('on') ?? status.self.aid);
+  const given =
+    invocation.arguments.length > 0 ? invocation.arguments : ((await readRole(client, signal))?.options ?? []);
+  // A new machine's host key is always unknown.
+  const options = given.some((word) => /^--(?:accept-new|host-keys)/.test(word))
+    ? [...given]
+    : [...given, '--accept-new'];
+  const what = `give ${node.name} the colonize role: provision --watch ${options.join(' ')}`;
+  if (invocation.flag('dryRun')) return dryRun(client, REQUEST, context, what);
+  output.note('checking the options with a LAN scan that changes nothing');
+  await tryOptions(selfCommand(), options, signal, { ...invocation.env, ROBONET_PROGRAM: 'provision' });
+  await uploadAgents(client, status.self.capabilities?.arch, context);
+  const { request } = await client.call('onboarding.set-role', { role: { node: node.aid, options } }, { signal });
+  await approved(client, { request, value: null }, context);
+  output.note(printable(`waiting for ${node.name} to prepare its agents`));
+  const role = await started(client, node.self || node.liveness === 'up' ? node.name : undefined, signal);
+  output.document('service', { action: 'colonize on', steps: [what], changed: true, role });
+  output.line(...roleLines(role));
+  if (!options.some((word) => word.startsWith('--policy')))
+    output.note('Without --policy, new machines are only reported.');
+  return undefined;
+}
+
+export async function endRole(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const what = 'end the colonize role of the mesh';
+  if (invocation.flag('dryRun')) return dryRun(client, REQUEST, context, what);
+  const { request } = await client.call('onboarding.set-role', { role: null });
+  await approved(client, { request, value: null }, context);
+  context.output.document('service', { action: 'colonize off', steps: [what], changed: true });
+  context.output.line('The colonize role of the mesh has ended.');
+  return undefined;
+}
+
+/** The node already has the agent of its own architecture. */
+async function uploadAgents(
+  client: AgentClient,
+  own: string | undefined,
+  { output, signal }: VerbContext,
+): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'robonet-agents-'));
+  try {
+    exportAgents(folder);
+    for (const arch of ARCHITECTURES) {
+      const path = join(folder, `robonet-linux-${arch}.gz`);
+      if (arch === own || !existsSync(path)) continue;
+      output.note(`sending the agent for ${arch}`);
+      await client.call('onboarding.add-agent', { arch }, { body: createReadStream(path), signal, timeoutMs: 0 });
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function started(client: AgentClient, node: string | undefined, signal: AbortSignal): Promise<RoleView> {
+  const deadline = systemClock.mono() + START_MS_MAX;
+  while (systemClock.mono() < deadline) {
+    const role = await client.call('onboarding.role', {}, { signal });
+    if (role?.holder != null && role.holder === (node ?? role.holder)) return role;
+    await systemClock.sleep(SECOND, { signal });
+  }
+  throw new Fault('RN-AGENT-042', `${node ?? 'the node'} has not taken the role`, {
+    effect: 'The role is approved, and the nodes keep trying.',
+    next: 'Run `robonet status` and `robonet colonize`.',
+  });
+}
