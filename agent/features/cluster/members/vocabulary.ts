@@ -89,5 +89,14 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node', isRequired: true, isSingle: true } },
       command: ({ node }) => ['node', 'forget', node],
     }),
+    commandFrame({
+      method: 'forget',
+      commands: ['node retire'],
+      examples: ['retire {node}'],
+      verbs: 'retire, decommission',
+      also: 'node, old, for good, permanently',
+      slots: { node: { type: 'node', isRequired: true, isSingle: true } },
+      command: ({ node }) => ['node', 'retire', node],
+    }),
   ],
 };

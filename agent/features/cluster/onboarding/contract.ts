@@ -1,27 +1,10 @@
 /** What the onboarding feature offers to clients and other features. */
 import * as z from 'zod';
 import { REPORT_CHARACTERS_MAX } from '#agent/lib/onboarding/limits.ts';
-import { ARCHITECTURES, keyPair, watchOptions } from './colonize/assignment.ts';
+import { activity, arch, keyPair, roleView, watchOptions } from './colonize/assignment.ts';
 import { SUBJECTS } from './reports/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
-
-const arch = z.enum(ARCHITECTURES);
-const activity = z.object({
-  /** Of the role that the provisioner runs with; null if it is not running. */
-  revision: z.number().nullable(),
-  architectures: z.array(arch).describe('those that the holder has an agent for'),
-  reports: z.array(z.string()).describe("the holder's latest activity, oldest first"),
-});
-export type RoleActivity = z.infer<typeof activity>;
-
-export const roleView = activity.omit({ revision: true }).extend({
-  holder: z.string().nullable().describe('the node that provisions now'),
-  standbys: z.array(z.string()).describe('nodes that can take over'),
-  options: watchOptions,
-  publicKey: z.string().describe('the SSH key that new machines must accept'),
-});
-export type RoleView = z.infer<typeof roleView>;
 
 export const contract = {
   rpc: {

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, name, text } from '#agent/platform/documents/shared.ts';
-import { roleView } from './contract.ts';
+import { roleView } from './colonize/assignment.ts';
 
 export const documents = {
   reported: documentOf('reported', {

@@ -14,8 +14,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { exportAgents, tryOptions } from './colonize/appliance.ts';
-import { ARCHITECTURES } from './colonize/assignment.ts';
-import type { RoleView } from './contract.ts';
+import { ARCHITECTURES, type RoleView } from './colonize/assignment.ts';
 
 const START_MS_MAX = 3 * MINUTE;
 const REQUEST = { kind: 'act', operation: 'store-write', targets: [] } as const;

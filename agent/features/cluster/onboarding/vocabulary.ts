@@ -31,5 +31,20 @@ export const vocabulary: Vocabulary = {
       input: ({ node }) => ({ node }),
       answer,
     }),
+    frame({
+      method: 'onboarding.role',
+      commands: ['colonize'],
+      examples: ['which node has the colonize role'],
+      nouns: ['colonize, colonise, automatic provisioning, key for imager, imager key'],
+      also: 'role, status, running, enabled, ssh, public, key',
+      isUnspoken: true,
+      input: () => ({}),
+      answer: (role) => ({
+        text:
+          role === null
+            ? 'The mesh has no colonize role; `robonet colonize` also lists nodes with a service of their own.'
+            : `${role.holder ?? 'No node'} provisions new machines. They must accept this key: ${role.publicKey}`,
+      }),
+    }),
   ],
 };

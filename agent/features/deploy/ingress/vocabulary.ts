@@ -1,5 +1,5 @@
 /** Sentences about published names. */
-import { listing, listOf } from '#agent/platform/contract/answers.ts';
+import { listing, listOf, momentWords } from '#agent/platform/contract/answers.ts';
 import {
   ABOUT_STATE,
   type Answer,
@@ -123,6 +123,28 @@ export const vocabulary: Vocabulary = {
       slots: { host },
       input: ({ host }) => ({ name: nameOf(host) }),
       answer: (_, { host }) => ({ text: `${host} is removed.` }),
+    }),
+    frame({
+      method: 'ingress.https',
+      commands: ['https status'],
+      examples: ['when does the certificate expire'],
+      nouns: ['certificate, cert, https'],
+      also: `${ABOUT_STATE}, when, expire, expiry, valid, run out, long, renew, renewal, set up, tls, ssl, domain, soon`,
+      isUnspoken: true,
+      input: () => ({}),
+      answer: ({ local, domain }) => {
+        if (domain === null)
+          return {
+            text: `The mesh has no domain certificate${local === null ? ' and no local authority' : '; a local authority signs its names'}.`,
+          };
+        const state =
+          domain.isIssued && domain.expiresAt !== null
+            ? `is valid until ${momentWords(domain.expiresAt)}`
+            : 'has not been issued';
+        return {
+          text: `The domain's certificate ${state}.${domain.failure === null ? '' : ` Its renewal fails: ${domain.failure}`}`,
+        };
+      },
     }),
   ],
 };

@@ -22,7 +22,7 @@ const EXEMPT = {
   'it shows, takes or signs with a credential': `https *, secret set, store key, store recovery-key, store s3-key *, forge api, approve, deny, operator key, operator add, operator revoke, context *,
     identity *, federation *, plugin trust, plugin revoke`,
   'it cannot be undone, so its own command shows what is lost':
-    'node close, node retire, leave, secret revoke, store prune, store purged, forge remove, volume retention',
+    'node close, leave, secret revoke, store prune, store purged, forge remove, volume retention',
   'it changes who may decide':
     'policy quorum, policy admission, policy rights, node verify, node prepare, node allow, alerts adopt, workflow adopt, auto-update *',
   'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,

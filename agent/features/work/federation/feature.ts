@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const federation: Feature = {
   name: 'federation',
-  requires: ['approvals', 'tasks'],
+  requires: ['approvals', 'status', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

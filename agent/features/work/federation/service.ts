@@ -6,7 +6,6 @@ import {
   encodeSiteCommand,
   encodeSiteOutcome,
 } from '#agent/lib/tasks/site-codec.ts';
-import { limitsOf } from '#agent/lib/tasks/sites.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
@@ -92,7 +91,7 @@ function offerJobs(node: MeshNode, tasks: TasksInterface): void {
       id: hex(id).slice(0, TASK_DIGITS),
       command,
       mayHaveBegun,
-      limits: limitsOf(rights),
+      rights,
     });
     return typeof outcome === 'string' ? outcome : encodeSiteOutcome(outcome);
   });

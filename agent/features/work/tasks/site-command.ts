@@ -4,7 +4,7 @@
 import { isFault } from '#core/errors/fault.ts';
 import { type SiteOutcome, OUTPUT_BYTES_MAX } from '#agent/lib/tasks/site-codec.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import type { SiteLimits } from '#agent/lib/tasks/sites.ts';
+import { limitsOf } from '#agent/lib/tasks/sites.ts';
 import { isOver } from '#agent/lib/tasks/task.ts';
 import type { Tasks } from './tasks.ts';
 import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
@@ -16,14 +16,15 @@ export interface SiteRequest {
   readonly command: readonly string[];
   /** Looks for the existing task instead of starting one. */
   readonly mayHaveBegun: boolean;
-  readonly limits: SiteLimits;
+  readonly rights?: readonly string[];
 }
 
 /** Places and runs the command, and waits for it. */
 export async function runForSite(
   tasks: Tasks,
-  { id, command, mayHaveBegun, limits }: SiteRequest,
+  { id, command, mayHaveBegun, rights = [] }: SiteRequest,
 ): Promise<SiteOutcome | 'failed' | 'unknown-outcome'> {
+  const limits = limitsOf(rights);
   if (!mayHaveBegun)
     await tasks.runFor({
       id,

@@ -40,3 +40,20 @@ export function holderOf(role: Assignment, members: readonly NodeView[]): NodeVi
 
 export const keyPair = z.object({ public: z.string().max(200), private: z.string().max(1_000) });
 export type KeyPair = z.infer<typeof keyPair>;
+
+export const arch = z.enum(ARCHITECTURES);
+export const activity = z.object({
+  /** Of the role that the provisioner runs with; null if it is not running. */
+  revision: z.number().nullable(),
+  architectures: z.array(arch).describe('those that the holder has an agent for'),
+  reports: z.array(z.string()).describe("the holder's latest activity, oldest first"),
+});
+export type RoleActivity = z.infer<typeof activity>;
+
+export const roleView = activity.omit({ revision: true }).extend({
+  holder: z.string().nullable().describe('the node that provisions now'),
+  standbys: z.array(z.string()).describe('nodes that can take over'),
+  options: watchOptions,
+  publicKey: z.string().describe('the SSH key that new machines must accept'),
+});
+export type RoleView = z.infer<typeof roleView>;

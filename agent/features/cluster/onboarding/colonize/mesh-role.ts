@@ -10,7 +10,6 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { RoleActivity, RoleView } from '../contract.ts';
 import {
   type Architecture,
   ARCHITECTURES,
@@ -21,6 +20,8 @@ import {
   type KeyPair,
   READY_SKILL,
   ROLE_KEY,
+  type RoleActivity,
+  type RoleView,
 } from './assignment.ts';
 import { isOwn, Materials } from './materials.ts';
 
