@@ -212,5 +212,23 @@ export const vocabulary: Vocabulary = {
         text: `Whether ${app} has newer images is unknown until they are pulled; \`robonet app update ${app}\` does that.`,
       }),
     }),
+    commandFrame({
+      method: 'services.scale',
+      commands: ['app stop'],
+      examples: ['pause the app {app}'],
+      verbs: 'pause, suspend, temporarily stop',
+      also: 'for while, for bit, temporarily',
+      slots: { app },
+      command: ({ app }) => ['app', 'stop', app],
+    }),
+    commandFrame({
+      method: 'services.scale',
+      commands: ['app start'],
+      examples: ['start the app {app}'],
+      verbs: 'start, start up, resume, unpause, turn on, switch on, fire up',
+      also: 'again, back, up',
+      slots: { app },
+      command: ({ app }) => ['app', 'start', app],
+    }),
   ],
 };

@@ -795,7 +795,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service stop', 'app down'],
       examples: ['stop and remove the service {name}', '(stop|shut down|turn off) [the] {name} [service|app]'],
       verbs: `stop, stop and remove, shut down, shutdown, shut off, turn off, switch off, take down, take offline, bring down, tear down, spin down, kill, halt, terminate, undeploy,
-        stop running, close, close down, power off, power down, disable, deactivate, pause, suspend`,
+        stop running, close, close down, power off, power down, disable, deactivate`,
       also: `${EVERYWHERE}, all, whole, entire, completely, for good, permanently, altogether`,
       slots: { name },
       input: ({ name }) => ({ name }),
