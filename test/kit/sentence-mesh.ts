@@ -23,6 +23,8 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
     { name: 'immich', spec: { replicas: 1, containers: { server: {}, db: {} } } },
   ],
   'services.history': [{ name: 'blog', action: 'stopped' }],
+  'catalog.list': named('home'),
+  'catalog.search': { apps: [{ id: 'mealie' }] },
   'ingress.list': [{ hosts: ['web.local'] }, { hosts: ['wiki.local'] }],
   'backups.list': [{ host: 'nas', path: '/mnt/usb/store', schedule: {} }],
   'workflows.list': { workflows: named('backup', 'scheduled-76516882'), runs: [] },

@@ -3,6 +3,7 @@ import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
+import { federatedLines } from './federated.ts';
 import type { StatusAnswer } from './status-answer.ts';
 import { quorumWords } from './quorum-text.ts';
 import { uncheckedText } from './verdict.ts';
@@ -26,7 +27,8 @@ export function printStatus(
   output.line(headline(status), ...problemLines(status, output), ...figures);
   for (const { service, text } of availability) output.line(printable(`  ${service} ${text}`));
   for (const line of overview.flatMap(({ lines = [] }) => lines)) output.line(printable(`  ${line}`));
-  if (status.nodes.length > 0) output.line('', ...nodeTable(status, output));
+  if (status.nodes.length > 0)
+    output.line('', ...nodeTable(status, output), ...federatedLines(status.federated, paint.dim));
   if (output.verbose) {
     const { agent } = status;
     output.line(

@@ -1,4 +1,5 @@
 /** `status` and `nodes`: the mesh at a glance, problems first. */
+import { federatedLines } from '#agent/lib/status/federated.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import {
   closedWords,
@@ -34,7 +35,13 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
 export async function showNodes(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const status = await (output.json ? client.call('status', {}, { signal }) : readCheckedStatus(client, signal));
-  output.document('nodes', { mesh: status.mesh, nodes: status.nodes, closed: status.closed, barred: status.barred });
+  output.document('nodes', {
+    mesh: status.mesh,
+    nodes: status.nodes,
+    federated: status.federated,
+    closed: status.closed,
+    barred: status.barred,
+  });
   const now = systemClock.wall();
   const showsTrust = output.verbose || status.nodes.some(isRestricted);
   const rows = status.nodes.map((node) => [
@@ -55,6 +62,7 @@ export async function showNodes(invocation: Invocation, { output, signal }: Verb
       rows,
       output.palette.dim,
     ),
+    ...federatedLines(status.federated, output.palette.dim),
     ...(status.barred.length === 0
       ? []
       : [

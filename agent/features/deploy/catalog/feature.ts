@@ -7,6 +7,7 @@ export const catalog: Feature = {
   requires: ['apps', 'objects', 'services'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   backup: { omits: 'the catalogues of apps' },

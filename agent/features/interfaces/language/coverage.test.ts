@@ -15,7 +15,7 @@ const EXEMPT = {
     plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get`,
   'it takes a command line or a definition':
     'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
-  'it takes its names from an outside catalogue': 'app search, app install, app catalog *',
+  'it decides where apps come from': 'app catalog add, app catalog remove',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
     'app history, task, trace, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',

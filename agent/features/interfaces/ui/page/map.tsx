@@ -8,7 +8,8 @@ import { hrefOf } from './route.ts';
 const RING_NODES_MAX = 9;
 const NAME_CHARACTERS = 16;
 
-const hrefOfNode = ({ name }: MapNode): string => hrefOf({ panel: 'nodes', item: name });
+const hrefOfNode = ({ name, role }: MapNode): string =>
+  role === 'mesh' ? location.hash || '#' : hrefOf({ panel: 'nodes', item: name });
 const describe = ({ name, state, role }: MapNode): string => `${name}: ${role}, ${state}`;
 
 export function MapView({ nodes }: { nodes: readonly MapNode[] }): JSX.Element {
@@ -70,7 +71,7 @@ function Ring({ nodes }: { nodes: readonly MapNode[] }): JSX.Element {
 }
 
 function Disc({ nodes }: { nodes: readonly MapNode[] }): JSX.Element {
-  const ordered = ['leader', 'voter', 'member'].flatMap((role) => nodes.filter((node) => node.role === role));
+  const ordered = ['leader', 'voter', 'member', 'mesh'].flatMap((role) => nodes.filter((node) => node.role === role));
   const radius = Math.min(12, 90 / Math.sqrt(nodes.length));
   const healthy = nodes.filter(({ tone }) => tone === 'good').length;
   return (

@@ -1,4 +1,5 @@
 /** Problems, the map and all nodes. */
+import { type FederatedMesh, federatedWords } from '#agent/lib/status/federated.ts';
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
 import { quorumWords } from '#agent/lib/status/quorum-text.ts';
 import type { Cell, Figures, Unit } from '#agent/platform/contract/panel.ts';
@@ -8,6 +9,7 @@ import { waitingCount, waitingMachines } from './approvals.ts';
 import { nodePage } from './node.ts';
 import { problemNotices } from './problems.ts';
 import { type CorePanel, nodeLink, roleOf, type Snapshot, stateOf } from './shared.ts';
+import type { MapNode } from './protocol.ts';
 
 const SHOWN_UNDER_APPROVALS = ['COMMAND_PENDING', 'REQUESTS_WAITING'];
 
@@ -29,17 +31,19 @@ export const overviewPanel: CorePanel = {
       figures(request, nodes, await request.tiles()),
       {
         kind: 'map',
-        nodes: nodes.map((node) => {
-          const { text, tone } = stateOf(node);
-          return {
-            name: node.name,
-            state: text,
-            tone,
-            role: roleOf(node),
-            link: node.self ? 'self' : node.link,
-            rttMs: node.rttMs,
-          };
-        }),
+        nodes: nodes
+          .map((node): MapNode => {
+            const { text, tone } = stateOf(node);
+            return {
+              name: node.name,
+              state: text,
+              tone,
+              role: roleOf(node),
+              link: node.self ? 'self' : node.link,
+              rttMs: node.rttMs,
+            };
+          })
+          .concat((status.federated ?? []).map(federatedNode)),
       },
       {
         kind: 'table',
@@ -92,4 +96,12 @@ function figures(snapshot: Snapshot, nodes: readonly NodeView[], tiles: Figures[
       ...tiles,
     ],
   };
+}
+
+function federatedNode(mesh: FederatedMesh): MapNode {
+  const { name, rttMs, online } = mesh;
+  const { state, capacity } = federatedWords(mesh);
+  return online === true
+    ? { name, rttMs, role: 'mesh', state: `${state}, ${capacity}`, tone: 'good', link: 'open' }
+    : { name, rttMs, role: 'mesh', state, tone: 'bad', link: 'failing' };
 }

@@ -49,7 +49,7 @@ export interface MapNode {
   readonly name: string;
   readonly state: string;
   readonly tone: Tone;
-  readonly role: 'leader' | 'voter' | 'member';
+  readonly role: 'leader' | 'voter' | 'member' | 'mesh';
   /** From the node that answers, which has `self`. */
   readonly link: 'self' | 'open' | 'failing' | 'none';
   readonly rttMs: number | null;
