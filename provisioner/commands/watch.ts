@@ -197,13 +197,16 @@ class Watch {
     if (key === undefined) return true;
     const encoded = /AAAA[A-Za-z0-9+/]{40,}/.exec(key)?.[0];
     if (encoded === undefined) return false;
+    let session: Session | undefined;
     try {
-      const session = await this.#run.reach.bind(host).connect(this.#context.signal);
+      session = await this.#run.reach.bind(host).connect(this.#context.signal);
       const argv = ['sed', '-i', `\\,${encoded},d`, '.ssh/authorized_keys'];
-      return (await session.run({ argv }).finally(() => session.close())).exitCode === 0;
+      return (await session.run({ argv })).exitCode === 0;
     } catch (error) {
       if (isFault(error)) return false;
       throw error;
+    } finally {
+      await session?.close();
     }
   }
 

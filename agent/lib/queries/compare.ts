@@ -103,7 +103,10 @@ const NEWS: Readonly<Partial<Record<Unit, { readonly least: number; readonly sha
 
 /** The anomalies of each node, sorted by name. Includes values that are suspicious in themselves, unless nearly all nodes have them. */
 export function anomaliesOf(question: Question, answers: readonly Answered[]): readonly Anomaly[] {
-  if (question.isJudged === true) return rankedAnomalies(question, answers);
+  return question.isJudged === true ? rankedAnomalies(question, answers) : outliersOf(question, answers);
+}
+
+function outliersOf(question: Question, answers: readonly Answered[]): readonly Anomaly[] {
   const subjects = question.columns.filter(({ isSubject }) => isSubject === true);
   const spoken = (row: Row): string => subjects.map((column) => String(row[column.name] ?? '')).join(' ');
   // For log messages, only a message that other nodes lack is an anomaly.
@@ -129,7 +132,7 @@ export function anomaliesOf(question: Question, answers: readonly Answered[]): r
 }
 
 /** What the nodes find suspicious, highest risk first, and then what only sets a node apart from its peers. */
-function rankedAnomalies({ isJudged: _, ...question }: Question, answers: readonly Answered[]): readonly Anomaly[] {
+function rankedAnomalies(question: Question, answers: readonly Answered[]): readonly Anomaly[] {
   const subjects = question.columns.filter(({ isSubject }) => isSubject === true);
   const subjectOf = (row: Row): string => subjects.map(({ name }) => String(row[name])).join(' ');
   const all = answers.flatMap(({ name, rows }) => rows.map((row) => ({ name, row, subject: subjectOf(row) })));
@@ -142,7 +145,7 @@ function rankedAnomalies({ isJudged: _, ...question }: Question, answers: readon
   const isUnjudged = (row: Row): boolean =>
     holders.get(subjectOf(row))?.every((one) => one.row['risk'] == null) === true;
   const rest = answers.map(({ name, rows }) => ({ name, rows: rows.filter(isUnjudged) }));
-  return [...judged, ...anomaliesOf(question, rest)];
+  return [...judged, ...outliersOf(question, rest)];
 }
 
 /** Whether so few nodes can show no anomaly in these queries. */

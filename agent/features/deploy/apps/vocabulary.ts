@@ -230,5 +230,34 @@ export const vocabulary: Vocabulary = {
       slots: { app },
       command: ({ app }) => ['app', 'start', app],
     }),
+    frame({
+      method: 'services.versions',
+      commands: ['app history'],
+      examples: ['list the versions of {app}'],
+      nouns: ['=versions, =what versions, =which versions, =versions of'],
+      also: 'i go back to, i roll back to, available, kept',
+      coversPast: true,
+      isUnspoken: true,
+      slots: { app },
+      input: ({ app }) => ({ name: app }),
+      answer: (all) => ({
+        text: listing(
+          'version',
+          all
+            .toReversed()
+            .map(({ version, state, images }) => `${version} (${state}; ${listOf(images.map(({ image }) => image))})`),
+        ),
+      }),
+    }),
+    commandFrame({
+      method: 'services.rollback',
+      commands: ['app rollback'],
+      examples: ['roll back {app} with its data'],
+      verbs: 'roll back, rollback, revert',
+      nouns: ['with its data, with data, including its data, including data, and its data'],
+      also: 'previous, old, last, version, update, together',
+      slots: { app },
+      command: ({ app }) => ['app', 'rollback', app, '--with-data'],
+    }),
   ],
 };

@@ -11,7 +11,7 @@ import {
 import type { Listing } from './contract.ts';
 
 const CATALOGUE = 'catalog, catalogue, app store, app catalog, app catalogue';
-const INSTALLABLE = `${CATALOGUE}, i install, we install, to install, be installed, installable, i add`;
+const INSTALLABLE = `${CATALOGUE}, =i install, =we install, =apps to install, =can be installed, installable`;
 const ABOUT = 'app, application, available, offer, search, new, other, else, good';
 const LISTED: NameType = {
   nouns: 'app, application',

@@ -18,15 +18,15 @@ const EXEMPT = {
   'it decides where apps come from': 'app catalog add, app catalog remove',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
-    'app history, task, trace, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
+    'task, trace, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
   'it shows, takes or signs with a credential': `https *, secret set, store key, store recovery-key, store s3-key *, forge api, approve, deny, operator key, operator add, operator revoke, context *,
     identity *, federation *, plugin trust, plugin revoke`,
   'it cannot be undone, so its own command shows what is lost':
     'node close, leave, secret revoke, store prune, store purged, forge remove, volume retention',
   'it changes who may decide':
-    'policy quorum, policy admission, policy rights, node verify, node prepare, node allow, alerts adopt, workflow adopt, auto-update *',
+    'policy quorum, policy admission, policy rights, node verify, node prepare, node allow, alerts adopt, workflow adopt',
   'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,
-    node restore, node take-over, volume recover, store rebuild, store drill, drill *`,
+    node restore, node take-over, volume recover, store rebuild, drill *`,
   'it sets up the machine that it runs on': 'init, join, agent *, colonize *, store disk',
 };
 

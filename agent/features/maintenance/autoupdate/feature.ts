@@ -8,6 +8,7 @@ export const autoupdate: Feature = {
   commands: () => commands,
   contract: () => import('./contract.ts'),
   requestText: () => import('./request-text.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: ({ store }, wake) => {

@@ -73,8 +73,10 @@ export class Materials {
 
   async packIfOwn(arch: Architecture): Promise<void> {
     if (!isOwn(arch) || this.isFrom(arch, buildIdentity.build)) return;
-    this.#packing ??= pipeline(createReadStream(process.execPath), createGzip({ level: 1 }), (packed) =>
-      this.write(arch, packed, buildIdentity.build),
+    this.#packing ??= pipeline(
+      createReadStream(process.execPath),
+      createGzip({ level: 1 }),
+      (packed: AsyncIterable<Uint8Array>) => this.write(arch, packed, buildIdentity.build),
     ).finally(() => {
       this.#packing = undefined;
     });

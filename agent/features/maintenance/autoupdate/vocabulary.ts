@@ -1,0 +1,138 @@
+/** Sentences about unattended updates. */
+import { listOf, momentWords } from '#agent/platform/contract/answers.ts';
+import {
+  ABOUT_STATE,
+  type Answer,
+  type AnyFrame,
+  commandFrame,
+  frame,
+  LATEST_WORDS,
+  type NameType,
+  type Vocabulary,
+} from '#agent/platform/contract/vocabulary.ts';
+import type { Overview } from './contract.ts';
+
+const APP: NameType = {
+  nouns: 'app, application',
+  list: async (api) =>
+    (await api.call('services.list', {})).filter(({ spec }) => spec.containers !== undefined).map(({ name }) => name),
+  takesPrecedence: true,
+};
+const app = { type: APP, isRequired: true } as const;
+const AUTOMATIC =
+  'automatic update, auto update, auto-update, autoupdate, unattended update, unattended upgrade, update schedule';
+const BY_ITSELF = 'automatically, by itself, on its own';
+
+function appWords({ name, schedule, checkedAt, available, last }: Overview['apps'][number]): string {
+  const found = listOf(available.map(({ image }) => `a newer ${image}`)) || 'no newer image';
+  const check =
+    checkedAt === null
+      ? 'it has not been checked yet'
+      : `the check on ${momentWords(checkedAt)} left ${found} to install`;
+  const result = last === null ? '' : ` Its last update, on ${momentWords(last.at)}: ${last.text}.`;
+  return `${name} updates automatically (${schedule}); ${check}.${result}`;
+}
+
+function appsAnswer({ apps }: Overview, { app }: { readonly app?: string | undefined }): Answer {
+  const sentences = apps.filter(({ name }) => name === (app ?? name)).map(appWords);
+  if (app === undefined)
+    return {
+      text: `${sentences.join(' ') || 'No app updates automatically.'} Newer images of an app without a schedule are unknown.`,
+    };
+  return {
+    text:
+      sentences[0] ??
+      `${app} does not update automatically, so newer images are unknown; \`robonet app update ${app}\` pulls them.`,
+  };
+}
+
+function nodesWords({ nodes }: Overview): string {
+  if (nodes === null) return "The nodes' packages do not update automatically.";
+  const results = nodes.progress.map(
+    ({ node, last }) => `${node}: ${last === null ? 'not run yet' : `${last.phase} on ${momentWords(last.at)}`}`,
+  );
+  return `The nodes' packages update automatically (${nodes.schedule}); ${listOf(results)}.`;
+}
+
+function switches(state: 'on' | 'off', verbs: string): readonly AnyFrame[] {
+  const flags = state === 'off' ? ['--off'] : [];
+  return [
+    commandFrame({
+      method: 'autoupdate.schedule-app',
+      commands: ['auto-update app'],
+      examples: [`turn ${state} automatic updates for {app}`],
+      verbs,
+      nouns: [AUTOMATIC],
+      slots: { app },
+      command: ({ app }) => ['auto-update', 'app', app, ...flags],
+    }),
+    commandFrame({
+      method: 'autoupdate.schedule-nodes',
+      commands: ['auto-update nodes'],
+      examples: [`turn ${state} automatic updates for the nodes`],
+      verbs,
+      nouns: [`${AUTOMATIC}, automatic, unattended`, '=nodes, =machines, package, system, os'],
+      also: 'all, update, upgrade',
+      command: () => ['auto-update', 'nodes', ...flags],
+    }),
+  ];
+}
+
+export const vocabulary: Vocabulary = {
+  topic: 'automatic updates',
+  frames: [
+    frame({
+      method: 'autoupdate.list',
+      commands: ['auto-update list'],
+      examples: ['show the automatic updates [of {app}]'],
+      nouns: [
+        `${AUTOMATIC}, update automatically, automatically updated, update itself, update themselves, update by itself`,
+      ],
+      also: `${ABOUT_STATE}, ${LATEST_WORDS}, next, run, was, go, set up, turned on, off, pi, package, succeed`,
+      coversNegation: true,
+      coversPast: true,
+      isUnspoken: true,
+      slots: { app: { type: APP } },
+      input: () => ({}),
+      answer: (all, asked) =>
+        asked.app === undefined
+          ? { text: `${appsAnswer(all, asked).text} ${nodesWords(all)}` }
+          : appsAnswer(all, asked),
+    }),
+    frame({
+      method: 'autoupdate.list',
+      commands: ['auto-update list'],
+      examples: ['which apps have updates'],
+      nouns: [
+        'app, application',
+        '=updates, need updating, need update, update available, up to date, out of date, outdated, new version, newer version',
+      ],
+      also: 'available, pending, waiting',
+      precedes: APP,
+      isUnspoken: true,
+      input: () => ({}),
+      answer: (all) => appsAnswer(all, {}),
+    }),
+    ...switches('on', 'turn on, switch on, enable, activate, set up'),
+    ...switches('off', 'turn off, switch off, disable, deactivate, stop'),
+    commandFrame({
+      method: 'autoupdate.schedule-app',
+      commands: ['auto-update app'],
+      examples: ['update {app} automatically'],
+      verbs: 'update, upgrade, keep updating',
+      nouns: [BY_ITSELF],
+      slots: { app },
+      command: ({ app }) => ['auto-update', 'app', app],
+    }),
+    commandFrame({
+      method: 'autoupdate.schedule-app',
+      commands: ['auto-update app'],
+      examples: ['keep {app} up to date'],
+      verbs: 'keep',
+      nouns: ['up to date, =updated'],
+      also: BY_ITSELF,
+      slots: { app },
+      command: ({ app }) => ['auto-update', 'app', app],
+    }),
+  ],
+};
