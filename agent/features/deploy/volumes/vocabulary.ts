@@ -122,7 +122,7 @@ export const vocabulary: Vocabulary = {
       commands: ['volume show'],
       examples: ['where is the data of {volume}'],
       nouns: [
-        `data, storage, ${COPIES}, backed up, second copy, spare copy, its files, keep its state, its state kept, keep state, primary, keep files, store files, database stored, database kept, database live,
+        `data, storage, ${COPIES}, second copy, spare copy, its files, keep its state, its state kept, keep state, primary, keep files, store files, database stored, database kept, database live,
         keep its, store its, save its`,
       ],
       coversNegation: true,

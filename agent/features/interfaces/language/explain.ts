@@ -12,6 +12,10 @@ const PIS = /^(r?pis?|raspis?|raspberry|raspberries)$/;
 /** All patterns of a reason must match. */
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   [
+    [/^(restore|recover|bring|get)\b.* from .*\bbackup\b/],
+    'a restore needs the place of the backup, which `robonet store backups` lists: `robonet store restore --from TARGET --app NAME`',
+  ],
+  [
     [ENDS, /\bback(ing)? ?ups?\b/, PERIODIC],
     '`robonet store backup DIR --on NODE --off` ends a scheduled backup of the store, and `robonet schedule` lists the other schedules',
   ],

@@ -18,6 +18,7 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { MINUTE } from '#core/time/time.ts';
+import { appsAnswer } from './apps-answer.ts';
 import type { Destination } from './contract.ts';
 import { isOverdue, problemOf } from './report.ts';
 
@@ -33,6 +34,15 @@ const SCHEDULED: NameType = {
       .filter(({ schedule }) => schedule !== null)
       .map(({ host, path }) => `${host}:${path}`),
 };
+const APP: NameType = {
+  nouns: 'app, application, service',
+  list: async (api) => (await api.call('services.list', {})).map(({ name }) => name),
+  takesPrecedence: true,
+};
+const app = { type: APP, isRequired: true } as const;
+const IN_BACKUP =
+  'backup, back-up, backed up, in backup, last backup, latest backup, have backup, backup include, backup cover, backup contain, backup of';
+const ABOUT_APPS = `${ABOUT_STATE}, ${LATEST_WORDS}, include, cover, contain, part, missing, left out, data, database, volume, photo, file, was, were, made, saved, nightly, usb, disk, restore, i restore, safe`;
 const BACK_UP = 'back up, backup store, backup files, backup data, backup everything, backup object store';
 const START = 'make, start, run, take, create, do, kick off, trigger';
 const CONTENTS = 'store, object store, stored, data, file, everything, all, whole, stuff, new, fresh, full';
@@ -207,6 +217,80 @@ export const vocabulary: Vocabulary = {
       also: `${CONTENTS}, into, onto, at`,
       slots: { folder, node },
       command: backUp,
+    }),
+    frame({
+      method: 'backups.apps',
+      commands: ['store backups'],
+      examples: ['is {app} backed up'],
+      nouns: [`${IN_BACKUP}, i restore, be restored, restorable`],
+      also: ABOUT_APPS,
+      coversNegation: true,
+      slots: { app, range: { type: 'range' } },
+      input: () => ({}),
+      answer: appsAnswer,
+    }),
+    frame({
+      method: 'backups.apps',
+      commands: ['store backups'],
+      examples: ['which apps are backed up'],
+      nouns: [
+        IN_BACKUP,
+        'app, application, service, =what is in, =what is not, missing, left out, include, cover, contain',
+      ],
+      also: ABOUT_APPS,
+      coversNegation: true,
+      coversPast: true,
+      input: () => ({}),
+      answer: (all) => appsAnswer(all, { app: undefined }),
+    }),
+    frame({
+      method: 'backups.apps',
+      commands: ['store backups'],
+      examples: ['did the restore test [of {app}] pass'],
+      nouns: [
+        'restore test, restore drill, backup test, backup drill, test restore, last drill, backup tested, been tested, last tested, ever tested',
+      ],
+      also: `${ABOUT_APPS}, backup, pass, succeed, go, went, result, run`,
+      coversPast: true,
+      isUnspoken: true,
+      slots: { app: { type: APP } },
+      input: () => ({}),
+      answer: appsAnswer,
+    }),
+    commandFrame({
+      method: 'backups.run',
+      commands: ['store drill'],
+      examples: ['test the backup'],
+      verbs: 'test, drill, rehearse, test-restore',
+      nouns: ['backup, restore'],
+      also: 'that, whether, if, can be, really, actually, work, last, latest, from',
+      command: () => ['store', 'drill'],
+    }),
+    commandFrame({
+      method: 'backups.run',
+      commands: ['store drill'],
+      examples: ['run a restore test'],
+      verbs: START,
+      nouns: ['restore test, restore drill, backup test, backup drill, test restore'],
+      command: () => ['store', 'drill'],
+    }),
+    restatedFrame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['back up {app}'],
+      verbs: 'back up, backup, make backup of, take backup of, run backup of',
+      also: 'data',
+      slots: { app: { ...app, isSingle: true } },
+      restate: toEachDestination,
+    }),
+    commandFrame({
+      method: 'backups.list',
+      commands: ['store restore'],
+      examples: ['restore the app {app} from {folder}'],
+      verbs: 'restore, recover',
+      also: 'from, backup, at',
+      slots: { app, folder },
+      command: ({ app, folder }) => ['store', 'restore', '--from', folder, '--app', app],
     }),
   ],
   progress: {
