@@ -13,5 +13,5 @@ export const onboarding: Feature = {
   service: () => import('./service.ts'),
   background: true,
   wire: { blink: 'work', 'report.card': 'work', 'report.update': 'work' },
-  backup: 'its state belongs to the machines',
+  backup: 'its state belongs to the machines; the colonize role names nodes, and is given again',
 };

@@ -65,6 +65,7 @@ export const vocabulary: Vocabulary = {
       commands: ['app search'],
       examples: ['search the catalogue [for {query}]'],
       nouns: [INSTALLABLE],
+      precedes: true,
       also: ABOUT,
       isUnspoken: true,
       slots: {
