@@ -22,7 +22,7 @@ const notes = (address) => `services:
   web:
     image: localhost/tiny:1
     ports: ['8081:8080']
-    command: [sh, -c, 'wget -T 3 -qO- http://${address}:81/; [ ! -e /data/broken ] && exec httpd -f -p 8080 -h /data']
+    command: [sh, -c, 'wget -qO- http://${address}:81/; [ ! -e /data/broken ] && exec httpd -f -p 8080 -h /data']
     volumes: [data:/data, /srv/media:/media, ./site:/www:ro]
 volumes:
   data:
