@@ -4,7 +4,6 @@ import { type Change, deployAction } from '#agent/lib/services/panel-parts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { errors } from '../errors.ts';
 import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
 
 const DEFAULT_FILES = /^(?:docker-)?compose(?:\.override)?\.ya?ml$/;
@@ -49,7 +48,7 @@ export function editActions(api: ApiCaller, { name, revision }: ServiceView): re
 async function readEditable(api: ApiCaller, name: string): Promise<Editable> {
   const view = await api.call('services.source', { name });
   if (view === null)
-    throw new Fault(errors['RN-UI-002'], `The mesh has no Compose file of ${name}.`, {
+    throw new Fault('RN-CLI-001', `The mesh has no Compose file of ${name}.`, {
       next: 'Run `robonet app up` in its folder once.',
     });
   const { files, composeFiles } = view.source;
@@ -82,7 +81,7 @@ function variableFields({ files, variables }: Editable): readonly Field[] {
     hint: 'Private. Leave it empty to keep its value.',
   }));
   if (inline.length + hidden.length > 0) return [...inline, ...hidden];
-  throw new Fault(errors['RN-UI-002'], 'This app has no variables.', { next: 'Add them in its Compose file.' });
+  throw new Fault('RN-CLI-001', 'This app has no variables.', { next: 'Add them in its Compose file.' });
 }
 
 function fileFields({ files }: Editable): readonly Field[] {
