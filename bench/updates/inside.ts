@@ -145,6 +145,7 @@ await Stage.run(nodes === 1 ? ['a'] : ['a', 'b', 'c'], 'machine', async (stage):
     updates.push(...(await cutPower(stage, apps)));
     const lost = (await Promise.all(apps.map((app) => lostWrites(stage, app)))).reduce((sum, each) => sum + each);
     const acknowledged = apps.flatMap(({ client }) => client.commits).length;
+    say(`${lost} of ${acknowledged} acknowledged writes were lost on ${nodes}`);
     return { nodes, updates, acknowledged, lost, gets: nodes === 1 ? await updateExample(stage) : null };
   } finally {
     await Promise.all(apps.map(({ client }) => client.stop()));

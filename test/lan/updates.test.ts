@@ -92,6 +92,25 @@ test('a renamed volume and another folder need confirmation', async () => {
   expect(plan).not.toMatch(/starts empty|no longer used/);
 }, 200_000);
 
+test("a client of a container in the host's network never reaches a version that is undone", async () => {
+  const deploy = (script, more = {}) => {
+    const web = {
+      image: 'localhost/tiny:1',
+      network_mode: 'host',
+      command: ['sh', '-c', `${script} exec httpd -f -p 8123 -h /data`],
+      volumes: ['data:/data'],
+      ...more,
+    };
+    const compose = JSON.stringify({ services: { web }, volumes: { data: {} } });
+    return sh('mkdir -p ../home; cd ../home; cat >compose.yaml; robonet app up --on a --yes || true', 'a', compose);
+  };
+  await deploy('');
+  const update = deploy('echo spoilt >/data/seed;', { healthcheck: { test: 'false', interval: '2s', retries: 2 } });
+  await eventually('curl -s -m 1 http://127.0.0.1:8123/seed | grep spoilt');
+  expect(await sh(`curl -sS -m 100 http://${lan.host('a').address}:8123/seed`, 'b')).toBe('from the image');
+  expect(await update).toContain('was undone');
+}, 300_000);
+
 test('the nodes update their packages one at a time, reboot if needed, and stop at a failure', async () => {
   await Promise.all(NODES.map((node) => sh(REPOSITORY, node)));
   await sh('echo "touch /run/reboot-required" >/root/hook; robonet volume move notes --to a');

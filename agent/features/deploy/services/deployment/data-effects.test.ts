@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { dataEffects } from './data-effects.ts';
+
+const specOf = (image, source, volume = {}) =>
+  serviceSpec.parse({
+    containers: { db: { image, mounts: [{ type: 'volume', source, target: '/data' }] } },
+    volumes: { [source]: volume },
+  });
+
+test.each([
+  ['a new image', specOf('db:2', 'old'), '/a', []],
+  ['a renamed volume', specOf('db:1', 'new'), '/a', ['notice volume-empty', 'confirm volume-unused']],
+  ['another folder', specOf('db:2', 'old'), '/b', ['confirm other-origin']],
+  ['a local volume', specOf('db:2', 'old', { copies: 1 }), '/a', ['notice no-snapshots']],
+])('the plan says what %s means for the data', async (_, spec, directory, expected) => {
+  const api = { call: async () => ({ volumes: [{ service: 'shop', name: 'old', kind: 'replicated' }] }) };
+  const draft = { name: 'shop', acting: { api }, current: specOf('db:1', 'old'), imports: [] };
+  const effects = await dataEffects(draft, { spec, source: { directory }, earlierSource: { directory: '/a' } });
+  expect(effects.map(({ level, kind }) => `${level} ${kind}`)).toEqual(expected);
+});
