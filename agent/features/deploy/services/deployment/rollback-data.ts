@@ -12,8 +12,10 @@ import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 
-/** The present version, if it returned without its data after an update that failed once clients had reached it. */
+/** The version that last started on newer data: in a rollback that was undone, or after an update that failed late. */
 export async function versionWithoutItsData({ parts, name }: Draft): Promise<string | undefined> {
+  const deployment = parts.records.deploymentsOf(name).last;
+  if (deployment?.kind === 'rollback' && deployment.undo !== undefined) return deployment.version;
   const last = (await snapshotsOf(parts, name)).flatMap(({ updates = [] }) => updates).at(-1);
   const version = versionOf(parts.records.find(name).value.spec);
   return last?.to === version && parts.records.placementOf(name).failed.includes(last.from ?? '') ? version : undefined;
