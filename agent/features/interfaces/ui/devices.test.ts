@@ -95,7 +95,8 @@ async function pair(...words) {
       .flatMap(({ actions = [] }) => actions);
   const press = async (route, label, values = {}) => {
     const { id } = (await buttons(route)).find((button) => button.label === label);
-    let state = await post('action', { route, id, values });
+    const { id: plan } = await post('preview', { route, id, values });
+    let state = await post('action', { route, id, values, plan });
     while (state.job) {
       const signed =
         state.sign && (await crypto.subtle.sign('Ed25519', keys.privateKey, Buffer.from(state.sign, 'base64url')));
@@ -186,6 +187,15 @@ test("a manager's grant waits even on the only voter, until an admin device sign
   await eventually(async () =>
     expect(await attic.client.call('request', { request })).toMatchObject({ phase: 'done', operators: ['tablet'] }),
   );
+});
+
+test('a manager rolls a service back from its page', async () => {
+  for (const seconds of ['1', '2'])
+    await attic.client.call('services.apply', { name: 'nap', spec: { command: ['sleep', seconds], replicas: 0 } });
+  expect(await manager.press({ panel: 'apps', item: 'nap' }, 'Roll back')).toEqual({ message: 'nap is stopped.' });
+  expect(await attic.client.call('services.list', { name: 'nap' })).toMatchObject([
+    { spec: { command: ['sleep', '1'] } },
+  ]);
 });
 
 test('a revoked device loses its login and its download links', async () => {

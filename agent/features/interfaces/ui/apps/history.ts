@@ -1,6 +1,7 @@
 /** An app's data, and the versions and snapshots that it can return to. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
+import type { DeployRequest } from '#agent/lib/services/deployment.ts';
 import { deployAction } from '#agent/lib/services/panel-parts.ts';
 import type { Action, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
@@ -44,8 +45,8 @@ export async function volumesTable({ api }: PanelRequest, { name }: ServiceView)
 export async function versionsTable({ api, formatDate }: PanelRequest, { name }: ServiceView): Promise<Table> {
   const versions = await api.call('services.versions', { name });
   const rows = versions.toReversed().map(({ version, at, state, images, snapshot }): Row => {
-    const rollBack = (label: string, data: string, restore?: string): Action => {
-      const request = { name, target: { kind: 'rollback', version }, restore } as const;
+    const rollBack = (label: string, data: string, withData = false): Action => {
+      const request: DeployRequest = { name, target: { kind: 'rollback', version, withData } };
       const summary = `Return ${name} to its version of ${at === null ? 'before' : formatDate(at)}. ${data}`;
       return deployAction(api, { label, input: request }, () => ({ request, summary }));
     };
@@ -53,7 +54,7 @@ export async function versionsTable({ api, formatDate }: PanelRequest, { name }:
       rollBack('Roll back', 'Its data stays as it is.'),
       ...(snapshot === null
         ? []
-        : [rollBack('Roll back with data', `Its data returns to ${formatDate(snapshot.at)}.`, snapshot.id)]),
+        : [rollBack('Roll back with data', `Its data returns to ${formatDate(snapshot.at)}.`, true)]),
     ];
     return {
       cells: [

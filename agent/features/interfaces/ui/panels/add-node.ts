@@ -11,7 +11,7 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
       ['For a new machine, run this on your computer', { text: 'provision USER@HOST', code: true }],
       [
         'On a machine that has roboNet, run this; an admin then admits it here',
-        { text: `robonet join${peer} --expect ${self.fingerprint}`, code: true },
+        { text: `robonet join --expect ${self.fingerprint}${peer}`, code: true },
       ],
     ],
     actions: [

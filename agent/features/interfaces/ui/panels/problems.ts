@@ -98,7 +98,7 @@ export function problemNotices({
   unchecked = [],
 }: Pick<StatusAnswer, 'problems'> & Partial<StatusAnswer>): readonly Notice[] {
   const notices = problems.map(({ severity, text, next }): Notice => {
-    const commands = Array.from(next.matchAll(/`robonet ([^`]+)`/g), ([, command = '']) => command);
+    const commands = Array.from(next.matchAll(/`robonet\s([^`]+)`/g), ([, command = '']) => command);
     return {
       tone: SEVERITY_TONES[severity],
       text,
