@@ -71,6 +71,9 @@ export function nearestCommand(
   const isNode = (text: string): boolean => said.lexicon.get(text)?.kind === 'name';
   const typesOf = (typed: string): readonly NameType[] =>
     [...names].flatMap(([type, list]) => (list.includes(typed) ? [type] : []));
+  const named = said.grams.flat().filter(({ text, typed }) => isNode(text) || typesOf(typed).length > 0);
+  const isWithin = (word: (typeof words)[number], phrases: typeof named): boolean =>
+    phrases.some((phrase) => phrase.start <= word.start && phrase.next >= word.next);
   const ofFrames = frames
     .filter(({ verbs }) => (isOrder ? openings.some((text) => verbs.has(text)) : verbs.size === 0))
     .filter(({ nouns }) => nouns.every((list) => [...said.keys].some((key) => list.has(key))))
@@ -89,14 +92,14 @@ export function nearestCommand(
                   : (type === 'node' || type === 'nodes') && isNode(text)),
             ),
         );
-      const covered = content.filter((word) => own.some((gram) => gram.start <= word.start && gram.next >= word.next));
+      const covered = content.filter((word) => isWithin(word, own));
       const lacksName = slots.some(
         ({ type, isRequired, words }) =>
           isRequired === true &&
           isNameType(type) &&
           !own.some(({ key, typed }) => words.has(key) || typesOf(typed).includes(type)),
       );
-      const hasOnlyNames = covered.every(({ text, typed }) => isNode(text) || typesOf(typed).length > 0);
+      const hasOnlyNames = covered.every((word) => isWithin(word, named));
       return { command: frame.commands[0], covered: lacksName || hasOnlyNames ? 0 : covered.length };
     });
   const kindsOf = ({ text, typed }: (typeof words)[number]): readonly string[] =>
