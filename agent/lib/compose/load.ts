@@ -8,7 +8,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
-import { APP_LIMITS as LIMITS } from './limits.ts';
+import { APP_LIMITS as LIMITS } from './parser/limits.ts';
 import { LocalFiles } from './local-files.ts';
 import { child, Findings, textOf } from './parser/field.ts';
 import { loadProject, type ProjectOptions } from './parser/project.ts';

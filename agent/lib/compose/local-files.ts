@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { IMAGE_LIMITS } from '#agent/lib/images/limits.ts';
 import type { SourceFile } from '#agent/lib/services/source.ts';
 import { fileTrouble, readTextFile, type TextFile } from '#core/node/read-text-file.ts';
-import { APP_LIMITS as LIMITS } from './limits.ts';
+import { APP_LIMITS as LIMITS } from './parser/limits.ts';
 import { FieldError } from './parser/field.ts';
 import type { Host } from './parser/sources.ts';
 import { tooLargeToCopy } from './read-source.ts';

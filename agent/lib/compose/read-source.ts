@@ -8,7 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { type FileProblem, formatProblems, type Position } from '#core/node/user-files/problem.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { errors } from './errors.ts';
-import { APP_LIMITS as LIMITS } from './limits.ts';
+import { APP_LIMITS as LIMITS } from './parser/limits.ts';
 import { Findings } from './parser/field.ts';
 import { loadProject, type Project } from './parser/project.ts';
 import { isWithin, SourceTree } from './source-tree.ts';

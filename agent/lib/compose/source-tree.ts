@@ -5,7 +5,7 @@ import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import type { TextFile } from '#core/node/read-text-file.ts';
 import { decodeText } from '#core/node/text-encoding.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { APP_LIMITS as LIMITS } from './limits.ts';
+import { APP_LIMITS as LIMITS } from './parser/limits.ts';
 import type { Host } from './parser/sources.ts';
 
 const FOLDER: SourceFile = { content: null };

@@ -16,5 +16,10 @@ test('an archive writes nothing outside its target, and a folder survives the ro
   archive.finalize();
   expect(await unpackTo(join(folder, 'one'), archive)).toEqual(['top/../outside', 'top/link']);
   await unpackTo(join(folder, 'two'), packPath(join(folder, 'one'), 'any'));
-  expect(readdirSync(folder, { recursive: true }).sort()).toEqual(['one', 'one/file', 'two', 'two/file']);
+  expect(readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort()).toEqual([
+    'one',
+    'one/file',
+    'two',
+    'two/file',
+  ]);
 });

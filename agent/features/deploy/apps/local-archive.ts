@@ -46,7 +46,7 @@ export async function isFolderArchive(archive: AsyncIterable<Uint8Array>): Promi
 export async function unpackTo(target: string, archive: AsyncIterable<Uint8Array>): Promise<readonly string[]> {
   const skipped: string[] = [];
   for await (const entry of entriesOf(archive)) {
-    const { name, type, mode = 0o644 } = entry.header;
+    const { name, type, mode } = entry.header;
     const [, ...parts] = name.split('/').filter(Boolean);
     const path = join(target, ...parts);
     if (parts.includes('..') || (type !== 'file' && type !== 'directory')) skipped.push(name);

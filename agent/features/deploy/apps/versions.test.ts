@@ -1,7 +1,7 @@
 /** Versions as release 0.2 computed them. If one changes, an upgrade restarts the services and apps like it. */
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { serviceSpec } from '#agent/features/deploy/services/contract.ts';
+import { serviceSpec } from '#agent/lib/services/spec.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
 import { readApp } from '#agent/lib/compose/load.ts';
 

@@ -5,7 +5,7 @@ import { DefinitionHistory } from '#agent/platform/definitions/definition-histor
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import type { Change } from './history.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';

@@ -10,7 +10,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { effectiveContainers, imagesOf, secretValuesOf } from '#agent/lib/services/containers.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import type { Parts } from './parts.ts';
 import { rankNodes, withoutSecret } from './rank-nodes.ts';

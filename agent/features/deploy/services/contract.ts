@@ -14,8 +14,6 @@ import { errors } from '#agent/lib/services/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { serviceName, text, serviceSpec } from '#agent/lib/services/spec.ts';
 
-export { serviceName, serviceSpec, type ServiceSpec } from '#agent/lib/services/spec.ts';
-
 const replicaStatus = z.object({
   version: z.string(),
   runningVersion: z

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { serviceSpec } from './contract.ts';
+import { serviceSpec } from '#agent/lib/services/spec.ts';
 import { Permissions } from './permissions.ts';
 
 const specOf = (digit, more = {}) =>

@@ -12,7 +12,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { readEnvFiles } from '#agent/lib/services/env-file.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { viewOf } from '#agent/lib/services/rollout-progress.ts';

@@ -11,7 +11,7 @@ import {
   publicationOf,
 } from '#agent/lib/ingress/publication.ts';
 import { portsOf } from '#agent/lib/services/versions.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 
 /** The usual container ports of other protocols than plain HTTP: mail, DNS, TLS, databases, brokers, peers and games. */
 const NOT_HTTP = new Set([

@@ -1,6 +1,7 @@
 /** The list of a service's changes, and what a rollback returns to. Pure. */
 import type { Author } from '#agent/platform/authority/author.ts';
-import type { ChangeAction, ServiceSpec } from './contract.ts';
+import type { ChangeAction } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import type { Plan } from './plan.ts';
 

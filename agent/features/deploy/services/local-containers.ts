@@ -14,7 +14,8 @@ import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/term
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { bundlesOf, effectiveContainers, imagesOf } from '#agent/lib/services/containers.ts';
-import type { ExecOutput, ServiceSpec } from './contract.ts';
+import type { ExecOutput } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import type { Parts } from './parts.ts';
 import { peersOf, type PlacedService } from './peers.ts';

@@ -49,6 +49,7 @@ test("the owner's edits arrive, and what the app wrote stays", async () => {
 });
 
 test('no link that the app made is read or written through', async () => {
+  await merge({});
   const outside = join(folder, 'outside');
   mkdirSync(outside);
   writeFileSync(join(outside, 'key'), 'private');

@@ -3,7 +3,7 @@ import { effectiveContainers } from '#agent/lib/services/containers.ts';
 import { namesOf } from '#agent/platform/workloads/container-arguments.ts';
 import { type ContainerSpec, isLoopback } from '#agent/platform/workloads/container-spec.ts';
 import type { Peer } from '#agent/platform/workloads/containers.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 
 export interface PlacedService {
   readonly name: string;

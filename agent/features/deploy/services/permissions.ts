@@ -7,7 +7,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isProtected, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import type { Records } from './records.ts';
 import { isPrivileged, versionOf, withdraws } from '#agent/lib/services/versions.ts';
 import { hasVolumes } from './volume-link.ts';

@@ -2,7 +2,7 @@
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import type { Parts } from './parts.ts';
 import { hasVolumes } from './volume-link.ts';
 

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { packSpec } from '#agent/lib/services/stored-spec.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Entry } from '#mesh/store/types.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';

@@ -2,7 +2,7 @@
 import { containerChanges } from '#agent/lib/services/container-changes.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { effectiveContainers, startPeriodOf } from '#agent/lib/services/containers.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import type { ProcessState } from './supervisor.ts';
 

@@ -2,7 +2,7 @@
 import type { Demand, Volumes } from '#agent/features/deploy/volumes/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
-import type { ServiceSpec } from './contract.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { deliverFiles } from './deliver-files.ts';
 import type { Assignment, Records } from './records.ts';
 

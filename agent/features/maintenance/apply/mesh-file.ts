@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Setting } from '#agent/lib/config/catalog.ts';
 import type { ChangeRequest } from '#agent/features/cluster/config/contract.ts';
-import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/contract.ts';
+import { serviceName, type ServiceSpec, serviceSpec } from '#agent/lib/services/spec.ts';
 import {
   fileKeyOf,
   readFields,

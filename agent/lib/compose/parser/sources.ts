@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { TextFile } from '#core/node/read-text-file.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { APP_LIMITS as LIMITS } from '../limits.ts';
+import { APP_LIMITS as LIMITS } from './limits.ts';
 import { readDotenv } from './dotenv.ts';
 import {
   child,

@@ -10,10 +10,10 @@ import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
-import type { Parts } from '../parts.ts';
-import { conflict } from '../registry.ts';
-import type { StepContext } from './draft.ts';
-import type { Planned } from './planner.ts';
+import type { Parts } from './parts.ts';
+import { conflict } from './registry.ts';
+import type { StepContext } from './deployment-draft.ts';
+import type { Planned } from './deployment-planner.ts';
 
 const PROGRESS_LINES = 5;
 

@@ -3,13 +3,13 @@ import type { Target } from '#agent/lib/services/deployment.ts';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext, ApiHandlers } from '#agent/platform/contract/contract.ts';
-import type { Applied } from '../contract.ts';
-import type { Parts } from '../parts.ts';
-import type { Registry } from '../registry.ts';
-import { loadSource, publicSource, wholeSource } from '../stored-source.ts';
-import type { Jobs } from './jobs.ts';
-import { checkFiles, makePlan } from './planner.ts';
-import { deploymentOf } from './status.ts';
+import type { Applied } from './contract.ts';
+import type { Parts } from './parts.ts';
+import type { Registry } from './registry.ts';
+import { loadSource, publicSource, wholeSource } from './stored-source.ts';
+import type { Jobs } from './deployment-jobs.ts';
+import { checkFiles, makePlan } from './deployment-planner.ts';
+import { deploymentOf } from './deployment-status.ts';
 
 type Method = 'plan' | 'deploy' | 'deployment' | 'cancel' | 'check' | 'source' | 'restart' | 'rollback' | 'scale';
 

@@ -1,6 +1,6 @@
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
-import type { Parts } from '../parts.ts';
-import { existingVolumes, withoutSnapshots } from './data-effects.ts';
+import type { Parts } from './parts.ts';
+import { existingVolumes, withoutSnapshots } from './deployment-data-effects.ts';
 
 type Method = Api['services.delegate-updates'];
 

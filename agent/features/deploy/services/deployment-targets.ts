@@ -8,9 +8,9 @@ import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { rolledBack, versionOf } from '#agent/lib/services/versions.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { wholeSource } from '../stored-source.ts';
-import type { Draft } from './draft.ts';
-import { movedTag, planImages } from './images.ts';
+import { wholeSource } from './stored-source.ts';
+import type { Draft } from './deployment-draft.ts';
+import { movedTag, planImages } from './deployment-images.ts';
 import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
 import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
 
@@ -22,12 +22,12 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
   switch (target.kind) {
     case 'compose':
     case 'edit': {
-      const { composeSpec } = await import('./compose.ts');
+      const { composeSpec } = await import('./deployment-compose.ts');
       return composeSpec(draft, await sourceOf(draft, target), target.kind === 'compose' && target.pull === true);
     }
     case 'spec': {
       const { spec, source } = target;
-      if (source !== undefined) await (await import('./compose.ts')).attachSource(draft, source, spec);
+      if (source !== undefined) await (await import('./deployment-compose.ts')).attachSource(draft, source, spec);
       return { ...spec, containers: spec.containers && (await planImages(draft, spec.containers)) };
     }
     case 'update':

@@ -2,7 +2,7 @@
 import { errors } from '#agent/lib/services/errors.ts';
 import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Draft, Step } from './draft.ts';
+import type { Draft, Step } from './deployment-draft.ts';
 
 /** Pins the containers that have no pin. For those in `refreshed`, it asks the registry even if the mesh has the tag. */
 export async function planImages(

@@ -5,7 +5,7 @@ import { isBoundToNode, nodePathsOf } from '#agent/platform/workloads/container-
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Draft } from './draft.ts';
+import type { Draft } from './deployment-draft.ts';
 
 /** The nodes that may run the app, now or after a failover. */
 export function hostsFor({ acting, name }: Draft, on: readonly string[]): readonly NodeView[] {

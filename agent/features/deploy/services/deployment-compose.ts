@@ -8,12 +8,12 @@ import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Draft } from './draft.ts';
-import { type ExistingVolumes, planFolders } from './folders.ts';
-import { planImages } from './images.ts';
-import { hostsFor, nodesFor } from './placement.ts';
-import { planPrivateValues } from './private-values.ts';
-import { planSource, type Translation } from './store-source.ts';
+import type { Draft } from './deployment-draft.ts';
+import { type ExistingVolumes, planFolders } from './deployment-folders.ts';
+import { planImages } from './deployment-images.ts';
+import { hostsFor, nodesFor } from './deployment-placement.ts';
+import { planPrivateValues } from './deployment-private-values.ts';
+import { planSource, type Translation } from './deployment-source.ts';
 
 async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
   const { volumes } = await acting.api.call('volumes.inventory', {});

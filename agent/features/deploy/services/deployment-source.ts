@@ -9,9 +9,9 @@ import type { AppSource, SourceFile } from '#agent/lib/services/source.ts';
 import { canonical } from '#agent/lib/services/versions.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { saveSource, sealLabel, type StoredSource } from '../stored-source.ts';
-import type { Draft } from './draft.ts';
-import { keysOf, possibleReaders } from './private-values.ts';
+import { saveSource, sealLabel, type StoredSource } from './stored-source.ts';
+import type { Draft } from './deployment-draft.ts';
+import { keysOf, possibleReaders } from './deployment-private-values.ts';
 import { slowHash } from './slow-hash.ts';
 
 export interface Translation {

@@ -1,5 +1,5 @@
 /** Makes the plan of a deployment. A dry run and the real command both come through here. */
-import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
+import { APP_LIMITS } from '#agent/lib/compose/parser/limits.ts';
 import { type DeploymentPlan, type DeployRequest, deployTarget } from '#agent/lib/services/deployment.ts';
 import { describeFields, fieldDiffs } from '#agent/lib/services/difference.ts';
 import type { AppSource } from '#agent/lib/services/source.ts';
@@ -8,15 +8,15 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { Applied } from '../contract.ts';
-import type { Parts } from '../parts.ts';
-import { preferredNodes, withoutSecret } from '../rank-nodes.ts';
-import type { Registry } from '../registry.ts';
-import { loadSource } from '../stored-source.ts';
-import { dataEffects } from './data-effects.ts';
-import type { Draft } from './draft.ts';
-import { effectsOf } from './effects.ts';
-import { sourceOf, wantedSpec } from './targets.ts';
+import type { Applied } from './contract.ts';
+import type { Parts } from './parts.ts';
+import { preferredNodes, withoutSecret } from './rank-nodes.ts';
+import type { Registry } from './registry.ts';
+import { loadSource } from './stored-source.ts';
+import { dataEffects } from './deployment-data-effects.ts';
+import type { Draft } from './deployment-draft.ts';
+import { effectsOf } from './deployment-effects.ts';
+import { sourceOf, wantedSpec } from './deployment-targets.ts';
 
 type Input = ParsedInputOf<Api['services.plan']>;
 
@@ -80,7 +80,7 @@ export async function checkFiles(
 ): Promise<OutputOf<Api['services.check']>> {
   const { name, target } = await requestOf(input, context);
   const draft = emptyDraft(parts, name, context);
-  return (await import('./compose.ts')).checkSource(draft, await sourceOf(draft, target));
+  return (await import('./deployment-compose.ts')).checkSource(draft, await sourceOf(draft, target));
 }
 
 function emptyDraft(parts: Parts, name: string, { principal: by, signal }: ApiContext): Draft {

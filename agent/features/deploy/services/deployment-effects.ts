@@ -5,8 +5,8 @@ import type { Effect } from '#agent/lib/services/deployment.ts';
 import type { AppSource } from '#agent/lib/services/source.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { isPrivileged, withdraws } from '#agent/lib/services/versions.ts';
-import { isSelected } from '../nodes.ts';
-import type { Draft } from './draft.ts';
+import { isSelected } from './nodes.ts';
+import type { Draft } from './deployment-draft.ts';
 
 export interface PlannedChange {
   readonly spec: ServiceSpec;

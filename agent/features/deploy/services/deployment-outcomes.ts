@@ -1,10 +1,10 @@
 /** Ends committed deployments. It runs on the leader and uses only replicated state, so it survives any node. */
 import { versionOf } from '#agent/lib/services/versions.ts';
-import type { Parts } from '../parts.ts';
-import type { Assignment } from '../records.ts';
-import type { Registry } from '../registry.ts';
-import { listServices } from '../views.ts';
-import { hasVolumes } from '../volume-link.ts';
+import type { Parts } from './parts.ts';
+import type { Assignment } from './records.ts';
+import type { Registry } from './registry.ts';
+import { listServices } from './views.ts';
+import { hasVolumes } from './volume-link.ts';
 
 /** The version that an app returns to if its last deployment fails. */
 export function fallbackOf({ records, permissions }: Parts, name: string): Assignment | undefined {

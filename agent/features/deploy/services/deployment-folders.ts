@@ -4,11 +4,11 @@ import { ownerFilesOf } from '#agent/lib/services/containers.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { FileComparison } from '../contract.ts';
-import { type Hashes, hashesOf } from '../owner-files.ts';
-import type { Draft } from './draft.ts';
+import type { FileComparison } from './contract.ts';
+import { type Hashes, hashesOf } from './owner-files.ts';
+import type { Draft } from './deployment-draft.ts';
 import { slowHash } from './slow-hash.ts';
-import type { Translation } from './store-source.ts';
+import type { Translation } from './deployment-source.ts';
 
 const LINES_SHOWN = 5;
 const CHARACTERS_SHOWN = 200;

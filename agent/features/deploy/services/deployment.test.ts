@@ -7,8 +7,8 @@ import { Library } from '#agent/features/deploy/images/library.ts';
 import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
-import { Records } from '../records.ts';
-import { loadSource, unsealHere } from '../stored-source.ts';
+import { Records } from './records.ts';
+import { loadSource, unsealHere } from './stored-source.ts';
 
 // Volumes are then plain folders.
 vi.mock('#agent/lib/volumes/support.ts', async (original) => ({

@@ -4,10 +4,10 @@ import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { snapshotOf, snapshotsOf } from '../version-history.ts';
-import { hasVolumes } from '../volume-link.ts';
-import type { Draft } from './draft.ts';
-import { listServices } from '../views.ts';
+import { snapshotOf, snapshotsOf } from './version-history.ts';
+import { hasVolumes } from './volume-link.ts';
+import type { Draft } from './deployment-draft.ts';
+import { listServices } from './views.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });

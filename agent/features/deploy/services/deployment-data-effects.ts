@@ -5,8 +5,8 @@ import type { AppSource } from '#agent/lib/services/source.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Draft } from './draft.ts';
-import type { PlannedChange } from './effects.ts';
+import type { Draft } from './deployment-draft.ts';
+import type { PlannedChange } from './deployment-effects.ts';
 
 type Existing = ReadonlyMap<string, 'local' | 'replicated'>;
 

@@ -4,8 +4,8 @@ import type { DeploymentView } from '#agent/lib/services/deployment.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
-import type { ServiceView } from '../contract.ts';
-import type { LastDeployment } from '../records.ts';
+import type { ServiceView } from './contract.ts';
+import type { LastDeployment } from './records.ts';
 
 export type Rollout = Pick<DeploymentView, 'phase' | 'progress' | 'error' | 'unplaced' | 'failedOn'>;
 type Deployment = Pick<LastDeployment, 'version' | 'undo'> & Partial<LastDeployment>;

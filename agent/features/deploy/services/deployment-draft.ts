@@ -3,8 +3,8 @@ import type { DeploymentPlan, Effect } from '#agent/lib/services/deployment.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Parts } from '../parts.ts';
-import type { SourceReference } from '../records.ts';
+import type { Parts } from './parts.ts';
+import type { SourceReference } from './records.ts';
 
 export interface StepContext {
   readonly signal: AbortSignal;

@@ -3,11 +3,11 @@ import type { DeploymentView } from '#agent/lib/services/deployment.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { Parts } from '../parts.ts';
-import { listServices } from '../views.ts';
-import { isUncommitted } from './jobs.ts';
-import { fallbackOf } from './outcomes.ts';
-import { failed, judgeRollout, type Rollout, superseded } from './rollout.ts';
+import type { Parts } from './parts.ts';
+import { listServices } from './views.ts';
+import { isUncommitted } from './deployment-jobs.ts';
+import { fallbackOf } from './deployment-outcomes.ts';
+import { failed, judgeRollout, type Rollout, superseded } from './deployment-rollout.ts';
 
 /** Without an id, the latest. */
 export async function deploymentOf(parts: Parts, name: string, id: string | undefined): Promise<DeploymentView | null> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
-import { dataEffects } from './data-effects.ts';
+import { dataEffects } from './deployment-data-effects.ts';
 
 const specOf = (image, source, volume = {}) =>
   serviceSpec.parse({
