@@ -28,7 +28,7 @@ import { lossProblem } from '#agent/platform/health/state-problems.ts';
 import { StoreQuotas } from '#agent/platform/store/store-quotas.ts';
 import { FeatureStore } from '#agent/platform/store/store.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
+import { type MeshClock, systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -39,6 +39,7 @@ import { type Stop, stopAll } from './stop-all.ts';
 export class FeatureHost {
   readonly route: ApiRouter = (method) => this.#route('api', method);
   readonly authority: Authority;
+  readonly #clock: MeshClock;
   readonly #environment: AgentEnvironment;
   readonly #members: Members;
   readonly #quotas: StoreQuotas;
@@ -67,6 +68,9 @@ export class FeatureHost {
   constructor(environment: AgentEnvironment) {
     const { node, features, liveSettings } = environment;
     this.#environment = environment;
+    this.#clock = Object.assign(environment.clock, {
+      agreedWall: async () => (await this.#use('status')).agreedWall(),
+    });
     this.#nodeStarted = new Promise((resolve) => {
       this.#onNodeStarted = resolve;
     });
@@ -143,7 +147,7 @@ export class FeatureHost {
       as: (principal) => ({ ...platform, ...this.#clients(() => principal) }),
       platformOf: (other) => this.platformFor(other, signal),
       store,
-      clock: { ...clock, agreedWall: async () => (await this.#use('status')).agreedWall() },
+      clock: this.#clock,
       loop: createLoops({
         clock,
         health,

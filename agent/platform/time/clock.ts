@@ -29,16 +29,17 @@ export interface MeshClock extends Clock {
 }
 
 export function createClock(source: DriverClock): Clock {
-  return {
+  const clock: Clock = {
     rate: source.rate,
     now: (): Instant => source.now(),
     realDelay: (span) => source.realDelay(span),
-    mono: () => source.now().mono,
-    wall: () => source.now().wall,
+    mono: () => clock.now().mono,
+    wall: () => clock.now().wall,
     after: (delayMs, callback) => setTimeout(callback, source.realDelay(delayMs)),
     every: (intervalMs, callback) => setInterval(callback, source.realDelay(intervalMs)),
     sleep: (delayMs, options) => sleep(source.realDelay(delayMs), undefined, options),
   };
+  return clock;
 }
 
 const mono = (): Millis => performance.now();

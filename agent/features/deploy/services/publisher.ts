@@ -86,10 +86,11 @@ export class Publisher {
     const wanted = endpointsOf(name, spec).filter((each) => !had.includes(each));
     const refusal = (text: string): Fault =>
       new Fault('RN-MESH-131', `${text}; ${describePrincipal(by)} is none`, { next: USE_ADMIN_KEY });
-    // A change of a protected service waits for approval. Another service on these ports could spread to every node.
-    const occupied = this.#isProtected(name) ? [] : occupiedBy(name, spec).map(describePort);
-    const webPort = [...wanted, ...occupied].find((each) => WEB_PORTS.includes(each));
-    if (webPort !== undefined) throw refusal(`all names share ${webPort}, so only an admin may use it`);
+    // A service that already has the real port counts too, because a change could spread it to every node.
+    const webPort = [...wanted, ...occupiedBy(name, spec).map(describePort)].find((each) => WEB_PORTS.includes(each));
+    const waitsForApproval = this.#isProtected(name) || isPrivileged(spec);
+    if (webPort !== undefined && !waitsForApproval)
+      throw refusal(`all names share ${webPort}, so only an admin may use it`);
     const published = publicationFor(name, spec).name;
     if (wanted.includes(`${published}.local`) && this.#secrets.readers(certificateSecret(published)).length > 0)
       throw refusal(`${published}.local has a certificate, so only an admin may use that name`);
