@@ -56,9 +56,10 @@ async function outcomeOf(stage: Stage, app: Running, failure: Failure, migratedA
     await query(app.engine, await stage.holderOf(app.name), 'select count(note) from commits;');
     return commit.acknowledgedAt;
   };
-  const at = await stage
-    .until(`the old ${app.name} serves`, servedAt, 300, WAIT_MS)
-    .catch((error: unknown) => void say(String(error)));
+  const at = await stage.until(`the old ${app.name} serves`, servedAt, 300, WAIT_MS).catch((error: unknown) => {
+    say(String(error));
+    return undefined;
+  });
   say(
     `${app.name} on ${nodes}, ${failure.name}: ${at === undefined ? 'NOT UNDONE' : `undone in ${Math.round(at - migratedAt)} ms`}`,
   );

@@ -1,5 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { realpath } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -42,4 +45,18 @@ export async function* withProgress(
   } finally {
     clearInterval(timer);
   }
+}
+
+/** Returns where the entry is. */
+export async function extractEntry(archive: AsyncIterable<Uint8Array>, folder: string, path: string): Promise<string> {
+  const tar = spawn(
+    'tar',
+    ['-x', '--ignore-zeros', '--no-same-owner', '--no-same-permissions', '-f', '-', '-C', folder],
+    { stdio: ['pipe', 'ignore', 'ignore'] },
+  );
+  await Promise.all([once(tar, 'close'), pipeline(archive, tar.stdin)]);
+  if (tar.exitCode !== 0) throw new Error('tar could not unpack it; check the free space');
+  const entry = join(folder, path);
+  if ((await realpath(dirname(entry))) !== dirname(entry)) throw new Error('its path contains a link');
+  return entry;
 }

@@ -65,6 +65,8 @@ function adviceFor({ kind, undo }: Deployment, { name, spec, previous }: Service
   const isApp = spec.containers !== undefined && !(MAIN_CONTAINER in spec.containers);
   const canRollBack = previous !== null && kind !== 'rollback';
   const otherwise = (command: string): string => (undo === undefined ? `, or run \`robonet ${command}\`.` : '.');
+  if (isApp && kind === 'rollback' && undo !== undefined && spec.volumes !== undefined)
+    return `Read \`robonet app logs ${name}\`. If it cannot use the newer data, run \`robonet app rollback ${name} --with-data\`.`;
   if (isApp)
     return `Read \`robonet app logs ${name}\`. Then correct the file and run \`robonet app up\`${otherwise(`app ${canRollBack ? 'rollback' : 'down'} ${name}`)}`;
   const hint = detail.endsWith('exited with code 0')

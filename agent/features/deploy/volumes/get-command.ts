@@ -1,13 +1,10 @@
 /** `robonet volume get`. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createReadStream, lstatSync, statSync } from 'node:fs';
 import { mkdtemp, realpath, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, posix } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { clientFor } from '#agent/cli/connection.ts';
-import { withProgress } from '#agent/lib/volumes/archive.ts';
+import { extractEntry, withProgress } from '#agent/lib/volumes/archive.ts';
 import { refused } from '#agent/lib/volumes/errors.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -41,7 +38,7 @@ export async function getFromVolume(invocation: Invocation, context: VerbContext
   };
   const staging = await mkdtemp(join(target === '-' ? tmpdir() : dirname(target), '.robonet-')).catch(unwritable);
   try {
-    const entry = await extract(withProgress(archive, context, { bytes: 0 }), await realpath(staging), path).catch(
+    const entry = await extractEntry(withProgress(archive, context, { bytes: 0 }), await realpath(staging), path).catch(
       unwritable,
     );
     if (target === '-') return await printFile(entry, context);
@@ -52,20 +49,6 @@ export async function getFromVolume(invocation: Invocation, context: VerbContext
   output.document('volume-get', { path, target });
   output.line(`Copied ${what}.`);
   return undefined;
-}
-
-/** Returns where the entry is. */
-async function extract(archive: AsyncIterable<Uint8Array>, folder: string, path: string): Promise<string> {
-  const tar = spawn(
-    'tar',
-    ['-x', '--ignore-zeros', '--no-same-owner', '--no-same-permissions', '-f', '-', '-C', folder],
-    { stdio: ['pipe', 'ignore', 'ignore'] },
-  );
-  await Promise.all([once(tar, 'close'), pipeline(archive, tar.stdin)]);
-  if (tar.exitCode !== 0) throw new Error('tar could not unpack it; check the free space');
-  const entry = join(folder, path);
-  if ((await realpath(dirname(entry))) !== dirname(entry)) throw new Error('its path contains a link');
-  return entry;
 }
 
 async function printFile(file: string, { output, signal }: VerbContext): Promise<undefined> {

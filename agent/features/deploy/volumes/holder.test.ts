@@ -25,7 +25,6 @@ function restarted(own, standby, pool = {}, guard = {}) {
   const platform = {
     members: { list: () => members, online: () => members },
     rpc: { call: async () => ({ isPromised: true, snapshots: standby, failure: null }) },
-    node: { ownStatus: () => ({}) },
     streams: { open },
     node: { ownStatus: () => ({ mesh: { quorum: 1 } }) },
     workloads: { services: { stop: vi.fn() } },

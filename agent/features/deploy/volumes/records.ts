@@ -92,7 +92,7 @@ export function withFork(record: VolumeSet): VolumeSet {
   return base === null ? record : { ...record, forks: [...forks, { epoch, base }].slice(-LIMITS.forksMax) };
 }
 
-export const withoutTrial = ({ trial: _, ...record }: VolumeSet): VolumeSet => record;
+export const withoutTrial = ({ trial: _trial, ...record }: VolumeSet): VolumeSet => record;
 
 /** It replaces the mark of an undone attempt, so that failing updates push out no earlier version's. */
 export function withMark(record: VolumeSet, added: Mark): VolumeSet {
