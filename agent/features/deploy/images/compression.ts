@@ -21,7 +21,7 @@ export function compressionOf(start: Buffer): string | undefined {
   return Object.entries(MAGIC).find(([, magic]) => start.toString('hex', 0, MAGIC_BYTES).startsWith(magic))?.[0];
 }
 
-export async function* uncompressed(stream: Bytes): AsyncGenerator<Uint8Array> {
+export async function* uncompressed(stream: Bytes): AsyncGenerator<Uint8Array, void> {
   const chunks = stream[Symbol.asyncIterator]();
   let start = Buffer.alloc(0);
   while (start.length < MAGIC_BYTES) {
@@ -46,7 +46,7 @@ export async function* uncompressed(stream: Bytes): AsyncGenerator<Uint8Array> {
 }
 
 /** Node's decompressor may end after any frame, so another one continues with the bytes that it has left. */
-async function* decompressZstd(input: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array> {
+async function* decompressZstd(input: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
   const next = async (): Promise<Uint8Array | undefined> => (await input.next()).value ?? undefined;
   const feed = async (decompressor: ZstdDecompress, first: Uint8Array): Promise<Uint8Array | undefined> => {
     for (let chunk: Uint8Array | undefined = first; chunk !== undefined; chunk = await next()) {
@@ -72,7 +72,7 @@ async function* decompressZstd(input: AsyncGenerator<Uint8Array, void>): AsyncGe
   }
 }
 
-async function* decompressWith(program: string, input: Bytes): AsyncGenerator<Uint8Array> {
+async function* decompressWith(program: string, input: Bytes): AsyncGenerator<Uint8Array, void> {
   const child = spawn(program, ['--decompress', '--stdout'], { stdio: ['pipe', 'pipe', 'ignore'] });
   await once(child, 'spawn').catch((cause: unknown) => {
     throw new Error(`it is compressed with ${program}, which is not installed`, { cause });
