@@ -7,7 +7,7 @@ import { extract } from 'tar-stream';
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { compressionOf, MAGIC_BYTES, uncompressed } from './compression.ts';
+import { compressionOf, MAGIC_BYTES } from './compression.ts';
 import { errors } from './errors.ts';
 import {
   type Descriptor,
@@ -39,7 +39,7 @@ export interface Archive {
 
 /** Unpacks it into `folder`, under names of its own. */
 export async function readArchive(tar: AsyncIterable<Uint8Array>, folder: string): Promise<Archive> {
-  const { files, links } = await unpack(uncompressed(tar), folder);
+  const { files, links } = await unpack(tar, folder);
   const named = (path: string): Blob => {
     const found = files.get(links.get(posix.normalize(path)) ?? posix.normalize(path));
     if (found === undefined)

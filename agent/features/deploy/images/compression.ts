@@ -1,6 +1,4 @@
 /** Recognizes and undoes the compression of archives and layers. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress, type ZstdDecompress } from 'node:zlib';
 import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
@@ -10,7 +8,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { errors } from './errors.ts';
 import type { Descriptor } from './manifests.ts';
 
-type Bytes = AsyncIterable<Uint8Array>;
+export type Bytes = AsyncIterable<Uint8Array>;
 
 /** The formats of `docker load`, by their first bytes. */
 const MAGIC = { gzip: '1f8b', zstd: '28b52ffd', xz: 'fd377a58', bzip2: '425a68' };
@@ -21,7 +19,11 @@ export function compressionOf(start: Buffer): string | undefined {
   return Object.entries(MAGIC).find(([, magic]) => start.toString('hex', 0, MAGIC_BYTES).startsWith(magic))?.[0];
 }
 
-export async function* uncompressed(stream: Bytes): AsyncGenerator<Uint8Array, void> {
+/** `other` reads the formats that Node lacks. The OCI specification does not allow them for layers. */
+export async function* uncompressed(
+  stream: Bytes,
+  other?: (format: string, input: Bytes) => AsyncGenerator<Uint8Array, void>,
+): AsyncGenerator<Uint8Array, void> {
   const chunks = stream[Symbol.asyncIterator]();
   let start = Buffer.alloc(0);
   while (start.length < MAGIC_BYTES) {
@@ -40,7 +42,11 @@ export async function* uncompressed(stream: Bytes): AsyncGenerator<Uint8Array, v
   const format = compressionOf(start);
   if (format === undefined) return yield* whole;
   if (format === 'zstd') return yield* decompressZstd(whole);
-  if (format !== 'gzip') return yield* decompressWith(format, whole);
+  if (format !== 'gzip') {
+    if (other !== undefined) return yield* other(format, whole);
+    await chunks.return?.();
+    throw new Error(`it is compressed with ${format}, not with gzip or zstd`);
+  }
   // A failure destroys the last stream, and so reaches the reader.
   yield* pipeline(whole, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) as Bytes;
 }
@@ -69,23 +75,6 @@ async function* decompressZstd(input: AsyncGenerator<Uint8Array, void>): AsyncGe
     }
   } finally {
     await input.return();
-  }
-}
-
-async function* decompressWith(program: string, input: Bytes): AsyncGenerator<Uint8Array, void> {
-  const child = spawn(program, ['--decompress', '--stdout'], { stdio: ['pipe', 'pipe', 'ignore'] });
-  await once(child, 'spawn').catch((cause: unknown) => {
-    throw new Error(`it is compressed with ${program}, which is not installed`, { cause });
-  });
-  const closed = once(child, 'close');
-  // Input that breaks off makes the program fail.
-  pipeline(input, child.stdin, () => undefined);
-  try {
-    yield* child.stdout as Bytes;
-    await closed;
-    if (child.exitCode !== 0) throw new Error(`${program} finds it damaged`);
-  } finally {
-    child.kill();
   }
 }
 

@@ -14,6 +14,7 @@ import { startAgents } from '#test/kit/agents.ts';
 import { readArchive } from './archive.ts';
 import { digestOf, hexOf, OCI, plainManifest } from './manifests.ts';
 import { parseMirrors } from './mirrors.ts';
+import { tarOf } from './push-command.ts';
 
 let mesh, client;
 beforeAll(async () => {
@@ -142,7 +143,7 @@ test.each(['cat', 'gzip', 'zstd', 'xz'])(
     const whole = await buffer(tar);
     // Parallel compressors write several frames.
     const frames = [whole.subarray(0, 999), whole.subarray(999)].map((input) => execFileSync(program, { input }));
-    const { images, blobs } = await readArchive(Readable.from([Buffer.concat(frames)]), folder);
+    const { images, blobs } = await readArchive(tarOf(Readable.from([Buffer.concat(frames)])), folder);
     expect(images).toMatchObject([{ names: ['localhost/app:1', 'localhost/app:latest'] }]);
     for (const { digest, file } of blobs)
       await client.call('images.put-blob', { digest }, { body: createReadStream(file) });

@@ -1,9 +1,11 @@
 /** `robonet image push`. */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -12,6 +14,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { readArchive } from './archive.ts';
+import { type Bytes, uncompressed } from './compression.ts';
 import { errors } from './errors.ts';
 import { parseReference } from './reference.ts';
 
@@ -27,7 +30,7 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
   );
   try {
     const stream = source === '-' ? process.stdin : createReadStream(isFile ? source : saved(source, folder));
-    const { images, blobs } = await readArchive(stream, folder);
+    const { images, blobs } = await readArchive(tarOf(stream), folder);
     const given = invocation.argument(1) ?? (isFile ? undefined : source);
     if (given !== undefined && images.length !== 1)
       throw new Fault('RN-CLI-001', `the archive has ${String(images.length)} images, so they keep their own names`);
@@ -76,4 +79,23 @@ function saved(image: string, folder: string): string {
   throw new Fault(errors['RN-IMAGE-001'], printable(reasons.join('; ')), {
     next: 'Name an archive, or an image that `docker images` or `podman images` lists.',
   });
+}
+
+export const tarOf = (archive: Bytes): Bytes => uncompressed(archive, decompressWith);
+
+async function* decompressWith(program: string, input: Bytes): AsyncGenerator<Uint8Array, void> {
+  const child = spawn(program, ['--decompress', '--stdout'], { stdio: ['pipe', 'pipe', 'ignore'] });
+  await once(child, 'spawn').catch((cause: unknown) => {
+    throw new Error(`it is compressed with ${program}, which is not installed`, { cause });
+  });
+  const closed = once(child, 'close');
+  // Input that breaks off makes the program fail.
+  pipeline(input, child.stdin, () => undefined);
+  try {
+    yield* child.stdout as Bytes;
+    await closed;
+    if (child.exitCode !== 0) throw new Error(`${program} finds it damaged`);
+  } finally {
+    child.kill();
+  }
 }
