@@ -86,7 +86,7 @@ const visit = async (route, on = page) => {
   await on.locator('.blocks').waitFor({ state: 'attached' });
 };
 
-// `SCREENSHOTS=FOLDER` saves the pages, to look at them. docs/ui.png is desktop-light-apps.png.
+// `SCREENSHOTS=FOLDER` saves the pages, to look at them. docs/ui.png is the top of desktop-light-apps.png.
 async function inspect(name) {
   if (process.env.SCREENSHOTS)
     await page.screenshot({

@@ -69,7 +69,7 @@ test('paths under /DATA become volumes, port 80 moves, and a default password is
 
 test('any typed value reaches the containers unchanged, and a password stays out of the Compose file', () => {
   fc.assert(
-    fc.property(fc.string({ unit: fc.constantFrom(...'a $"\'\\#{}:@\nü') }), (typed) => {
+    fc.property(fc.string({ unit: fc.constantFrom(...'a $"\'\\#{}:@\nü'.split('')) }), (typed) => {
       const password = `chosen${typed}`;
       const { compose, env } = render({ POSTGRES_PASSWORD: password, TITLE: typed });
       writeFileSync(join(mesh.folder, 'compose.yaml'), compose);

@@ -22,7 +22,10 @@ export const isUrl = (source: string): boolean => /^https?:\/\//i.test(source);
 
 /** A ZIP file, a catalogue's folder or its Apps folder. */
 export async function* readLocal(path: string): AsyncIterable<AppFile> {
-  if (!(await stat(path)).isDirectory()) return yield* readArchive(path);
+  if (!(await stat(path)).isDirectory()) {
+    yield* readArchive(path);
+    return;
+  }
   for await (const found of glob('{Apps/,apps/,}*/docker-compose.{yml,yaml}', { cwd: path })) {
     const file = join(path, found);
     const fits = (await stat(file)).size <= LIMITS.fileBytesMax;
