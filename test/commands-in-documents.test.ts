@@ -25,8 +25,11 @@ const PLACEHOLDER = /'(?:[A-Z:]+|…|[\d.]+)'/;
 /** What is wrong with one command line; null where it is understood. */
 function complaint(line: string): string | null {
   const [name = '', ...argv] = wordsOf(line.replace(/^sudo /, ''));
-  const spec = programs[name];
-  if (spec === undefined) return null;
+  const program = programs[name];
+  if (program === undefined) return null;
+  // Building every command for every line would take most of a minute.
+  const verbs = program.verbs?.filter((verb) => verb.name === argv[0]) ?? [];
+  const spec = verbs.length === 0 ? program : { ...program, verbs };
   try {
     buildCommand(spec, () => undefined, () => undefined).parse(argv, { from: 'user' }); // oxfmt-ignore
     return null;

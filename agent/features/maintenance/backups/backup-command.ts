@@ -53,7 +53,11 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
       : await recoveryFileOfMesh(client, running);
     const { storage, toKeep } = await openTarget(typed, keys, invocation, running);
     const folder = new BackupFolder(storage, new StoreKey(Buffer.from(keys.storeKey, 'hex')));
-    return backUpTo({ place, folder, toKeep, record }, invocation, running).finally(() => storage.close());
+    try {
+      return await backUpTo({ place, folder, toKeep, record }, invocation, running);
+    } finally {
+      await storage.close();
+    }
   };
   const needsLease = addressOf(typed) !== undefined && !invocation.flag('dryRun');
   try {

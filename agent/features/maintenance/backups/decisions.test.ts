@@ -4,7 +4,7 @@ import { DAY, HOUR } from '#core/time/time.ts';
 import { chunksOf } from './archive-chunks.ts';
 import { whyUnmounted } from './disk.ts';
 import { dueForVerification, expired, keepOfSchedule } from './generations.ts';
-import { isRemoteAddress } from './remote-address.ts';
+import { isRemoteAddress } from './storage/address.ts';
 import { problemOf } from './report.ts';
 
 const FSTAB =

@@ -27,10 +27,14 @@ export async function storeCredentials(
       'Make one with `ssh-keygen -t ed25519 -N "" -f backup-key`, allow it on the server, and add --credentials backup-key.',
     );
   // Wrong credentials must not replace working ones. Without rclone here, the first run is the check.
-  await openTarget(address.text, keys, invocation, context).then(
-    ({ storage }) => storage.list('generations').finally(() => storage.close()),
-    (error: unknown) => (isFault(error, 'RN-BACKUP-006') ? undefined : Promise.reject(error)),
+  const target = await openTarget(address.text, keys, invocation, context).catch((error: unknown) =>
+    isFault(error, 'RN-BACKUP-006') ? undefined : Promise.reject(error),
   );
+  try {
+    await target?.storage.list('generations');
+  } finally {
+    await target?.storage.close();
+  }
   const name = secretOf(address.text);
   const chosen = invocation.text('on');
   const able = (await client.call('status', {})).nodes.filter(

@@ -103,5 +103,5 @@ function federatedNode(mesh: FederatedMesh): MapNode {
   const { state, capacity } = federatedWords(mesh);
   return online === true
     ? { name, rttMs, role: 'mesh', state: `${state}, ${capacity}`, tone: 'good', link: 'open' }
-    : { name, rttMs, role: 'mesh', state, tone: 'bad', link: 'failing' };
+    : { name, rttMs, role: 'mesh', state, tone: 'critical', link: 'failing' };
 }

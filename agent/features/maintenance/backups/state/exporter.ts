@@ -77,7 +77,10 @@ export async function* readBlobHere(
   const mayReadHost = platform.authority.actsAsAdmin(principal) || policy.mayReadHostPaths(principal.node);
   if (access === 'host' && !mayReadHost) throw onlyAdmins();
   const content = state.readBlob(platform.platformOf(feature), id);
-  if (access !== 'private') return yield* content;
+  if (access !== 'private') {
+    yield* content;
+    return;
+  }
   // Without a quorum, the key cannot have changed.
   await platform.store.list('', { limit: 1 }).catch(() => undefined);
   const key = policy.recoveryKey();
