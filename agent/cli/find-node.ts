@@ -4,7 +4,10 @@ import { nearest } from '#core/terminal/suggest.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 /** The node meant by a name, identity or fingerprint. */
-export function findNode(status: StatusView, text: string): NodeView {
+export function findNode(
+  status: StatusView & { readonly federated?: readonly { readonly name: string }[] },
+  text: string,
+): NodeView {
   const wanted = text.toLowerCase();
   const found = status.nodes.filter(
     (node) => node.name.toLowerCase() === wanted || node.aid === wanted || node.fingerprint.toLowerCase() === wanted,
@@ -14,6 +17,10 @@ export function findNode(status: StatusView, text: string): NodeView {
   if (node !== undefined)
     throw new Fault('RN-AGENT-019', `${String(found.length)} nodes are called '${text}'`, {
       next: `Use a fingerprint: ${found.map((other) => other.fingerprint).join(', ')}.`,
+    });
+  if (status.federated?.some(({ name }) => name.toLowerCase() === wanted) === true)
+    throw new Fault('RN-AGENT-019', `'${text}' is a federated mesh, which only runs tasks`, {
+      next: '`robonet federation` shows its link, rights and capabilities.',
     });
   const suggestion = nearest(
     text,

@@ -221,6 +221,17 @@ export const vocabulary: Vocabulary = {
       slots: { app },
       command: ({ app }) => ['app', 'stop', app],
     }),
+    frame({
+      method: 'services.scale',
+      commands: ['app stop'],
+      examples: ['stop the app {app} for now'],
+      verbs: 'stop, shut down, shut off, turn off, switch off, take down, take offline',
+      nouns: ['for now, for while, for bit, for moment, for time being, temporarily'],
+      isUnspoken: true,
+      slots: { app },
+      input: ({ app }) => ({ name: app, replicas: 0 }),
+      answer: (_, { app }) => ({ text: `${app} stops; \`robonet app start ${app}\` starts it again.` }),
+    }),
     commandFrame({
       method: 'services.scale',
       commands: ['app start'],

@@ -13,6 +13,10 @@ test.each([
   ['stop immich to save some memory', 'stop immich'],
   ['drain nas so I can swap the sd card', 'drain nas'],
   ['would you be a darling and reboot nas', 'reboot nas'],
+  ['immich is acting up, give it a restart', 'restart immich'],
+  ['immich is slow, do a restart', 'restart immich'],
+  ['immich is down, get it running', 'start immich'],
+  ["stop immich for now because I'm swapping the router", 'scale immich to 0'],
 ])('a reason or politeness leaves the order: %s', async (sentence, plain) => {
   expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });
 });
@@ -20,6 +24,10 @@ test.each([
 test.each([
   'reboot nas, I changed my mind',
   'reboot nas, I am joking',
+  'reboot nas, I was told not to',
+  'reboot nas, that was the wrong one',
+  'stop immich, that would be a disaster',
+  'shut down nas, the backup has to finish',
   'my son said, reboot nas',
   'shut down nas, I have to move it tomorrow',
   'shut down nas, I need that only if it is hot',
@@ -32,6 +40,20 @@ test.each([
   'stop web, it is slow, and wipe the disk',
 ])('a clause that may limit or withdraw the order is no reason: %s', async (sentence) => {
   expect((await readOnNamedMesh(sentence)).kind).not.toBe('graph');
+});
+
+test.each(['install Uptime Kuma', "I'd like to try uptime-kuma, can you set it up"])(
+  'a name of one word may be typed as two: %s',
+  async (sentence) => {
+    const call = async (method) =>
+      method === 'catalog.search' ? { apps: [{ id: 'uptimekuma' }] } : namesApi.call(method);
+    const reading = await interpret(sentence, { lexicon: namedLexicon, now: NOW }, features, { call });
+    expect(reading.intent.command).toEqual(['app', 'install', 'uptimekuma']);
+  },
+);
+
+test('an update of all apps asks for an app, not for nodes', async () => {
+  expect((await readOnNamedMesh('update all my apps')).message).toContain('name one app');
 });
 
 test('a name that cannot be loaded is not called meaningless', async () => {

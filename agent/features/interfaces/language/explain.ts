@@ -39,6 +39,10 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
     'no query reports whether a node needs a reboot. `robonet update-packages` says so after it has updated a node',
   ],
   [
+    [/^(update|upgrade) ((all|of|my|the|our|every) )*(apps?|applications?)$/],
+    'name one app to update, as in "update the wiki". `robonet app list` shows them',
+  ],
+  [
     [/\b(wear|wearing|worn|lifespan)\b/],
     'no query measures the wear of a disk or SD card. "Any errors in the logs?" shows the read and write errors of the last hour',
   ],

@@ -88,6 +88,8 @@ const SCORES = { phrase: 10, verb: 6, noun: 4, name: 5, slot: 3, generalNoun: 2,
 const PARTICLE = /^(back|down|off|on|up|out|again|offline|over)$/;
 const UNLISTED = /^(published|exposed|installed|scheduled|defined|saved|pulled|downloaded)$/;
 const LIGHT_VERB = /^(give|do|perform|run|force)$/;
+/** "Pi-hole" and "Uptime Kuma" may be names that the mesh spells as one word, but "back up" is not. */
+const COMPOUND = /^(?:[a-z]{2,}-|[a-z]{4,} )[a-z]{3,}$/i;
 const ASKS_WHETHER =
   /^(me|us|see|show|check|know|out|sure|look|tell|wonder|wondering|curious|idea|remember|ask|confirm|verify)$/;
 const nounIndexes = new WeakMap<
@@ -436,7 +438,8 @@ function namesFor(gram: Gram, type: NameType, list: readonly string[]): readonly
   }
   gram.forms ??= [gram.text, gram.typed].map(formOfName);
   const [said = '', typed = ''] = gram.forms;
-  const alike = index.get(said) ?? index.get(typed);
+  const isCompound = type.isExact !== true && COMPOUND.test(gram.typed);
+  const alike = index.get(said) ?? index.get(typed) ?? (isCompound ? index.get(typed.replaceAll(' ', '')) : undefined);
   if (type.isExact !== true || !/[./_:-]/.test(gram.typed)) return alike;
   const exact = alike?.filter((name) => [name, `${name}/`, ...(type.aliases?.(name) ?? [])].includes(gram.typed));
   return exact?.length === 0 ? undefined : exact;

@@ -55,6 +55,8 @@ const OTHER_VERBS =
 /** Orders whose verb usually asks: "get the blog running again". */
 const RESULT_WANTED =
   /^get (?!me |us |an? |(the )?(list|status|state) ).*\b(running|going|working|started|online|up|up to date|back)( again)?$|^do an? (\w+ )?backup\b(?! check| status)/;
+/** "Give it a restart" does not ask about restarts. */
+const BEFORE_ORDER_AS_NOUN = /(\bgive (it|them)|(,|\bso) do) an?( quick)?$/;
 const YES_OR_NO = /^(?!.*\b(any|anything|anywhere)\b)(is|are|was|were|does|do|did|has|have|can)\b|\b(why|how come)\b/;
 const ASKS_FOR_NODES = /\bwhere\b|\b(nodes|machines|hosts|pis|boxes)\b|\b(which|what|any) (node|machine|host|pi|box)\b/;
 /** An order that fits almost as well as the best reading is asked about. */
@@ -145,6 +147,12 @@ function changesIn(
       isUndeclared(words[1]);
     const isImperative = at === 0 && OTHER_VERBS.test(word) && hasObject();
     if (at === 0 && RESULT_WANTED.test(textOf(utterance.words))) return [{ at, next: at + 1 }];
+    if (
+      here[0]?.followsComma === true &&
+      /^(it|them)$/.test(words[at + 1] ?? '') &&
+      RESULT_WANTED.test(words.slice(at).join(' '))
+    )
+      return [{ at, next: at + 1 }];
     if (/\b(should|must)( not| never)? be$/.test(before) && tag?.kind === 'change') return [{ at, next: at + 1 }];
     if (at === 1 && /^(app|service) down \S/.test(words.join(' '))) return [{ at, next: at + 1 }];
     const next =
@@ -157,6 +165,7 @@ function changesIn(
             words.slice(0, 2).join(' '),
           )
         : isReport ||
+          BEFORE_ORDER_AS_NOUN.test(textOf(utterance.words.filter(({ start }) => start < (here[0]?.start ?? 0)))) ||
           here[0]?.followsComma === true ||
           /^(it|them)$/.test(words[next] ?? '') ||
           /\b(would|should|might|must)\b/.test(before) ||

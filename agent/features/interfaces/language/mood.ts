@@ -14,6 +14,9 @@ export function rejectChange(
   tokens: readonly Token[],
 ): never {
   const text = textOf(words);
+  const activity = /^(?:stop|cancel|quit) \w+ing(?: up)?\b/.exec(text)?.[0];
+  if (activity?.startsWith(change.word) === true)
+    throw new ParseError('refused', `"${activity}" is no known order, so nothing was done`, [], true);
   if (PROHIBITION.test(text))
     throw new ParseError('refused', `this says not to ${change.word}, so nothing was done`, [], true);
   if (QUESTION.test(text) || change.text !== change.word) rejectQuestion(change.word);

@@ -170,7 +170,10 @@ async function readInAnyWording(
     isName: (word) =>
       (mesh.lexicon.get(word)?.kind === 'name' && !/^pis?$/.test(word)) ||
       [...names].some(
-        ([type, list]) => list.includes(word) || (word.includes('.') && type.unlisted?.test(word) === true),
+        ([type, list]) =>
+          list.includes(word) ||
+          list.includes(word.replace('-', '')) ||
+          (word.includes('.') && type.unlisted?.test(word) === true),
       ),
     isVerbOfChange: (word) =>
       changeVerbsOf(frames).has(word) || (mesh.lexicon.get(word)?.kind === 'change' && !/(?:ing|s)$/.test(word)),

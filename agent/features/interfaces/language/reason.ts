@@ -38,6 +38,8 @@ const QUALIFIER = new RegExp(
     later, tomorrow, tonight, midnight, noon, afterwards, wait, yet, next \\w+, every \\w+, on (?!holiday)\\w+day, at \\d\\w*,
     in \\w+ (?:minutes?|hours?|days?), mind, kidding, joking, joke, (?:that|it) back, cancel, forget, scratch, maybe,
     perhaps, sure, wonder, wondering, idea, hypothetically, pretend, example, dry run, already, myself, mistake to, forbid\\w*,
+    not to, not (?:allowed|supposed), wrong (?:one|node|pi|app), would (?!like|love|help|be (?:great|nice|good|lovely))\\w+,
+    (?:has|have|needs?) to (?:finish|complete|end), must (?:finish|complete|end),
     never, must not, mustn'?t, should not, shouldn'?t, (?:not|\\w+n'?t) (?:want|need) (?:you|that|to), not (?:now|needed|necessary)`)}\\b` +
     `|^(?:no(?! one)|not|don'?t|do not|and|or|after)\\b|\\b(?:said|says?|typed|wrote|asked|told \\w+|not|\\w+n't)$`,
   'i',

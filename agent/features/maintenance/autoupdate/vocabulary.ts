@@ -118,6 +118,15 @@ export const vocabulary: Vocabulary = {
     commandFrame({
       method: 'autoupdate.schedule-app',
       commands: ['auto-update app'],
+      examples: ['stop updating {app} automatically'],
+      verbs: 'stop updating, stop upgrading, stop auto-updating',
+      nouns: [BY_ITSELF],
+      slots: { app },
+      command: ({ app }) => ['auto-update', 'app', app, '--off'],
+    }),
+    commandFrame({
+      method: 'autoupdate.schedule-app',
+      commands: ['auto-update app'],
       examples: ['update {app} automatically'],
       verbs: 'update, upgrade, keep updating',
       nouns: [BY_ITSELF],

@@ -99,6 +99,7 @@ test('a workflow step runs there', async () => {
 test('it is listed beside the nodes, and sentences know it', async () => {
   await eventually(async () => expect(await ok(desk, 'nodes')).toMatch(/valley +online +\d+ cores.*ai-inference/));
   expect((await desk.robonet(['status'])).out).toMatch(/valley +online/);
+  expect((await desk.robonet(['node', 'valley'])).err).toContain('is a federated mesh');
   expect(await ok(desk, 'do', 'is valley up')).toContain('valley is online');
   expect(await ok(desk, 'do', '--plan', 'run ./check.sh on valley')).toContain('run --on valley --script ./check.sh');
   expect(await ok(desk, 'do', '--plan', 'run "uname -m" on valley')).toContain('uname -m');
