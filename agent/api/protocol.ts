@@ -25,3 +25,6 @@ export const STREAM_TYPES = { items: 'application/x-ndjson', bytes: 'application
 export function encodeField(value: unknown): string {
   return Buffer.from(JSON.stringify(value)).toString('base64url');
 }
+
+/** Commands recognize an older agent by this message. */
+export const UNKNOWN_METHOD = 'the running agent does not support this request';

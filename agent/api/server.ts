@@ -27,6 +27,7 @@ import {
   STREAM_ERRORS_HEADER,
   STREAM_TYPES,
   WRITE_HEADER,
+  UNKNOWN_METHOD,
 } from './protocol.ts';
 import { authorize } from './roles.ts';
 import { somebodyListens } from './socket.ts';
@@ -144,7 +145,7 @@ async function serve(
   const method = (isCall ? /^\/v1\/([\w.-]{1,64})$/ : /^\/v1\/allowed\/([\w.-]{1,64})$/).exec(path)?.[1];
   const route = method === undefined ? undefined : await options.route(method);
   if (route === undefined)
-    throw new Fault('RN-AGENT-008', 'the running agent does not support this request', {
+    throw new Fault('RN-AGENT-008', UNKNOWN_METHOD, {
       next: 'Compare the versions in `robonet version` and `robonet status -v`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
     });
   if (isCall && /\?./.test(target))

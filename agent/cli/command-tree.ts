@@ -30,7 +30,8 @@ function reportingEarlierSteps(verb: VerbSpec): VerbSpec {
     try {
       return await run?.(invocation, context);
     } catch (error) {
-      throw (await import('./connection.ts')).withEarlierSteps(error, invocation);
+      const { withEarlierSteps, withUpgradeAdvice } = await import('./connection.ts');
+      throw withEarlierSteps(withUpgradeAdvice(error), invocation);
     }
   };
   return {

@@ -2,6 +2,7 @@
 import { dirname } from 'node:path';
 import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
 import { endWords, lastEnd } from '#agent/api/last-end.ts';
+import { UNKNOWN_METHOD } from '#agent/api/protocol.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
@@ -64,6 +65,14 @@ export function localClient(invocation: Invocation): AgentClient {
 export function withEarlierSteps(error: unknown, invocation: Invocation): unknown {
   const hasChanged = [clients, localClients].some((known) => known.get(invocation)?.hasChanged() === true);
   return hasChanged && isFault(error) && error.changedNothing ? afterEarlierSteps(error) : error;
+}
+
+/** No method is ever removed, so an agent that lacks one is older than the command. */
+export function withUpgradeAdvice(error: unknown): unknown {
+  if (!isFault(error, 'RN-AGENT-008') || error.message !== UNKNOWN_METHOD) return error;
+  return new Fault(error, `${UNKNOWN_METHOD}, because it is older than this command`, {
+    next: 'Upgrade each node with `provision --upgrade HOST`, or run the new executable there as root with `update --self`. Apps keep running.',
+  });
 }
 
 function selectClient(

@@ -3,7 +3,7 @@ import { isIPv6 } from 'node:net';
 import { SECOND } from '#core/time/time.ts';
 import { type HealthCheck, type LoadedImage, localImage } from './containers.ts';
 import type { Resolve } from './container-fingerprint.ts';
-import { type ContainerSpec, ulimitGrants } from './container-spec.ts';
+import { type ContainerSpec, unapprovedUlimits } from './container-spec.ts';
 
 /** Docker's defaults. */
 const CHECK = { intervalMs: 30 * SECOND, timeoutMs: 30 * SECOND, startPeriodMs: 0, retries: 3 };
@@ -98,9 +98,7 @@ export function containerArguments(
     format: (key: string, value: Value) => string,
   ): string[] => Object.entries(record ?? {}).map(([key, value]) => format(key, value));
   const hasOwnNetwork = spec.network === undefined || spec.network === 'none';
-  const ulimits = Object.entries(spec.ulimits ?? {}).filter(
-    ([name]) => spec.hasGrantedUlimits === true || !ulimitGrants(spec).has(name),
-  );
+  const ulimits = Object.entries(spec.ulimits ?? {}).filter(([name]) => !unapprovedUlimits(spec).includes(name));
   const securityOptions = [
     ...(spec.unconfined ?? []).map((kind) => `${kind}=unconfined`),
     ...(spec.noNewPrivileges === true ? ['no-new-privileges'] : []),

@@ -86,6 +86,7 @@ export class ContainerMonitor {
       exit: this.#exitOf(down[0]?.name ?? ''),
       usage: { cpuSeconds: sum('CPUUsageNSec') / 1e9, memoryBytes: sum('MemoryCurrent') },
       containers: containers.map(({ name, state }) => ({ name, state })),
+      ...(plan.version === undefined && { restartsTogether: true }),
       unready:
         names === 'unhealthy'
           ? NAME_PROBLEMS[names]

@@ -203,6 +203,11 @@ export function ulimitGrants({ ulimits = {} }: Pick<ContainerSpec, 'ulimits'>): 
   return new Map(raised.map(({ name, grant }) => [name, grant]));
 }
 
+/** The names of the limits without which the container starts. */
+export function unapprovedUlimits(spec: ContainerSpec): readonly string[] {
+  return spec.hasGrantedUlimits === true ? [] : [...ulimitGrants(spec).keys()];
+}
+
 /** What needs approval, such as "host path /srv/media (read-only)". */
 export function containerGrants(containers: Containers = {}): readonly string[] {
   const grants = Object.values(containers).flatMap((each) => [

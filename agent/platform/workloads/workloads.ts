@@ -65,6 +65,8 @@ export interface ProcessState {
   /** Of all its processes since the last start. */
   readonly usage?: { readonly cpuSeconds: number; readonly memoryBytes: number };
   readonly containers?: readonly ContainerStatus[];
+  /** Release 0.2 started the containers, so none can keep running through an update. */
+  readonly restartsTogether?: boolean;
   /** Why a container is not ready. */
   readonly unready?: string | undefined;
 }

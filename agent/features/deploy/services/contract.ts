@@ -27,6 +27,7 @@ const replicaStatus = z.object({
   isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
   isUpdating: z.boolean().optional().describe('its clients are held until an update is committed or undone'),
   isRejected: z.boolean().optional().describe('this version has failed before any client reached it'),
+  restartsTogether: z.boolean().optional().describe('release 0.2 started it, so a change restarts all its containers'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
   isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
   earlyFailures: z
@@ -46,6 +47,7 @@ export type ReplicaStatus = z.infer<typeof replicaStatus>;
 const nodeReport = z.object({
   refusal: z.string().nullable(),
   supportsVolumes: z.boolean().optional(),
+  specFormat: z.int().optional().describe('of the definitions that it reads; absent up to release 0.2'),
   replicas: z.array(replicaStatus.extend({ name: serviceName })),
 });
 export type NodeReport = z.infer<typeof nodeReport>;
@@ -500,6 +502,7 @@ export const contract = {
     SERVICE_FILES_KEPT: "an app started without some of the owner's edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
+    SERVICE_ULIMITS_UNAPPROVED: 'a service from release 0.2 has raised ulimits, which now need approval',
     NODE_UNPREPARED: 'a node lacks the private values or the certificate of an app that it may run',
     OUT_OF_MEMORY: 'the kernel has killed a container or another process for lack of memory',
     SERVICE_FAILING:

@@ -4,7 +4,7 @@ import { describePrivileges, describeProgram } from '#agent/lib/services/contain
 import type { Effect } from '#agent/lib/services/deployment.ts';
 import type { AppSource } from '#agent/lib/services/source.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { isPrivileged, withdraws } from '#agent/lib/services/versions.ts';
+import { isPrivileged, versionOf, withdraws } from '#agent/lib/services/versions.ts';
 import { isSelected } from './nodes.ts';
 import type { Draft } from './deployment-draft.ts';
 
@@ -18,9 +18,9 @@ export interface PlannedChange {
   readonly earlierSource: AppSource | undefined;
 }
 
-export function effectsOf(draft: Draft, change: PlannedChange): readonly Effect[] {
+export async function effectsOf(draft: Draft, change: PlannedChange): Promise<readonly Effect[]> {
   return [
-    ...restarts(draft, change),
+    ...(await restarts(draft, change)),
     ...ports(draft, change),
     ...fallback(draft, change),
     ...outsideFiles(change),
@@ -28,7 +28,8 @@ export function effectsOf(draft: Draft, change: PlannedChange): readonly Effect[
   ];
 }
 
-function restarts({ name, current, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {
+async function restarts(draft: Draft, { spec, isUnchanged }: PlannedChange): Promise<readonly Effect[]> {
+  const { name, current, parts } = draft;
   const { replicas, versions } = parts.records.placementOf(name);
   const [replica] = replicas;
   if (isUnchanged || replica === undefined || spec.containers === undefined || spec.replicas === 0) return [];
@@ -37,13 +38,24 @@ function restarts({ name, current, parts }: Draft, { spec, isUnchanged }: Planne
   if (node !== undefined && !isSelected(node, spec))
     return [effect(name, `All containers restart, because ${name} leaves ${node.name}.`)];
   const { replaced, replacedIfValuesChanged, removed } = containerChanges(versions[replica.version] ?? current, spec);
+  const removals = removed.map((each) => effect(each, `Container ${each} is removed.`));
+  const cause = replica.version === versionOf(spec) ? undefined : await whyAllRestart(draft, replica.node);
+  if (cause !== undefined) return [effect(name, `All containers restart, because ${cause}.`), ...removals];
   return [
     ...replaced.map((each) => effect(each, `Container ${each} restarts.`)),
     ...replacedIfValuesChanged.map((each) =>
       effect(each, `Container ${each} restarts only if its own private values have changed.`),
     ),
-    ...removed.map((each) => effect(each, `Container ${each} is removed.`)),
+    ...removals,
   ];
+}
+
+async function whyAllRestart({ name, restore, parts }: Draft, node: string): Promise<string | undefined> {
+  if (restore !== undefined) return 'their data is replaced';
+  const report = await parts.nodes.reports()(node);
+  if (report === undefined) return undefined;
+  const isAdopted = report.replicas.some((each) => each.name === name && each.restartsTogether === true);
+  return isAdopted || report.specFormat === undefined ? 'release 0.2 started them' : undefined;
 }
 
 function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {

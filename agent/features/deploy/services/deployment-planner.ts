@@ -50,7 +50,7 @@ export async function makePlan(parts: Parts, registry: Registry, input: Input, c
     ...draft.effects,
     ...preview.effects,
     ...(await dataEffects(draft, planned)),
-    ...effectsOf(draft, planned),
+    ...(await effectsOf(draft, planned)),
   ];
   const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec));
   const lines = [

@@ -7,6 +7,7 @@ import { Library } from '#agent/features/deploy/images/library.ts';
 import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { Nodes } from './nodes.ts';
 import { Records } from './records.ts';
 import { loadSource, unsealHere } from './stored-source.ts';
 
@@ -104,6 +105,31 @@ test('a plan is data and stores nothing; an edit and a rollback change definitio
   expect((await filesOf('wiki'))['.env']).toBe('# mine\nKEY=hunter2\n');
   expect((await deploy('wiki', { kind: 'rollback' })).version).toBe(plan.version);
   expect(await filesOf('wiki')).toEqual(target.source.files);
+});
+
+describe('after release 0.2', () => {
+  const planOf = (name, target) => client.call('services.plan', { name, target });
+  const reporting = (report) =>
+    vi.spyOn(Nodes.prototype, 'reports').mockReturnValue(async () => ({ refusal: null, replicas: [], ...report }));
+
+  test('a later option is refused while an agent could not read it', async () => {
+    const target = compose({ tmpfs: '/tmp' });
+    expect((await planOf('mixed', target)).change).toBe('created');
+    reporting({});
+    await expect(planOf('mixed', target)).rejects.toThrow('the agent on b is too old');
+    expect((await planOf('mixed', compose())).change).toBe('created');
+  });
+
+  test('raised ulimits are reported until the same file is deployed again', async () => {
+    const { spec } = await planOf('search', compose({ ulimits: { memlock: -1 } }));
+    delete spec.containers.web.hasGrantedUlimits;
+    await new Records(a.platform('services').store).definitions.put('search', { spec, previous: null });
+    const status = async () => (await a.robonet(['status', '--json'])).out;
+    await eventually(async () => expect(await status()).toContain('without its raised ulimits (memlock)'));
+    await deploy('search', compose({ ulimits: { memlock: -1 } }));
+    expect((await viewOf('search')).spec.containers.web.hasGrantedUlimits).toBe(true);
+    await eventually(async () => expect(await status()).not.toContain('raised ulimits'));
+  });
 });
 
 test('private files are stored encrypted, and a member without a key gets them in no way', async () => {

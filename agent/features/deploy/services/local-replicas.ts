@@ -83,6 +83,7 @@ export class LocalReplicas {
     return {
       refusal: workloads.refusal(),
       supportsVolumes: true,
+      specFormat: 2,
       replicas: [...this.#replicas].map(([name, { status }]) => ({
         name,
         ...status,

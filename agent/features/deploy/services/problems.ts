@@ -1,5 +1,6 @@
 /** What services add to the mesh-wide list of problems. */
 import type { Problem } from '#agent/platform/health/health.ts';
+import { unapprovedUlimits } from '#agent/platform/workloads/container-spec.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { NodeReport } from './contract.ts';
 import { leftBehind, nextStepFor } from './left-data.ts';
@@ -38,7 +39,7 @@ export class Problems {
     const entries = this.#parts.records.all();
     const ofMesh = [
       ...this.#degraded(entries),
-      ...entries.flatMap((entry) => [...this.#ofDefinition(entry), ...this.#leftData(entry)]),
+      ...entries.flatMap((entry) => [...this.#ofDefinition(entry), ...this.#leftData(entry), ...ulimits(entry)]),
     ];
     return [...replicas.flatMap(failing), ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
   }
@@ -115,6 +116,14 @@ export class Problems {
       return { code: 'SERVICE_DATA_LEFT', severity: 'critical', subject: `${name} on ${node}`, text, next };
     });
   }
+}
+
+function ulimits({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
+  const limits = [...new Set(Object.values(spec.containers ?? {}).flatMap(unapprovedUlimits))];
+  if (limits.length === 0) return [];
+  const text = `service ${name} starts without its raised ulimits (${limits.join(', ')}) until they are approved`;
+  const next = 'Run `robonet app up` in its folder. Without a Compose file, set `hasGrantedUlimits` in its containers.';
+  return [{ code: 'SERVICE_ULIMITS_UNAPPROVED', severity: 'warning', subject: name, text, next }];
 }
 
 function failing({

@@ -18,6 +18,7 @@ import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { errors } from '#agent/lib/services/errors.ts';
 import { type Change, withChange } from './history.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { checkAgents } from './older-agents.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
 import { withoutSecret } from './rank-nodes.ts';
@@ -128,6 +129,7 @@ export class Registry {
     if (isNewVersion) this.#check(name, spec);
     this.#parts.publisher.checkRights(name, spec, by);
     await this.#parts.publisher.check(name, spec);
+    await checkAgents(this.#parts, name, spec);
     const pushed = await checkPushers(this.#parts, name, spec, by);
     if (delegated !== undefined && pushed !== '')
       throw refused(`an image of ${name} was pushed without an admin's key`, 'Push it again as an admin.');

@@ -53,7 +53,7 @@ export class Replica {
 
   get status(): ReplicaStatus {
     const { version } = this.assignment;
-    const { version: runningVersion = version, containers } = this.#running ?? {};
+    const { version: runningVersion = version, containers, restartsTogether } = this.#running ?? {};
     return {
       version,
       ...(runningVersion !== version && runningVersion !== PARTLY_STOPPED && { runningVersion }),
@@ -61,6 +61,7 @@ export class Replica {
       ...this.#host.updater.statusOf(version),
       ...this.#usage?.figures,
       ...(containers && { containers }),
+      ...(restartsTogether === true && { restartsTogether }),
       ...(this.#isWanted ? {} : { state: 'stopping' }),
     };
   }
