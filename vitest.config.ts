@@ -43,8 +43,9 @@ export default defineConfig({
             'test/*.test.ts',
             'test/sim/**/*.test.ts',
           ],
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
+          // These only end a test that hangs. Three workers on two slow cores need up to a minute for some.
+          testTimeout: 180_000,
+          hookTimeout: 180_000,
           expect: { poll: { timeout: 30_000 } },
           // Many tests wait for agents' timers, so one worker for each processor would leave it idle.
           maxWorkers: availableParallelism() + 1,

@@ -10,12 +10,12 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'access.verify': 'node verify',
   approve: 'approve',
   'approvals.request':
-    'image setup, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
+    'image setup, node prepare, node take-over, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
   'backups.record': 'store backup, store drill, store recovery-key',
   blink: 'blink',
   'config.change': 'config set, config unset, config rollback, node label, node rename, node restore',
   deny: 'deny',
-  drain: 'node drain',
+  drain: 'node drain, node retire',
   'federation-card': 'federation card',
   'federation-run': 'federation run',
   'files.download': 'file get',
@@ -57,6 +57,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'terminal.forward': 'forward',
   'terminal.open': 'shell',
   'voice.configure': 'voice phrase add, voice phrase remove',
+  'volumes.recover': 'volume recover',
   'workflows.run': 'workflow run',
 };
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { graphOf } from './graph.ts';
 import { parseWorkflow, readWorkflowFile } from './workflow-file.ts';
 
-const EXAMPLES = join(import.meta.dirname, '../../../../docs/examples');
+const EXAMPLES = join(import.meta.dirname, '../../../docs/examples');
 const read = (body: string) => parseWorkflow('w.yaml', `name: w\n${body}\n`).workflow;
 
 describe('a workflow file', () => {

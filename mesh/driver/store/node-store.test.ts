@@ -95,7 +95,7 @@ test('a protected key changes only after approval', async () => {
   const value = new Uint8Array(10_000);
   await expect(founder.store.put('app/approved/a', value)).rejects.toMatchObject({ code: STORE_ERRORS.forbidden });
   const pending = await store.requestApproval({ writes: [{ kind: 'put', key: 'app/approved/a', value }] }, 'test');
-  expect(founder.highRiskRequest(pending.request).what).toContain('put app/approved/a');
+  expect(founder.highRiskRequest(pending.request).what).toBe('change protected data of app');
   expect(await store.get('app/approved/a')).toBeUndefined();
   await founder.answerRequest(pending.request, true, '');
   const { revision } = await pending.result();

@@ -11,7 +11,7 @@ const retention: StateKind<number> = {
     store
       .at(KEYS.retention, z.int())
       .local.list('')
-      .entries.map(({ key, value }) => ({ name: key, value })),
+      .entries.map(({ key, value }) => ({ name: decodeURIComponent(key), value })),
   plan: ({ name: folder, value: keepMs }, { api, approve }) => ({
     grants: [`old versions deleted after ${formatLimit(keepMs)}`],
     apply: () => api.call('objects.set-retention', { folder, keepMs }).then(approve),

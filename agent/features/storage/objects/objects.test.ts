@@ -256,11 +256,14 @@ test('status, sentences, the panel and the metrics show the store', async () => 
   expect((await a.robonet(['status'])).out).toMatch(/store: \d+ objects/);
   expect((await a.robonet(['do', 'is my data safe'])).out).toMatch(/The store has \d+ objects/);
   expect((await a.robonet(['do', 'where is tree/run stored'])).out).toContain('tree/run is on a, b and c: 3 copies');
-  const [figures, disks, objects] = await panels[0].load({ api: a.client, item: undefined });
+  const load = (id, item?) =>
+    panels.find((panel) => panel.id === id).load({ api: a.client, item, query: '', formatDate: String });
+  const [figures, disks] = await load('store');
+  const [, objects] = await load('files');
   expect(figures.figures[0].value).toBeGreaterThan(5);
   expect(disks.rows).toHaveLength(3);
   expect(objects.rows[0].cells[0].link.item).toBe('evil/');
-  expect((await panels[0].load({ api: a.client, item: 'sized' }))[0].rows[1].actions[0].method).toBe('objects.restore');
+  expect((await load('files', 'sized'))[1].rows[1].actions[1].method).toBe('objects.restore');
   expect(a.platform('objects').metrics()).toContainEqual(
     expect.objectContaining({ name: 'robonet_objects_current', value: figures.figures[0].value }),
   );

@@ -26,7 +26,7 @@ function file(name: string, body: string): string {
   return path;
 }
 
-describe.concurrent('workflows', { timeout: 60_000 }, () => {
+describe.concurrent('workflows', () => {
   it('branches, fans out, joins and passes values as text', async () => {
     const path = file(
       'graph',
@@ -299,6 +299,7 @@ steps:
       api: { call: (...words) => platform.api.call(...words), stream },
       members: platform.members,
       clock: platform.clock,
+      node: platform.node,
     };
     const activity = { run: ['cat'], download: { '/dev/stdin': broken }, upload: { '/dev/stdout': `${broken}.copy` } };
     const request = { run: 'r', key: 'k', number: 1, activity, timeoutMs: 60_000 };

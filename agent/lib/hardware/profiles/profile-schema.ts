@@ -23,7 +23,7 @@ const rule = z
 
 /** One profile file; `$schema` is for editors. */
 export const profileSchema: z.ZodType<HardwareProfile> = z.strictObject({
-  $schema: z.literal('#agent/features/cluster/hardware/profiles/profile.schema.json').optional(),
+  $schema: z.literal('./profile.schema.json').optional(),
   id: z
     .string()
     .regex(/^[a-z0-9]+(-[a-z0-9]+)*$/)
