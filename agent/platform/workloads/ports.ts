@@ -43,6 +43,20 @@ export async function openPort(binding: Binding): Promise<Bound> {
   }
 }
 
+const runningProbes = new Map<string, Promise<void>>();
+
+/** Throws if the port is not free. Simultaneous calls share one attempt, or each would find the other's socket. */
+export function probePort(binding: Binding): Promise<void> {
+  const key = JSON.stringify([binding.protocol, binding.host, binding.port]);
+  const probe =
+    runningProbes.get(key) ??
+    openPort(binding)
+      .then((bound) => void bound.close())
+      .finally(() => runningProbes.delete(key));
+  runningProbes.set(key, probe);
+  return probe;
+}
+
 /** The program's entry in that unit. */
 export async function passPort(request: string): Promise<void> {
   const exit = (): never => process.exit();

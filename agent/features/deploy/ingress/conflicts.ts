@@ -1,7 +1,7 @@
 /** Refuses a name, port or address that is taken, and names its holder. */
 import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { openPort } from '#agent/platform/workloads/ports.ts';
+import { probePort } from '#agent/platform/workloads/ports.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { checkAddress, programOn } from './address-scripts.ts';
@@ -107,9 +107,11 @@ export async function probeHere(
     if (port === DNS_PORT && gateway.servesDns) return takenBy('the setting ingress.dns');
     if (gateway.listeners.has(port, protocol)) return null;
     try {
-      (await openPort({ protocol, port, host: port === DNS_PORT ? lans[0]?.address : undefined })).close();
+      await probePort({ protocol, port, host: port === DNS_PORT ? lans[0]?.address : undefined });
       return null;
     } catch (error) {
+      // Another publication may have made the proxy open it meanwhile.
+      if (gateway.listeners.has(port, protocol)) return null;
       const program = await programOn(platform, port, protocol).catch(() => undefined); // the first error says enough
       return program === undefined ? `${messageOf(error)} on ${self.name}` : takenBy(program);
     }
