@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { archiveOf, withProgress } from '#agent/lib/volumes/archive.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -76,9 +77,27 @@ export async function confirmAndApply(
   for (const text of questions) context.output.complain(text);
   if (questions.length > 0 && !invocation.flag('yes')) await confirm(context.signal);
   const isDetached = invocation.flag('detach');
+  const awaitsStop = request.target.kind === 'stop' && !isDetached;
+  const before = awaitsStop ? await viewOf(client, request.name, context) : undefined;
   const view = await applyPlan(client, request, plan, context, isDetached);
+  if (before !== undefined && !(await hasStopped(client, before, context))) return { view, exit: EXIT.tryAgain };
   if (view.spec.volumes !== undefined && view.spec.replicas > 0) await reportVolumes(client, view.name, context);
   return { view, exit: reportRollout(view, view.version, context, isDetached && plan.lines.length > 0) };
+}
+
+/** A deployment is done once its replicas are unassigned, when their containers may still write. */
+async function hasStopped(
+  client: AgentClient,
+  { name, replicas }: ServiceView,
+  { output, signal }: VerbContext,
+): Promise<boolean> {
+  const nodes = replicas.map(({ aid }) => aid);
+  const { unconfirmed } = await client.call('services.await-stop', { name, nodes }, { signal, timeoutMs: 0 });
+  if (unconfirmed.length > 0)
+    output.complain(
+      printable(`${name} may still run on ${unconfirmed.join(', ')}. A node stops it when it reconnects.`),
+    );
+  return unconfirmed.length === 0;
 }
 
 /** What a dry run says besides the changes. */

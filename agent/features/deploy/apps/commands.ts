@@ -30,6 +30,7 @@ const deployOptions: readonly OptionSpec[] = [
 ];
 const invalid = [EXIT.badInput, 'the file cannot be deployed'] as const;
 const unknown = [EXIT.badInput, 'no such app or container'] as const;
+const unconfirmedStop = [EXIT.tryAgain, 'a node is unreachable, and stops the app when it is back'] as const;
 const deployExits: NonNullable<VerbSpec['exits']> = [
   [EXIT.failed, 'a container is failing'],
   noSuitableNode,
@@ -204,7 +205,7 @@ const verbs: readonly VerbSpec[] = [
     arguments: [app],
     options: deployOptions,
     examples: [['robonet app stop wiki', 'until `robonet app start wiki`']],
-    exits: [unknown, notApproved, agentSilent],
+    exits: [unconfirmedStop, unknown, notApproved, agentSilent],
     run: async (invocation, context) => (await import('./deploy-command.ts')).change('stop', invocation, context),
   },
   {
@@ -236,7 +237,7 @@ const verbs: readonly VerbSpec[] = [
     arguments: [app],
     options: [dryRunOption],
     examples: [['robonet app down wiki', '`robonet app up` starts it again with its volumes']],
-    exits: [[EXIT.tryAgain, 'a node is unreachable, and stops the app when it is back'], unknown, agentSilent],
+    exits: [unconfirmedStop, unknown, agentSilent],
     run: async (invocation, context) => (await import('./app-command.ts')).down(invocation, context),
   },
 ];

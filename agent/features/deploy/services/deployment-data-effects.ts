@@ -29,8 +29,20 @@ export async function dataEffects(draft: Draft, change: PlannedChange): Promise<
   return [
     ...otherOrigin(name, change),
     ...changedVolumes(draft, change, existing),
-    ...(current === undefined ? [] : withoutSnapshots(spec, existing)),
+    ...(current === undefined ? afterRemoval(draft, spec, existing) : withoutSnapshots(spec, existing)),
   ];
+}
+
+const lastSpecOf = ({ name, parts }: Draft): ServiceSpec | undefined =>
+  parts.records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec ?? undefined;
+
+/** `app down` ends the approval of the healthy version, so that version cannot return by itself. */
+function afterRemoval(draft: Draft, spec: ServiceSpec, existing: Existing): readonly Effect[] {
+  const { name } = draft;
+  const removed = lastSpecOf(draft);
+  if (removed === undefined || existing.size === 0 || versionOf(removed) === versionOf(spec)) return [];
+  const text = `${name} was removed, so this change is not undone if it fails. \`robonet app up\` needs no \`app down\` before it.`;
+  return [{ kind: 'no-fallback', level: 'notice', subject: name, text }];
 }
 
 export function withoutSnapshots(spec: ServiceSpec, existing: Existing): readonly Effect[] {
@@ -55,13 +67,10 @@ function mountedBy({ containers = {} }: ServiceSpec): ReadonlyMap<string, string
   return new Map(mounts.flatMap((mount) => (mount.type === 'volume' ? [[mount.source, mount.target] as const] : [])));
 }
 
-function changedVolumes(
-  { name, current, imports, parts }: Draft,
-  { spec, source }: PlannedChange,
-  existing: Existing,
-): readonly Effect[] {
-  const earlier = current ?? parts.records.historyOf(name).findLast((each) => each.spec !== null)?.spec;
-  if (earlier == null) return [];
+function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing: Existing): readonly Effect[] {
+  const { name, current, imports } = draft;
+  const earlier = current ?? lastSpecOf(draft);
+  if (earlier === undefined) return [];
   const before = mountedBy(earlier);
   const after = mountedBy(spec);
   const added = [...after.keys()].filter((volume) => !existing.has(volume) && !before.has(volume));

@@ -98,13 +98,15 @@ async function rollback(
   const earlier = await earlierSpec(draft, version);
   const wanted = rolledBack(present, earlier);
   const isUndoneAlready = version === undefined && versionOf(earlier) === versionOf(present);
-  if (withData && isUndoneAlready)
-    throw refused(
-      `the last update of ${name} has been undone already`,
-      `To go further back, name a version from \`robonet app history ${name}\`.`,
-    );
+  if (isUndoneAlready) {
+    const next = `To go further back, name a version from \`robonet app history ${name}\`.`;
+    if (withData) throw refused(`the last update of ${name} has been undone already`, next);
+    const text = `The last update has been undone already, and the data stays as it is. ${next}`;
+    draft.effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
+    return wanted;
+  }
   if (withData) await planRestoredData(draft, versionOf(earlier), wanted);
-  else planKeptData(draft, wanted);
+  else planKeptData(draft, versionOf(earlier), wanted);
   return wanted;
 }
 

@@ -21,9 +21,10 @@ export async function versionWithoutItsData({ parts, name }: Draft): Promise<str
   return last?.to === version && parts.records.placementOf(name).failed.includes(last.from ?? '') ? version : undefined;
 }
 
-export function planKeptData({ name, effects }: Draft, wanted: ServiceSpec): void {
+/** The advice names the version, because after this rollback the default is the version that it replaced. */
+export function planKeptData({ name, effects }: Draft, earlier: string, wanted: ServiceSpec): void {
   if (!hasVolumes(wanted) || wanted.containers === undefined) return;
-  const text = `The data stays as it is. To take it back too, run \`robonet app rollback ${name} --with-data\` instead.`;
+  const text = `The data stays as it is. To take it back too, run \`robonet app rollback ${name} ${earlier.slice(0, 7)} --with-data\`.`;
   effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
 }
 
