@@ -120,6 +120,13 @@ describe('after release 0.2', () => {
     expect((await planOf('mixed', compose())).change).toBe('created');
   });
 
+  test('a one-off command is not sent to an agent that would run it in the live container', async () => {
+    await deploy('once', compose());
+    reporting({});
+    const output = client.stream('services.exec', { name: 'once', node: 'b', command: ['true'], oneOff: true });
+    await expect(Array.fromAsync(output)).rejects.toThrow('the agent on b is too old');
+  });
+
   test('raised ulimits are reported until the same file is deployed again', async () => {
     const { spec } = await planOf('search', compose({ ulimits: { memlock: -1 } }));
     delete spec.containers.web.hasGrantedUlimits;

@@ -1,26 +1,41 @@
-/** An agent of release 0.2 cannot read a definition with later options, and would stop its service. */
+/** Refuses what a reachable agent of release 0.2 would get wrong. */
 import { errors } from '#agent/lib/services/errors.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { packSpec } from '#agent/lib/services/stored-spec.ts';
+import type { ExecOptions } from '#agent/platform/workloads/containers.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
 
-/** Refuses such a definition while a reachable node that may schedule or run it has such an agent. */
-export async function checkAgents({ platform, nodes }: Parts, name: string, spec: ServiceSpec): Promise<void> {
+/** It cannot read a definition with later options, and would stop the service. */
+export async function checkAgents(parts: Parts, name: string, spec: ServiceSpec): Promise<void> {
   const option = laterOptionOf(spec);
   if (option === undefined) return;
-  const readers = platform.members.online().filter((node) => !node.self && (node.voter || isSelected(node, spec)));
+  const readers = parts.platform.members
+    .online()
+    .filter((node) => !node.self && (node.voter || isSelected(node, spec)));
+  await refuseOlder(parts, readers, `${name} has ${option}`);
+}
+
+/** It ignores these options, and would run a one-off command in the live container. */
+export async function checkExec(parts: Parts, node: string, { oneOff, archive }: ExecOptions): Promise<void> {
+  if (oneOff !== true && archive === undefined) return;
+  const need = oneOff === true ? 'this needs a one-off container' : 'this copies files of a container';
+  await refuseOlder(parts, [parts.platform.members.find(node)], need);
+}
+
+async function refuseOlder({ nodes }: Parts, members: readonly NodeView[], need: string): Promise<void> {
   const reportOf = nodes.reports();
-  const reports = await Promise.all(readers.map(({ aid }) => reportOf(aid)));
-  const older = readers.filter((_node, index) => {
+  const reports = await Promise.all(members.map(({ aid }) => reportOf(aid)));
+  const older = members.filter((_node, index) => {
     const report = reports[index];
     return report !== undefined && report.specFormat === undefined;
   });
   if (older.length === 0) return;
   const names = older.map((node) => node.name).join(', ');
-  throw new Fault(errors['RN-SERVICE-002'], `${name} has ${option}, for which the agent on ${names} is too old`, {
+  throw new Fault(errors['RN-SERVICE-002'], `${need}, for which the agent on ${names} is too old`, {
     next: 'Finish the upgrade with `provision --upgrade HOST` or `robonet update --everywhere`, and try again.',
   });
 }

@@ -19,6 +19,7 @@ import { LocalFolders } from './local-folders.ts';
 import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
 import { Nodes } from './nodes.ts';
+import { checkExec } from './older-agents.ts';
 import { overviewOf } from './overview.ts';
 import type { Parts } from './parts.ts';
 import { Permissions } from './permissions.ts';
@@ -125,12 +126,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.images': () => imagesInUse(parts),
       'services.missing-paths': ({ node, paths }, { principal, signal }) =>
         platform.as(principal).rpc.call(node, 'services.missing-here', { paths }, { signal }),
-      'services.exec': ({ node, input, ...command }, { principal, body, signal }) => {
+      async *'services.exec'({ node, input, ...command }, { principal, body, signal }) {
         checkRights(command.name, principal, 'run commands in it');
         const upload = input === undefined ? body : [Buffer.from(input)];
-        return platform
-          .as(principal)
-          .streams.open(node ?? hostsOf(command.name)[0], 'services.exec-here', command, { signal, upload });
+        const host = node ?? hostsOf(command.name)[0];
+        await checkExec(parts, host, command);
+        yield* platform.as(principal).streams.open(host, 'services.exec-here', command, { signal, upload });
       },
       'services.restart-container': async ({ dryRun, ...target }, { principal, signal }) => {
         checkRights(target.name, principal, 'restart its containers');
