@@ -66,6 +66,21 @@ test('a member cannot take ports 80 and 443, or a way to a protected service, al
   expect((await run({ port: 9_001 })).change).toBe('created');
 });
 
+test("a member's DNS script waits for a person, who is told that it runs as root", async () => {
+  const domain = {
+    domain: 'home.test',
+    provider: 'script',
+    endpoint: '/bin/true',
+    directory: 'https://127.0.0.1:1/',
+    record: 'manual',
+  };
+  await expect(member.platform('ingress').store.put('approved/https/domain', domain)).rejects.toThrow(/approv/);
+  const { request } = await member.client.call('ingress.set-https', { domain });
+  await eventually(async () => expect((await voter.robonet(['requests'])).out).toContain('run /bin/true as root'));
+  expect((await voter.robonet(['deny', request])).code).toBe(0);
+  expect((await voter.client.call('ingress.https', {})).domain).toBeNull();
+});
+
 test('no definition takes a host of the web page or of a protected service', () => {
   const directory = Object.defineProperty(new Directory(member.platform('ingress')), 'domain', {
     value: { value: { domain: 'home.test' } },
@@ -108,4 +123,14 @@ test('a node takes only the certificate that a reader of the token announced', a
   offered = real;
   await keys.fetch();
   expect(keys.get('domain').pem).toContain(real.cert);
+});
+
+test('the local certificate stays while the web page needs it', async () => {
+  await voter.client.call('ingress.set-https', { local: { certificate: constrainedAuthority(['local']).cert } });
+  await eventually(async () => expect((await voter.client.call('ingress.https', {})).local).not.toBeNull());
+  await voter.client.call('ui.enable', { name: 'home' });
+  await eventually(async () => expect((await voter.client.call('ui.status', {})).url).not.toBeNull());
+  expect((await voter.robonet(['https', 'off', 'local'])).err).toContain('needs the local certificate');
+  await voter.robonet(['ui', 'disable']);
+  expect((await voter.robonet(['https', 'off', 'local'])).out).toContain('certificate is off');
 });
