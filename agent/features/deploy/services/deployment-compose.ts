@@ -7,7 +7,7 @@ import type { AppSource } from '#agent/lib/services/source.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Draft } from './deployment-draft.ts';
 import { type ExistingVolumes, planFolders } from './deployment-folders.ts';
 import { planImages } from './deployment-images.ts';
@@ -68,5 +68,30 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const containers = Object.entries(pinned).map(
     ([key, each]) => [key, { ...each, mounts: each.mounts?.map(complete) }] as const,
   );
-  return { ...app.spec, on, secrets, containers: Object.fromEntries(containers), generation: current?.generation };
+  const spec = {
+    ...app.spec,
+    on,
+    secrets,
+    containers: Object.fromEntries(containers),
+    generation: current?.generation,
+  };
+  return app.isNameOptional ? withoutRefusedName(draft, spec) : spec;
+}
+
+async function withoutRefusedName({ parts, name, by, effects }: Draft, spec: ServiceSpec): Promise<ServiceSpec> {
+  if (spec.publish === undefined) return spec;
+  try {
+    parts.publisher.checkRights(name, spec, by);
+    await parts.publisher.check(name, spec);
+    return spec;
+  } catch (error) {
+    if (!isFault(error)) throw error;
+    effects.push({
+      kind: 'port',
+      level: 'notice',
+      subject: name,
+      text: `${name} gets no name of its own: ${error.message}.`,
+    });
+    return { ...spec, publish: undefined };
+  }
 }

@@ -1,6 +1,6 @@
 /** A Compose project as a service. Pure, apart from what it reads through `Host`. */
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/lib/services/spec.ts';
-import { containerName, type Containers } from '#agent/platform/workloads/container-spec.ts';
+import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, textOf, toJson } from '../parser/field.ts';
 import type { Project } from '../parser/project.ts';
 import { type Host, RESOURCES } from '../parser/sources.ts';
@@ -22,6 +22,8 @@ export interface App {
   readonly privateValues: ReadonlyMap<string, string>;
   /** Containers whose image is looked up at every deployment. */
   readonly alwaysPulled: readonly string[];
+  /** The file asks for no name and publishes no port. */
+  readonly isNameOptional: boolean;
 }
 
 /** Undefined if `findings` has errors. `existing` are the volumes that the app already has. */
@@ -96,6 +98,7 @@ export function appOf(
       seeds: mounts.seeds,
       privateValues: draft.privateValues,
       alwaysPulled,
+      isNameOptional: publish === undefined && reachablePorts(containers).length === 0,
     }
   );
 }
