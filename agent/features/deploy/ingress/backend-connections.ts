@@ -1,8 +1,9 @@
 /** Connections to backends. Each carries one request at a time. */
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { SECOND } from '#core/time/time.ts';
+import { connectBackend } from './backend-tls.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { limitConnect } from './port-proxy.ts';
+import type { Target } from './pool.ts';
 import { ResponseParser, type ResponsePart } from './response-parser.ts';
 
 const IDLE_MS = 30 * SECOND;
@@ -26,27 +27,26 @@ export interface Exchange {
 }
 
 export class BackendConnections {
-  /** By host and port. The most recently used is last. */
+  /** By target. The most recently used is last. */
   readonly #idle = new Map<string, Connection[]>();
   readonly #sockets = new Set<Socket>();
 
   /** For a request that can be repeated: `head` is all of it, and an idle connection may carry it. */
-  send(host: string, port: number, method: string, head: string, receiver: Receiver): Exchange {
-    const key = `${host} ${String(port)}`;
+  send(target: Target, method: string, head: string, receiver: Receiver): Exchange {
+    const key = `${target.host} ${String(target.http)} ${target.serverName ?? ''}`;
     const idle = this.#idle.get(key)?.pop();
-    return (idle ?? this.#open(key, host, port)).send(method, head, receiver, idle !== undefined);
+    return (idle ?? this.#open(key, target)).send(method, head, receiver, idle !== undefined);
   }
 
   /** Uses a new connection, which shows that the backend is alive. Nothing has been sent before `onConnect`. */
   sendOnce(
-    host: string,
-    port: number,
+    target: Target,
     method: string,
     head: string,
     receiver: Receiver,
     onConnect: (socket: Socket) => void,
   ): Exchange {
-    const connection: Connection = new Connection(host, port, () => connection.socket.destroy());
+    const connection: Connection = new Connection(target, () => connection.socket.destroy());
     const { socket } = connection;
     this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)));
     socket.once('connect', () => onConnect(socket));
@@ -57,8 +57,8 @@ export class BackendConnections {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  #open(key: string, host: string, port: number): Connection {
-    const connection = new Connection(host, port, () => {
+  #open(key: string, target: Target): Connection {
+    const connection = new Connection(target, () => {
       const idle = this.#idle.get(key) ?? [];
       if (idle.length >= IDLE_MAX) connection.socket.destroy();
       else if (idle.push(connection) === 1) this.#idle.set(key, idle);
@@ -81,19 +81,11 @@ class Connection {
   #receiver: Receiver | undefined;
   #wasIdle = false;
 
-  constructor(host: string, port: number, onIdle: () => void) {
+  constructor(target: Target, onIdle: () => void) {
     this.#onIdle = onIdle;
     const onread = { buffer: readBuffer, callback: (size: number) => this.#read(readBuffer.subarray(0, size)) };
-    this.socket = connect({
-      host,
-      port,
-      onread,
-      noDelay: true,
-      keepAlive: true,
-      keepAliveInitialDelay: SECOND,
-      timeout: IDLE_MS,
-    });
-    limitConnect(this.socket, LIMITS.connectMs);
+    this.socket = connectBackend(target, { onread, timeout: IDLE_MS });
+    this.socket.once('connect', () => this.socket.setNoDelay().setKeepAlive(true, SECOND));
     this.socket
       .on('timeout', () => this.#receiver ?? this.socket.destroy())
       .on('end', () => this.#read(null))
@@ -126,6 +118,8 @@ class Connection {
     }
     if (!part.isLast) return receiver.onPart(part);
     this.#receiver = undefined;
+    // TLS delivers what it has already read, so a response can end while its connection is paused.
+    this.socket.resume();
     if (this.#parser.isReusable) this.#onIdle();
     else this.socket.destroy();
     receiver.onPart(part);

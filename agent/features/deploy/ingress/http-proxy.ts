@@ -8,11 +8,13 @@ import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { BackendConnections, type Receiver } from './backend-connections.ts';
+import { isRedirectLoop, tlsPortOf } from './backend-tls.ts';
 import {
   fieldsOf,
   hasBody,
   headOf,
   isChunked,
+  isSecure,
   type Request,
   requestHead,
   type Response,
@@ -55,6 +57,8 @@ export class HttpProxy {
   readonly #http1: Server;
   readonly #http2: Http2Server;
   readonly #backends = new BackendConnections();
+  /** Their HTTP port has redirected an HTTPS request to itself, so such requests go to their port 443 until that fails. */
+  readonly #needingTls = new WeakSet<Pool>();
 
   constructor(router: Router) {
     this.#router = router;
@@ -128,7 +132,7 @@ export class HttpProxy {
 
   #route(
     host: string | undefined,
-    { socket }: Request,
+    request: Request,
     refuse: Refuse,
     attempt: (pool: Pool, target: Target) => Promise<Outcome>,
   ): void {
@@ -136,25 +140,25 @@ export class HttpProxy {
     const site = this.#router.find(host);
     if (site === undefined) return refuse(404, 'nothing is published under this host name; see `robonet name list`');
     const { pool, port } = site;
+    const { socket } = request;
     if (!pool.admits(clientOf(socket))) return refuse(403, 'this name is served only to local networks');
+    const send = (target: Target): Promise<Outcome> => {
+      const tlsPort = this.#needingTls.has(pool) && isSecure(request) ? tlsPortOf(pool.publication) : undefined;
+      if (tlsPort === undefined) return attempt(pool, port === undefined ? target : { ...target, http: port });
+      return attempt(pool, { ...target, http: tlsPort, serverName: host }).then((outcome) => {
+        if (outcome instanceof Error) this.#needingTls.delete(pool);
+        return outcome;
+      });
+    };
     pool
-      .serve(
-        (target) => attempt(pool, port === undefined ? target : { ...target, http: port }),
-        () => socket.destroyed,
-      )
+      .serve(send, () => socket.destroyed)
       .then(
         (reason) => reason === null || refuse(503, reason),
         () => refuse(400, 'the request cannot be forwarded'),
       );
   }
 
-  #forward(
-    pool: Pool,
-    { node, host, http = 80 }: Target,
-    request: Request,
-    response: Response,
-    refuse: Refuse,
-  ): Promise<Outcome> {
+  #forward(pool: Pool, target: Target, request: Request, response: Response, refuse: Refuse): Promise<Outcome> {
     return new Promise((resolve) => {
       const { method = '', socket } = request;
       const isRepeatable = SAFE_METHODS.has(method) && !hasBody(request);
@@ -162,10 +166,17 @@ export class HttpProxy {
       const head = requestHead(request, pool.publication.forwardedFor !== false, connection);
       // Unlike the response, an unread request also closes if it was pipelined behind another.
       const client: NodeJS.EventEmitter = isRepeatable && request instanceof IncomingMessage ? request : response;
+      const mayUseTls = isRepeatable && target.serverName === undefined && tlsPortOf(pool.publication) !== undefined;
       let mayRepeat = true;
       const receiver: Receiver = {
         onPart: (part) => {
           if (part.isLast) release();
+          if (mayUseTls && isRedirectLoop(request, part)) {
+            this.#needingTls.add(pool);
+            resolve('again');
+            exchange.abort();
+            return false;
+          }
           if (part.head !== undefined) resolve(null);
           try {
             if (relay(part, response)) return true;
@@ -187,12 +198,12 @@ export class HttpProxy {
         },
       };
       const exchange = isRepeatable
-        ? this.#backends.send(host, http, method, head, receiver)
-        : this.#backends.sendOnce(host, http, method, head, receiver, (backend) => {
+        ? this.#backends.send(target, method, head, receiver)
+        : this.#backends.sendOnce(target, method, head, receiver, (backend) => {
             mayRepeat = false;
             sendBody(request, backend);
           });
-      const release = pool.track(node, exchange.abort);
+      const release = pool.track(target.node, exchange.abort);
       client.on('close', exchange.abort);
     });
   }

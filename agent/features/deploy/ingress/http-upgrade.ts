@@ -1,15 +1,16 @@
 /** Forwards a request for another protocol, such as WebSocket, and joins the two connections if the backend agrees. */
 import type { IncomingMessage } from 'node:http';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
+import { connectBackend } from './backend-tls.ts';
 import { endToEnd, headOf, requestHead, statusLine } from './http-messages.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Outcome, Pool, Target } from './pool.ts';
-import { limitConnect, splice } from './port-proxy.ts';
+import { splice } from './port-proxy.ts';
 import { ResponseParser } from './response-parser.ts';
 
 export function forwardUpgrade(
   pool: Pool,
-  { node, host, http: port = 80 }: Target,
+  target: Target,
   request: IncomingMessage,
   refuse: (status: number, text: string) => void,
 ): Promise<Outcome> {
@@ -17,10 +18,9 @@ export function forwardUpgrade(
   const bodyBytes = Number(headers['content-length'] ?? 0);
   const parser = new ResponseParser(LIMITS.headerBytesMax);
   parser.expect(method);
-  const backend = connect({ host, port });
-  limitConnect(backend, LIMITS.connectMs);
+  const backend = connectBackend(target);
   const abort = (): void => void backend.destroy(new Error('the connection was lost'));
-  backend.once('close', pool.track(node, abort));
+  backend.once('close', pool.track(target.node, abort));
   client.once('close', abort);
 
   let mayRepeat = true;
@@ -47,7 +47,7 @@ export function forwardUpgrade(
       const isFull = body !== undefined && !client.write(body);
       if (isUpgraded) {
         client.off('close', abort);
-        splice(pool, node, client, backend.off('data', onData).off('end', onEnd));
+        splice(pool, target.node, client, backend.off('data', onData).off('end', onEnd));
       } else if (isLast) {
         backend.destroy();
         client.resume().destroySoon();

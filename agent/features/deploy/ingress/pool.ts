@@ -17,6 +17,8 @@ export interface Network {
 
 export interface Target extends Backend {
   readonly host: string;
+  /** Set if the port `http` expects TLS. */
+  readonly serverName?: string;
 }
 
 /** Null ends the attempts. An error lets another backend be tried, and `again` also the same one. */

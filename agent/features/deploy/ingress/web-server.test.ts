@@ -79,6 +79,33 @@ test("an app with ports 80 and 443 gets unknown hosts, but no other app's and no
   await expect(ask('https://home.local/', own)).rejects.toThrow('handshake failure');
 });
 
+test('an app whose port 80 only redirects is reached at its port 443', async () => {
+  const { pair } = await start([], ['other.local']);
+  const secure = createSecureServer(pair, (request, response) => {
+    if (request.url === '/large') return void response.end('x'.repeat(60_000));
+    response.write(request.socket.servername);
+    request.pipe(response);
+  }).on('upgrade', (_, socket) => socket.end('HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n'));
+  const plain = createServer(({ url }, response) => {
+    if (url === '/cookie') response.setHeader('Set-Cookie', 'a=b');
+    response.writeHead(301, { Location: `https://web.local:443${url.replace('old', 'new')}` }).end();
+  });
+  const app = published('web', await listen(plain), { ports: [{ port: 443, target: await listen(secure) }] });
+  const { ask, stream, https, ca } = await start([app], ['web.local']);
+  expect(await ask('https://web.local/cookie')).toBe('https://web.local:443/cookie');
+  expect(await ask('https://web.local/old')).toBe('https://web.local:443/new');
+  expect(await ask('https://web.local/a')).toBe('web.local');
+  for (let turn = 0; turn < 3; turn += 1) expect(await text(stream({ ':path': '/large' }))).toHaveLength(60_000);
+  const body = Array.from({ length: 100_000 }, (_, index) => index).join();
+  expect((await text(stream({ ':method': 'PUT' }).end(body))) === `web.local${body}`).toBe(true);
+  const headers = { host: 'web.local', connection: 'Upgrade', upgrade: 'x' };
+  const [, socket] = await once(getSecure({ host: '127.0.0.1', port: https, ca, headers }), 'upgrade');
+  socket.destroy();
+  secure.close().closeAllConnections();
+  expect(await ask('https://web.local/a')).toBe(503);
+  expect(await ask('https://web.local/old')).toBe('https://web.local:443/new');
+});
+
 test('the web page is served only over HTTPS, and only to local networks', async () => {
   const page = { name: 'home', handle: (_, response) => response.end('page') };
   const settings = [[{ ...published('home'), isPage: true, backends: [] }], ['home.local', 'web.local']];

@@ -1,0 +1,40 @@
+/** HTTPS to an app whose HTTP port only redirects there, whatever `X-Forwarded-Proto` says. */
+import { connect, isIP, type Socket, type TcpNetConnectOpts } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { HTTPS_PORT, type Publication } from '#agent/lib/ingress/publication.ts';
+import { fieldsOf, isSecure, type Request } from './http-messages.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import type { Target } from './pool.ts';
+import { limitConnect } from './port-proxy.ts';
+import { hostOf } from './request-host.ts';
+import type { ResponsePart } from './response-parser.ts';
+
+const REDIRECTS = new Set([301, 302, 307, 308]);
+
+export const tlsPortOf = ({ ports }: Publication): number | undefined =>
+  ports.find(({ port, protocol }) => port === HTTPS_PORT && protocol === 'tcp')?.target;
+
+/** A redirect that sets a cookie is no loop: the next request differs. */
+export function isRedirectLoop(request: Request, { head }: ResponsePart): boolean {
+  if (head === undefined || !REDIRECTS.has(head.statusCode) || !isSecure(request)) return false;
+  const { rawHeaders } = head;
+  const field = (name: string): string | undefined =>
+    rawHeaders.find((_value, index) => index % 2 === 1 && rawHeaders[index - 1]?.toLowerCase() === name);
+  const { url = '' } = request;
+  const asked = URL.parse(`https://${hostOf(url, fieldsOf(request)) ?? ''}${url}`);
+  return asked !== null && URL.parse(field('location') ?? '')?.href === asked.href && field('set-cookie') === undefined;
+}
+
+/** An app's certificate is usually self-signed. It is not verified, as the plain connection that it replaces is not. */
+export function connectBackend(
+  { host, http: port = 80, serverName }: Target,
+  options: Pick<TcpNetConnectOpts, 'onread' | 'timeout'> = {},
+): Socket {
+  const plain = { ...options, host, port };
+  const socket: Socket =
+    serverName === undefined
+      ? connect(plain)
+      : connectTls({ ...plain, servername: isIP(serverName) === 0 ? serverName : '', rejectUnauthorized: false });
+  limitConnect(socket, LIMITS.connectMs);
+  return socket;
+}
