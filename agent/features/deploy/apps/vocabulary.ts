@@ -236,7 +236,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.scale',
       commands: ['app start'],
       examples: ['start the app {app}'],
-      verbs: 'start, start up, resume, unpause, turn on, switch on, fire up',
+      verbs: 'start, start up, resume, unpause, turn on, switch on, fire up, bring up, bring back up, spin up',
       also: 'again, back, up',
       slots: { app },
       command: ({ app }) => ['app', 'start', app],

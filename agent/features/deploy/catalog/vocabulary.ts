@@ -11,7 +11,7 @@ import {
 import type { Listing } from './contract.ts';
 
 const CATALOGUE = 'catalog, catalogue, app store, app catalog, app catalogue';
-const INSTALLABLE = `${CATALOGUE}, =i install, =we install, =apps to install, =can be installed, installable`;
+const INSTALLABLE = `${CATALOGUE}, =i install, =we install, =apps to install, =available to install, =can be installed, installable`;
 const ABOUT = 'app, application, available, offer, search, new, other, else, good';
 const LISTED: NameType = {
   nouns: 'app, application',

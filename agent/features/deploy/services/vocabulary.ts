@@ -382,8 +382,11 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: async (all, slots, { api }) => {
         const { text, ...table } = overview(all, slots);
-        const names = await STOPPED.list(api);
-        const others = all.every(isUp) ? 'No other service is down.' : text;
+        const paused = all.filter((service) => stateWord(service) === 'stopped');
+        const names = [...paused.map(({ name }) => name), ...(await STOPPED.list(api))];
+        const others = all.every((service) => isUp(service) || paused.includes(service))
+          ? 'No other service is down.'
+          : text;
         return { text: `${listing('stopped service', names)} ${names.length === 0 ? text : others}`, ...table };
       },
     }),
@@ -623,7 +626,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `history, change, changed, modified, touched, edited, revision, scaled, changelog, rolled back, who stopped, who deployed, who created, last deployed,
           previous versions, old versions, past deployments, who restarted, who updated, who started, who removed, who rolled, who upgraded, who turned off,
-        who shut down, who took down, deploy history, release history, earlier versions, older versions`,
+        who shut down, who took down, deploy history, update history, release history, earlier versions, older versions`,
       ],
       also: `${LATEST_WORDS}, previous, past, version, deployed, rollout, made, who`,
       slots: { name, range: { type: 'range' } },

@@ -14,6 +14,12 @@ test.each([
   ['drain nas so I can swap the sd card', 'drain nas'],
   ['would you be a darling and reboot nas', 'reboot nas'],
   ['immich is acting up, give it a restart', 'restart immich'],
+  ['turn off immich, the kids should be asleep', 'stop immich'],
+  ['make a backup to /mnt/usb before I leave', 'make a backup to /mnt/usb'],
+  ['bring immich back up please', 'start immich'],
+  ['please show the update history of immich', 'history of immich'],
+  ['is mealie available to install please', 'search the catalogue for mealie'],
+  ['shut down nas for now', 'shut down nas'],
   ['immich is slow, do a restart', 'restart immich'],
   ['immich is down, get it running', 'start immich'],
   ["stop immich for now because I'm swapping the router", 'scale immich to 0'],
@@ -28,6 +34,8 @@ test.each([
   'reboot nas, that was the wrong one',
   'stop immich, that would be a disaster',
   'shut down nas, the backup has to finish',
+  'stop immich, it must keep running',
+  'stop immich, we leave it on',
   'my son said, reboot nas',
   'shut down nas, I have to move it tomorrow',
   'shut down nas, I need that only if it is hot',
@@ -84,6 +92,13 @@ test('answers with the port, and with the time when a node was last seen', async
   const nodes = [{ name: 'nas', liveness: 'down', lastSeen: NOW }];
   for (const sentence of ['is the nas dead', 'since when is nas offline'])
     expect(await answerTo(sentence, { nodes })).toMatch(/^nas is offline; it was last seen on .*14:30/);
+});
+
+test('an app without replicas counts as stopped', async () => {
+  const wiki = { name: 'wiki', state: 'healthy', spec: { replicas: 0, containers: {} }, replicas: [] };
+  const api = { call: async (method) => (method === 'services.history' ? [] : { problems: [] }) };
+  const { intent } = await readOnNamedMesh('are any apps stopped');
+  expect((await intent.answer([wiki], { api, now: NOW })).text).toMatch(/^1 stopped service: wiki/);
 });
 
 test('an answer without the kind of value that was asked for says so', () => {

@@ -132,6 +132,7 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/(?<=\w) (?:would|will|could|can) you\??$/i, ''],
   [/^when did (?:i|we) lose (.+?)(\??)$/i, 'when did $1 go offline$2'],
   [/^why (?:did|has|was) (.+) moved?(\??)$/i, 'what happened to $1$2'],
+  [/(?<=\b(?:shut|power|turn|switch)\b.*) for (?:now|the moment|the time being)$/i, ''],
   [/^systemctl (restart|status|stop)\b/i, '$1'],
   [/^(?:docker(?: compose)?|podman) (logs|restart|stop|images)\b/i, '$1'],
   [/^journalctl(?: -u)?\b/i, 'logs'],

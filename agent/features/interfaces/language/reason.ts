@@ -16,7 +16,7 @@ const PRONOUN =
 const FINITE_VERB =
   anyOf(`is, are, was, were, has, have, had, can, cannot, will, does, did, \\w+n'?t, keeps?, kept, seems?,
   looks?, feels?, sounds?, needs?, wants?, says?, gets?, got, went, came, broke, froze, hangs?, takes?, makes?, made, ran,
-  runs, uses, eats, shows, gives, \\w{2,}ed`);
+  should be, runs, uses, eats, shows, gives, \\w{2,}ed`);
 /** A subject and a verb, or a statement without its "I" or "it". */
 const STATEMENT = new RegExp(
   `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s \\w+ing\\b|` +
@@ -34,7 +34,8 @@ const QUESTION =
 const QUALIFIER = new RegExp(
   `\\b${anyOf(`if, unless, when, whenever, once, until, till, provided, providing, assuming, long as, soon as, only, except,
     excluding, including, keeping, leaving out, skipping, using the, starting, but, then, first, also, as well, without,
-    instead, rather, meant?, ignore, skip, leave, stays?, remains?, alone, exempt, other, others, rest, the one, that one,
+    instead, rather, meant?, ignore, skip, (?<!^(?:i|we) )leave, leave (?!for)\\w+, keep running,
+    stays?, remains?, alone, exempt, other, others, rest, the one, that one,
     later, tomorrow, tonight, midnight, noon, afterwards, wait, yet, next \\w+, every \\w+, on (?!holiday)\\w+day, at \\d\\w*,
     in \\w+ (?:minutes?|hours?|days?), mind, kidding, joking, joke, (?:that|it) back, cancel, forget, scratch, maybe,
     perhaps, sure, wonder, wondering, idea, hypothetically, pretend, example, dry run, already, myself, mistake to, forbid\\w*,
