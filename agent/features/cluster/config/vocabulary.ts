@@ -16,7 +16,8 @@ import type { ChangeView } from '#agent/lib/config/schemas.ts';
 
 /** Listed here, because the catalogue of settings loads the contract of every feature. `vocabulary.test.ts` of the language feature compares the two. */
 const KEYS = `discovery labels tasks_per_user log_level metrics.enabled logs.enabled objects.copies objects.grace objects.keep objects.purge_grace objects.capacity objects.daily_writes
-  images.insecure ingress.proxy ingress.dns plugins.scripts plugins.on_violation forge.daily_tokens voice.language voice.alertNodes voice.quietHours voice.sttServer voice.ttsServer`;
+  images.insecure images.mirrors images.proxy
+  ingress.proxy ingress.dns plugins.scripts plugins.on_violation forge.daily_tokens voice.language voice.alertNodes voice.quietHours voice.sttServer voice.ttsServer`;
 /** Everyday words, which name a setting only beside the word "setting". */
 const PLAIN_KEYS = 'name port interfaces peers skills folders tasks';
 const ALIASES: Readonly<Record<string, readonly string[]>> = {

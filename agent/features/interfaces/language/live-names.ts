@@ -1,6 +1,7 @@
 /** Loads the names of services, workflows and the like, without starting a feature that the mesh does not use. */
 import { once } from 'node:events';
 import { STRIKER_SKILL } from '#agent/lib/forge/names.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { NameType } from '#agent/platform/contract/vocabulary.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -11,20 +12,25 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 
 const UNUSED = new Error('the feature is not in use');
 
+interface Known extends Pick<Lexicon, 'skills'> {
+  /** The status that was read for this sentence, which is not requested again. */
+  readonly status?: StatusAnswer | undefined;
+}
+
 export type Unavailable = Set<NameType>;
 
 /** A type that the caller may not read is left out. So is one that cannot be read now, which is added to `unavailable`. */
 export async function loadNames(
   types: readonly NameType[],
   api: ApiCaller,
-  { skills }: Pick<Lexicon, 'skills'>,
+  { skills, status }: Known,
   unavailable: Unavailable = new Set(),
 ): Promise<Names> {
   if (types.length === 0) return new Map();
   const signal = AbortSignal.timeout(LIMITS.namesMsMax);
   // A handler inside the agent may ignore the signal.
   const timedOut = once(signal, 'abort').then(() => undefined);
-  const lister = listerOf(api, skills, signal);
+  const lister = listerOf(api, { skills, status }, signal);
   const entries = types.map(async (type): Promise<readonly (readonly [NameType, readonly string[]])[]> => {
     try {
       const names = await Promise.race([type.list(lister), timedOut]);
@@ -42,10 +48,11 @@ export async function loadNames(
 }
 
 /** Makes each call once, and none to an unused feature. */
-function listerOf(api: ApiCaller, skills: readonly string[], signal: AbortSignal): ApiCaller {
+function listerOf(api: ApiCaller, { skills, status }: Known, signal: AbortSignal): ApiCaller {
   const calls = new Map<string, Promise<unknown>>();
   let inUse: Promise<readonly string[] | undefined> | undefined;
   const callIfUsed = async (method: string, input: unknown): Promise<unknown> => {
+    if (method === 'status' && status !== undefined) return status;
     inUse ??= featuresInUse(api, signal);
     const used = await inUse;
     const [feature = ''] = method.split('.');

@@ -29,6 +29,8 @@ const FAILURE =
   /^(?:(?:any|anything|something|anybody|one|it|that|this|they|of|them|the|a|nodes?|machines?|copy|copies|has|have) )*(?:fail|fails|failed|goes wrong|does not work)$/;
 const THERE_ARE_ANY = /^(?:(?:there|is|are|was|were|any|anything|something|one|some|you|find)(?: |$)){2,}$/;
 const FUTURE = /\b(gets?|goes|go|becomes?|drops?|rises?|falls?|reaches|hits|starts?|ever|fills)\b/;
+/** A question with a subject of its own: "is web up and when was the last backup?" */
+const SECOND_QUESTION = / and (?:(?:when|where|how) )?(?:is|are|was|were|did|does|has|have) (?:the|my|our) /;
 const NOTIFY_WHAT = 'tell you if what? Say for example "if any node is hot", "if any failed" or "if anything is odd".';
 
 export const SCHEDULE_WORDS: readonly string[] = [NOTIFY, FAILURE].flatMap(
@@ -48,7 +50,11 @@ export function parseSentence(utterance: Utterance, vocabularies: Vocabularies):
   if (plan instanceof ParseError || stepOf(plan.graph, 'call') !== undefined) {
     // A frame that accounts for every word is not split: "stop and remove web", "restore the wiki to monday at 3 pm".
     const call = vocabularies.call(whole);
-    if (call !== undefined && standsNow(call)) return call;
+    if (call !== undefined && standsNow(call)) {
+      if (changesSomething(call) || !SECOND_QUESTION.test(textOf(utterance.words))) return call;
+      const split = read(() => parseNow(whole, vocabularies));
+      return split instanceof ParseError || changesSomething(split) ? call : split;
+    }
   }
   if (plan instanceof ParseError && time !== undefined && vocabularies.hasFeatures) {
     // The time may belong to a clause: "is web up, and did the backup run today?"

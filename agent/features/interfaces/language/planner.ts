@@ -53,6 +53,7 @@ export async function loadMesh(api: ApiCaller, now: number): Promise<Mesh> {
   return { status, now, lexicon: new Lexicon({ names: members.map(({ name }) => name), skills, pis }, verbs) };
 }
 
+type KnownMesh = Pick<Mesh, 'lexicon' | 'now'> & Partial<Pick<Mesh, 'status'>>;
 type Declarations = Pick<Declared, 'frames' | 'intents'>;
 
 const vocabularies = new WeakMap<readonly Feature[], Promise<Declarations>>();
@@ -60,7 +61,7 @@ const vocabularies = new WeakMap<readonly Feature[], Promise<Declarations>>();
 /** `previous` is the sentence that this one may correct. */
 export async function interpret(
   sentence: string,
-  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  mesh: KnownMesh,
   features: readonly Feature[],
   api: ApiCaller,
   previous?: string,
@@ -81,7 +82,7 @@ export async function interpret(
 async function inItsTense(
   reading: Reading,
   typed: string,
-  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  mesh: KnownMesh,
   features: readonly Feature[],
   api: ApiCaller,
 ): Promise<Reading> {
@@ -117,7 +118,7 @@ function isOnlyPresent({ graph, intent, parts }: PlanReading): boolean {
 async function readRestated(
   reading: PlanReading,
   typed: string,
-  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  mesh: KnownMesh,
   features: readonly Feature[],
   api: ApiCaller,
 ): Promise<Reading> {
@@ -132,7 +133,7 @@ async function readRestated(
   const edits = new Map<number, Edit>();
   for (const { restatement, span } of clauses) {
     const type: NameType = { nouns: '', list: (lister) => restatement.sentences(lister) };
-    const texts = (await loadNames([type], api, mesh.lexicon)).get(type);
+    const texts = (await loadNames([type], api, { skills: mesh.lexicon.skills, status: mesh.status })).get(type);
     if (texts === undefined)
       return {
         kind: 'unclear',
@@ -154,7 +155,7 @@ async function readRestated(
 
 async function readInAnyWording(
   sentence: string,
-  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  mesh: KnownMesh,
   features: readonly Feature[],
   api: ApiCaller,
   previous: string | undefined,
@@ -165,7 +166,10 @@ async function readInAnyWording(
   const { frames } = await loadVocabularies(features);
   const wordings = plain === undefined ? [sentence] : [sentence, plain];
   const hasClauses = wordings.some((text) => mayHaveRemark(text) || mayHaveReason(text));
-  const names = await loadNames(hasClauses ? nameTypesOf(frames) : [], api, mesh.lexicon);
+  const names = await loadNames(hasClauses ? nameTypesOf(frames) : [], api, {
+    skills: mesh.lexicon.skills,
+    status: mesh.status,
+  });
   const bare = withoutReason(sentence, {
     isName: (word) =>
       (mesh.lexicon.get(word)?.kind === 'name' && !/^pis?$/.test(word)) ||
@@ -196,7 +200,7 @@ async function readInAnyWording(
 /** Loads only the names that could change the reading, and puts the names of nodes in place of a node set. */
 async function readWithNames(
   sentence: string,
-  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  mesh: KnownMesh,
   features: readonly Feature[],
   api: ApiCaller,
   previous: string | undefined,
@@ -217,7 +221,10 @@ async function readWithNames(
   const read = async (types: readonly NameType[]): Promise<Reading> => {
     const missing = types.filter((type) => !loading.requested.has(type));
     for (const type of missing) loading.requested.add(type);
-    names = new Map([...names, ...(await loadNames(missing, api, lexicon, unavailable))]);
+    names = new Map([
+      ...names,
+      ...(await loadNames(missing, api, { skills: lexicon.skills, status: mesh.status }, unavailable)),
+    ]);
     try {
       return readSentence(sentence, lexicon, { frames, intents, names, now, loading }, previous);
     } catch (error) {
