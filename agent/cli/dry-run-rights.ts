@@ -10,7 +10,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'access.verify': 'node verify',
   approve: 'approve',
   'approvals.request':
-    'image setup, node prepare, node take-over, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
+    'image setup, node prepare, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
   'backups.record': 'store backup, store drill, store recovery-key',
   blink: 'blink',
   'config.change': 'config set, config unset, config rollback, node label, node rename, node restore',
@@ -58,6 +58,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'terminal.open': 'shell',
   'voice.configure': 'voice phrase add, voice phrase remove',
   'volumes.recover': 'volume recover',
+  'volumes.take-over-from': 'node take-over',
   'workflows.run': 'workflow run',
 };
 
