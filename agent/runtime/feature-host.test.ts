@@ -69,6 +69,14 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => mesh.stop());
 
+test("a command in another node's container is recorded there with its principal, even if it fails", async () => {
+  const input = { node: 'cellar', name: 'wiki', container: 'web', command: ['true'] };
+  await expect(Array.fromAsync(attic.client.stream('services.exec', input))).rejects.toThrow(/wiki/);
+  expect(mesh.agents[1].node.recentEvents(50).map(({ text }) => text)).toContain(
+    'attic asked to run a command in a container of wiki',
+  );
+});
+
 test('a service starts once, on first use, and learns who calls', async () => {
   expect(seen).toEqual([]);
   const [reply] = await Promise.all(

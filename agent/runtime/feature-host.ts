@@ -11,7 +11,7 @@ import type {
   Provided,
   Route,
   RpcContext,
-  RpcMethodSpec,
+  StreamSpec,
 } from '#agent/platform/contract/contract.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { DataDisk } from '#agent/platform/state/data-disk.ts';
@@ -33,6 +33,7 @@ import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { findDeclaration } from './declarations.ts';
+import { recordCall } from './record-call.ts';
 import { START_SLOW_MS, StartFailures, withinStartLimit } from './start-failures.ts';
 import { type Stop, stopAll } from './stop-all.ts';
 
@@ -202,10 +203,12 @@ export class FeatureHost {
   ): Promise<Route<NonNullable<Contract[Section]>[string], unknown> | undefined> {
     const declared = await findDeclaration(this.#environment.features, section, method);
     if (declared === undefined) return undefined;
-    const { activity } = declared.spec as Pick<RpcMethodSpec, 'activity'>;
+    const { activity, timeline } = declared.spec as Pick<StreamSpec, 'activity' | 'timeline'>;
     const handle = (service: AnyService, input: unknown, context: unknown): unknown => {
       const handler = service[section]?.[method];
       assert(handler !== undefined, 'every declared method has a handler');
+      if (timeline !== undefined)
+        recordCall(this.#environment.node, timeline, input, (context as RpcContext).principal);
       if (activity === undefined) return handler(input as never, context as never);
       const { from, principal } = context as RpcContext;
       const details = accountedTo(principal);

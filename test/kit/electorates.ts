@@ -24,13 +24,12 @@ export function electorateOf(
   others: readonly string[] = [],
   more: Partial<Electorate> = {},
 ): Electorate {
-  const all = [...voters, ...others];
+  const all = [...voters, ...others].map((name) => identityOf(name).established);
   return {
     meshId: MESH_ID,
     voters: voters.map((name) => ({ aid: aidOf(name), signKey: identityOf(name).established.signKey, score: null })),
     memberCount: all.length,
-    keyOf: (aid: Aid) =>
-      all.map((name) => identityOf(name).established).find((known) => bytesEqual(known.aid, aid))?.signKey,
+    keyOf: (aid: Aid) => all.find((known) => bytesEqual(known.aid, aid))?.signKey,
     scoreMin: 0,
     ...more,
   };

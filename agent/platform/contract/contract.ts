@@ -11,8 +11,13 @@ export type { Access, Role };
 /** `read` changes nothing, `write` is an ordinary change, `high` needs the voters' approval. */
 export type Risk = 'read' | 'write' | 'high';
 
+export interface Recorded {
+  /** Records each call in the timeline. It completes "PRINCIPAL asked to …"; `{field}` takes a field of the input. */
+  readonly timeline?: string;
+}
+
 /** A method of the local API. Input and output are JSON. */
-export interface ApiMethodSpec {
+export interface ApiMethodSpec extends Recorded {
   readonly summary: string;
   readonly input: z.ZodType;
   /** Not validated at run time. For a `z.custom<T>()`, the feature's `documents.ts` has the schema. With `streams`, the type of one item. */
@@ -39,7 +44,7 @@ export interface RpcMethodSpec {
  * A flow-controlled stream between members, of any length. A schema describes one message (at most 2 MiB; both ends validate).
  * `'bytes'` is faster: chunks of any size are split but not copied, so do not reuse a buffer after yielding it.
  */
-export interface StreamSpec {
+export interface StreamSpec extends Recorded {
   readonly summary: string;
   readonly input: z.ZodType;
   /** What the caller sends after the input, if anything. */

@@ -83,6 +83,7 @@ export const contract = {
     },
     'images.pull': {
       summary: 'Fetch an image into the mesh, unless it is there.',
+      timeline: 'pull the image {image}',
       role: 'user',
       risk: 'write',
       input: query,

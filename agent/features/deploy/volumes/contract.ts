@@ -289,6 +289,7 @@ export const contract = {
     },
     'volumes.export': {
       summary: 'A volume, or one file or folder of it, as a tar archive.',
+      timeline: 'export the volume {volume}',
       role: 'admin',
       risk: 'read',
       input: z.strictObject({
