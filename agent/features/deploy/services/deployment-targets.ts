@@ -106,7 +106,7 @@ async function rollback(
     return wanted;
   }
   if (withData) await planRestoredData(draft, versionOf(earlier), wanted);
-  else planKeptData(draft, versionOf(earlier), wanted);
+  else await planKeptData(draft, versionOf(earlier), wanted);
   return wanted;
 }
 

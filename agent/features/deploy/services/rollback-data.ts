@@ -22,9 +22,16 @@ export async function versionWithoutItsData({ parts, name }: Draft): Promise<str
 }
 
 /** The advice names the version, because after this rollback the default is the version that it replaced. */
-export function planKeptData({ name, effects }: Draft, earlier: string, wanted: ServiceSpec): void {
+export async function planKeptData(
+  { name, acting, effects }: Draft,
+  earlier: string,
+  wanted: ServiceSpec,
+): Promise<void> {
   if (!hasVolumes(wanted) || wanted.containers === undefined) return;
-  const text = `The data stays as it is. To take it back too, run \`robonet app rollback ${name} ${earlier.slice(0, 7)} --with-data\`.`;
+  const isOnTrial = (await acting.use('volumes')).versionsOf(name)?.onTrial !== undefined;
+  const text = isOnTrial
+    ? 'An update is under way. Unless it becomes healthy first, the data returns to the state before it.'
+    : `The data stays as it is. To take it back too, run \`robonet app rollback ${name} ${earlier.slice(0, 7)} --with-data\`.`;
   effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
 }
 
