@@ -75,6 +75,15 @@ async function run(...words) {
   return out + err;
 }
 
+test("an app on the host's network that is named like a node gets no name, unless it asks for one", async () => {
+  const plan = (files?) =>
+    client.call('services.plan', { name: 'b', target: compose({ network_mode: 'host' }, files) });
+  const { spec, effects } = await plan();
+  expect(spec.publish).toBeUndefined();
+  expect(effects.map(({ text }) => text).join()).toContain('b.local is taken by the node b');
+  await expect(plan({ 'compose.override.yaml': 'x-robonet: {publish: true}' })).rejects.toThrow('taken by the node');
+});
+
 /** Pulls wait until the returned function is called. */
 function holdPulls() {
   const { promise, resolve } = Promise.withResolvers();
