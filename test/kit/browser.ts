@@ -47,8 +47,22 @@ export async function openPage(
     'request',
     (request) => void (new URL(request.url()).origin !== new URL(url).origin && faults.push(request.url())),
   );
-  await page.goto(url);
+  await load(page, url);
   return { page, faults };
+}
+
+/** Chromium aborts its connections when an interface appears, as they do while another test builds its LAN. */
+async function load(page: Page, url: string): Promise<void> {
+  const failures: string[] = [];
+  const isAborted = (text: string): boolean => text.includes('ERR_NETWORK_CHANGED');
+  page.on('requestfailed', (request) => failures.push(request.failure()?.errorText ?? ''));
+  for (;;) {
+    await page
+      .goto(url)
+      .catch((error) => (isAborted(error.message) ? failures.push(error.message) : Promise.reject(error)));
+    if (!failures.splice(0).some(isAborted)) return;
+    await page.goto('about:blank');
+  }
 }
 
 /** One line for each element that breaks a rule of axe-core, WCAG 2.2 AA and its best practices included. */

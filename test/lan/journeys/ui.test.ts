@@ -101,13 +101,14 @@ test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the 
   expect(command.stdout()).toContain(`https://${laptop.address}:7481/#token=`);
   const socket = newSocket();
   await exposePort(laptop, 7481, socket);
-  const phone = (await open(new URL(command.stdout().split('\n')[0]), socket, { ...PHONE, ignoreHTTPSErrors: true }))
-    .page;
   const asking = sh(PIS[1], 'robonet policy admission token');
   await eventually('the voters ask for a person', async () =>
     (await sh(PIS[0], 'robonet events')).includes('manual approval is needed'),
   );
+  const phone = (await open(new URL(command.stdout().split('\n')[0]), socket, { ...PHONE, ignoreHTTPSErrors: true }))
+    .page;
   await go('Approvals', phone);
+  await shows('High-risk requests', phone);
   await shows('admission: token', phone);
   expect(await phone.getByRole('button', { name: /^(Approve|Deny) / }).count()).toBe(0);
   await phone.getByLabel('Question or command').fill('reboot pi-shed');
