@@ -9,6 +9,7 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { Nodes } from './nodes.ts';
 import { Records } from './records.ts';
+import { Registry } from './registry.ts';
 import { loadSource, unsealHere } from './stored-source.ts';
 
 // Volumes are then plain folders.
@@ -268,9 +269,34 @@ test('the leader undoes a failed update; `update` does not retry it, and a rollb
   const problems = () => JSON.stringify(a.platform('services').problems('services'));
   expect(problems()).toContain('was undone');
   await expect(deploy(name, { kind: 'update' })).rejects.toThrow('no newer images');
-  await deploy(name, { kind: 'rollback' });
+  expect(await run('app', 'rollback', name)).toContain('undone already');
   expect((await viewOf(name)).version).toBe(good.version);
   expect(problems()).not.toContain('was undone');
+});
+
+test('a rollback names the version whose data can return, and a change after `app down` that none returns', async () => {
+  const folderFor = (hostname) =>
+    project('diary', { 'compose.yaml': composeFile({ hostname, volumes: ['./data:/d'] }), 'data/file': '' });
+  await run('app', 'up', folderFor('first'), '--yes');
+  const first = (await viewOf('diary')).version.slice(0, 7);
+  await run('app', 'up', folderFor('second'), '--yes');
+  expect(await run('app', 'rollback', 'diary', '--dry-run')).toContain(`rollback diary ${first} --with-data`);
+  const volumes = await a.platform('services').use('volumes');
+  const trial = vi.spyOn(volumes, 'versionsOf').mockReturnValue({ onTrial: 'second' });
+  expect(await run('app', 'rollback', 'diary', '--dry-run')).toContain('the data returns');
+  trial.mockRestore();
+  await run('app', 'down', 'diary');
+  expect(await run('app', 'up', folderFor('second'), '--dry-run')).not.toContain('not undone');
+  expect(await run('app', 'up', folderFor('third'), '--dry-run')).toContain('not undone');
+});
+
+test('`app stop` reports a stop only when the nodes have confirmed it', async () => {
+  await deploy('slow', compose());
+  vi.spyOn(Registry.prototype, 'awaitStop').mockResolvedValueOnce(['b']);
+  const { code, out, err } = await a.robonet(['app', 'stop', 'slow']);
+  expect([code, err]).toEqual([75, expect.stringContaining('may still run on b')]);
+  expect(out).not.toContain('is stopped');
+  expect(await run('app', 'stop', 'slow')).toContain('is stopped');
 });
 
 describe('`app up`', () => {
