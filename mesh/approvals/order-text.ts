@@ -26,7 +26,7 @@ const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^put secrets\/approved\/(.+)$/, 'set the secret $1'],
   [/^delete(?:-prefix)? secrets\/(?:approved|nodes\/[^/]+)\/([^/]+)\/?$/, 'revoke the secret $1'],
   [
-    /^\S+ services\/(?:trusted\/(?:definitions|histories|placements|protected|active-approvals)|approved(?:\/_scopes)?)\/([^/]+).*$/,
+    /^\S+ services\/(?:trusted\/(?:definitions|deployments|histories|placements|protected|active-approvals)|approved(?:\/_scopes)?)\/([^/]+).*$/,
     'change the service $1',
   ],
   [/^put plugins\/trusted\/(.+)$/, 'install the plugin $1'],

@@ -69,8 +69,12 @@ export const contract = {
       summary: 'Set the local authority or the domain, after its secret. Null turns one off.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ local: localSettings.nullish(), domain: domainSettings.nullish() }),
-      output: z.object({ request: z.string() }),
+      input: z.strictObject({
+        local: localSettings.nullish(),
+        domain: domainSettings.nullish(),
+        dryRun: z.boolean().default(false),
+      }),
+      output: z.object({ request: z.string().nullable() }),
     },
     'ingress.dependants': dependantsMethod,
     'ingress.certificate': {

@@ -100,11 +100,7 @@ export async function turnOff(invocation: Invocation, context: VerbContext): Pro
   const name = kind === 'local' ? AUTHORITY_SECRET : DNS_SECRET;
   const isOn = (await client.call('ingress.https', {}))[kind] !== null;
   const hasSecret = (await client.call('secrets.list', {})).some((secret) => secret.name === name);
-  const page = kind === 'local' && isOn ? (await client.call('ui.status', {})).url : null;
-  if (page !== null)
-    throw new Fault('RN-CLI-001', `the web page at ${page} needs the local certificate`, {
-      next: 'Run `robonet ui disable` first. To keep plain HTTP for one app, set `redirect: false` under its `publish`.',
-    });
+  if (isOn) await client.call('ingress.set-https', { [kind]: null, dryRun: true });
   if (invocation.flag('dryRun'))
     return sayWould(
       context,

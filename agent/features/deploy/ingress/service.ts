@@ -109,6 +109,11 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
           return [value === null ? { kind: 'delete', key } : { kind: 'put', key, value }];
         });
         if (writes.length === 0) throw new Fault('RN-CLI-001', 'give local or domain');
+        if (input.local === null && directory.page?.handle !== undefined)
+          throw new Fault('RN-CLI-001', `the web page at ${directory.page.name}.local needs the local certificate`, {
+            next: 'Run `robonet ui disable` first. To keep plain HTTP for one app, set `redirect: false` under its `publish`.',
+          });
+        if (input.dryRun) return { request: null };
         const { request } = await store.requestApproval({ writes }, 'change HTTPS for all names');
         return { request };
       },
