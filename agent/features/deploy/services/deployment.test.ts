@@ -5,8 +5,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vite
 import { connect } from '#agent/client/index.ts';
 import { Library } from '#agent/features/deploy/images/library.ts';
 import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { conflict } from '#agent/features/deploy/services/registry.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { addOperator } from '#test/kit/operators.ts';
 import { Nodes } from './nodes.ts';
 import { Records } from './records.ts';
 import { Registry } from './registry.ts';
@@ -390,6 +392,28 @@ describe('a deployment', () => {
     expect((await viewOf(name)).version).toBe(ended[winner].version);
     expect(await filesOf(name)).toEqual(targets[winner].source.files);
     expect(await client.call('services.history', { name })).toHaveLength(2);
+  });
+
+  test('of an admin cannot be cancelled by a member without a key', async () => {
+    const admin = b.platform('services').as((await addOperator(mesh, 'admin', 'admin')).principalOn(1));
+    const release = holdPulls();
+    const started = await admin.api.call('services.deploy', { name: 'kept', target: compose() });
+    const cancelling = b.client.call('services.cancel', { id: started.id });
+    await expect(cancelling.finally(release)).rejects.toThrow('or an admin may cancel');
+    await reaches(started, 'done');
+  });
+
+  test('fails if the app has changed while it waited for approval', async () => {
+    const name = 'overtaken';
+    await deploy(name, compose());
+    const { id } = await b.client.call('services.deploy', { name, target: compose({ cap_add: ['NET_ADMIN'] }) });
+    const view = () => b.client.call('services.deployment', { name, id });
+    await expect.poll(async () => (await view()).request).toEqual(expect.any(String));
+    const { request } = await view();
+    await deploy(name, compose({ hostname: 'other' }));
+    await client.call('answer', { request, approves: true });
+    await expect.poll(async () => (await view()).phase).toBe('failed');
+    expect((await view()).error.code).toBe(conflict(name).code);
   });
 
   test('changes nothing if its agent ends before the commit, and is completed by the leader after it', async () => {
