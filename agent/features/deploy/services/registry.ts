@@ -361,7 +361,11 @@ export class Registry {
     if (spec.health !== undefined && spec.port === undefined)
       throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
     const tooLarge = sizeProblemOf(spec);
-    if (tooLarge !== undefined) throw refused(tooLarge, 'Mount one folder instead of many files, or copy long scripts to the nodes with `robonet file put`.');
+    if (tooLarge !== undefined)
+      throw refused(
+        tooLarge,
+        'Mount one folder instead of many files, or copy long scripts to the nodes with `robonet file put`.',
+      );
     if (this.#parts.records.all().filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
       throw refused(
         `a mesh has at most ${String(LIMITS.servicesMax)} services`,
