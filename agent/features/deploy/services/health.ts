@@ -73,8 +73,11 @@ export class Health {
     this.#state = { state: 'healthy', detail: null };
   }
 
-  /** `failure` is the result of the health check. Returns whether the replica must be stopped, to start again after `backoffMs`. */
-  observe({ pid, restarts, exit }: Observation, failure: string | null, now: number): boolean {
+  /**
+   * `failure` is the result of the health check. Returns whether the replica must be stopped, to start again after
+   * `backoffMs`. While the node lacks memory, checks time out whatever the replica does, so failures are only reported.
+   */
+  observe({ pid, restarts, exit }: Observation, failure: string | null, now: number, lacksMemory = false): boolean {
     const exits = restarts + Number(pid === 0);
     const seen = this.#supervised?.exits ?? restarts;
     this.#supervised = { restarts, exits: Math.max(seen, exits) };
@@ -85,6 +88,11 @@ export class Health {
     if (pid !== this.#process.pid) {
       if (this.#process.pid !== 0 && this.#state.state !== 'failing') this.fail('the command exited and was restarted');
       this.#process = { pid, since: now, hasPassed: false, failedChecks: 0 };
+    }
+    if (failure !== null && lacksMemory && this.#process.hasPassed) {
+      this.#process.failedChecks = 0;
+      this.fail(`${failure}, while the node lacks memory`, 0);
+      return false;
     }
     if (failure !== null) return this.#onFailedCheck(failure, now);
     this.#process.failedChecks = 0;

@@ -9,6 +9,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { secretValuesOf } from '#agent/lib/services/containers.ts';
 import type { NodeReport } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { lacksMemory } from './memory-kills.ts';
 import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { assignment, type Assignment } from './records.ts';
@@ -126,6 +127,7 @@ export class LocalReplicas {
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),
       attachVolumes: (each) => this.#parts.volumes.attach(each),
+      lacksMemory: () => lacksMemory(this.#parts.platform),
       onFailing: (detail) => {
         const { node, redactor } = this.#parts.platform;
         node.record({

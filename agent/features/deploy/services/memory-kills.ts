@@ -1,10 +1,10 @@
 /** Reports the processes that the kernel has killed for lack of memory, with their container or service. */
 import { readFile } from 'node:fs/promises';
-import type { Problem } from '#agent/platform/feature.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
-import { DAY, SECOND } from '#core/time/time.ts';
+import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 
 const REPORTED_MS = DAY;
 const TICK_MS = 10;
@@ -35,6 +35,16 @@ export function parseKills(log: string): readonly Kill[] {
     const isAtLimit = constraint === 'CONSTRAINT_MEMCG';
     return { at: Number(seconds) * SECOND, process, isAtLimit, service, container };
   });
+}
+
+/** Also true for a minute afterwards, while programs read their evicted pages from the disk again. */
+export function lacksMemory({ members, clock }: Platform): boolean {
+  return members
+    .self()
+    .conditions.filter(({ kind }) => kind === 'memory-low')
+    .some(({ severity, until }) =>
+      until === null ? severity === 'critical' : Math.abs(clock.now().wall - until) < MINUTE,
+    );
 }
 
 export class MemoryKills {

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { Nodes } from './nodes.ts';
 
 vi.mock('#agent/platform/workloads/eligibility.ts', () => ({
-  eligibility: () => ({ obstacles: ['out of service', 'storage-filling'], prohibitions: [] }),
+  eligibility: ({ obstacles = ['out of service', 'storage-filling'] }) => ({ obstacles, prohibitions: [] }),
 }));
 
 test.each([
@@ -18,4 +18,17 @@ test.each([
   expect(
     nodes.obstacles({ aid: 'a', conditions: [{ kind: 'storage-filling' }] }, 'db', { on: [], needs: '', secrets: {} }),
   ).toEqual(expected);
+});
+
+test('a node that is low on memory keeps its services and their volumes, and gets no others', () => {
+  const online = ['placed', 'holder', 'other'].map((aid) => ({ aid, obstacles: ['memory-low'] }));
+  const spec = { on: [], needs: '', secrets: {}, volumes: { data: {} } };
+  const records = {
+    definitions: { local: new Map([['db', { value: { spec } }]]) },
+    placementOf: () => ({ replicas: [{ node: 'placed' }] }),
+    foldersOn: () => [],
+  };
+  const nodes = new Nodes({ members: { online: () => online } }, records, {}, { holderOf: () => ({ node: 'holder' }) });
+  expect(online.map((node) => nodes.obstacles(node, 'db', spec))).toEqual([[], [], ['memory-low']]);
+  expect(nodes.demandOf('db').candidates).toEqual(['placed', 'holder']);
 });

@@ -57,24 +57,19 @@ export class Nodes {
     const tolerated: readonly string[] = this.#runsWithData(node.aid, name)
       ? node.conditions.map(({ kind }) => kind)
       : [];
-    const misses = this.#eligibility(node, spec).obstacles.filter((miss) => !tolerated.includes(miss));
-    return [...misses, ...containerObstacles(node, spec), ...this.#portConflicts(node.aid, name, spec), ...pinned];
+    return [...this.#misses(node, name, spec).filter((miss) => !tolerated.includes(miss)), ...pinned];
   }
 
   /** For the volumes feature, which chooses the holder and the standbys from it. */
   demandOf(name: string): Demand | undefined {
     const spec = this.#records.definitions.local.get(name)?.value.spec;
     if (spec === undefined || !hasVolumes(spec)) return undefined;
-    const obstaclesOf = (node: NodeView): readonly string[] => [
-      ...this.#eligibility(node, spec).obstacles,
-      ...containerObstacles(node, spec),
-      ...this.#portConflicts(node.aid, name, spec),
-    ];
+    const fitting = this.#platform.members.online().filter((node) => this.#misses(node, name, spec).length === 0);
     return {
       volumes: spec.volumes ?? {},
       isRunning: spec.replicas > 0,
       on: spec.on,
-      candidates: this.#platform.members.online().flatMap((node) => (obstaclesOf(node).length === 0 ? [node.aid] : [])),
+      candidates: fitting.map(({ aid }) => aid),
       allows: (id) => {
         const node = this.find(id);
         return node !== undefined && isSelected(node, spec) && node.access?.rights.host !== false;
@@ -114,9 +109,23 @@ export class Nodes {
     return reasons.includes(null) ? null : reasons.slice(0, 8).join('; ') || 'each node runs at most one replica';
   }
 
+  /** Low memory keeps new services away, but evicts none: the kernel ends it by killing the largest process. */
+  #misses(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
+    const isThere = (): boolean =>
+      this.#isPlaced(node.aid, name) || this.#volumes.holderOf(name, spec)?.node === node.aid;
+    return [
+      ...this.#eligibility(node, spec).obstacles.filter((miss) => miss !== 'memory-low' || !isThere()),
+      ...containerObstacles(node, spec),
+      ...this.#portConflicts(node.aid, name, spec),
+    ];
+  }
+
+  #isPlaced(node: string, name: string): boolean {
+    return this.#records.placementOf(name).replicas.some((replica) => replica.node === node);
+  }
+
   #runsWithData(node: string, name: string): boolean {
-    const isPlaced = this.#records.placementOf(name).replicas.some((replica) => replica.node === node);
-    return isPlaced && this.#records.foldersOn(node).some((folder) => folder.name === name);
+    return this.#isPlaced(node, name) && this.#records.foldersOn(node).some((folder) => folder.name === name);
   }
 
   #eligibility(node: NodeView, { on, needs, secrets }: ServiceSpec): ReturnType<typeof eligibility> {

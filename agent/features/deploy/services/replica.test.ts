@@ -69,3 +69,25 @@ test('unavailable volumes make a replica fail, but do not count against its vers
     earlyFailures: 0,
   });
 });
+
+test('failed checks restart a replica only once its node has memory again', async () => {
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const running = { version: '1', pid: 8, restarts: 0, exit: '' };
+  const inspect = vi.fn(async () => ({ ...running, unready: 'container db is unhealthy' }));
+  inspect.mockResolvedValueOnce(running).mockRejectedValueOnce(new Error('systemctl failed'));
+  const supervisor = { inspect, stopFailing: vi.fn() };
+  const lacksMemory = vi.fn(() => true);
+  const host = { supervisor, lacksMemory, updater: idleUpdater(), signal: stopped.signal, onFailing: vi.fn() };
+  const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
+  const checkUntil = (isDone) => vi.waitUntil(() => isDone() || replica.loop.wake(), { timeout: 20_000, interval: 5 });
+  await checkUntil(() => inspect.mock.calls.length > 6);
+  expect(replica.status).toMatchObject({
+    state: 'failing',
+    failures: 0,
+    detail: expect.stringContaining('lacks memory'),
+  });
+  expect(supervisor.stopFailing).not.toHaveBeenCalled();
+  lacksMemory.mockReturnValue(false);
+  await checkUntil(() => supervisor.stopFailing.mock.calls.length > 0);
+});

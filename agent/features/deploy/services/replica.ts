@@ -22,6 +22,7 @@ interface Host {
   readSecrets(assignment: Assignment): Promise<Record<string, string>>;
   /** A string says what the replica waits for. */
   attachVolumes(assignment: Assignment): Promise<AttachedVolumes | string | undefined>;
+  lacksMemory?(): boolean;
   onFailing(detail: string): void;
   onStopped(): void;
 }
@@ -94,11 +95,16 @@ export class Replica {
     } catch (error) {
       if (await isSystemStopping()) health.wait('the node is shutting down');
       else if (this.#host.updater.reject(messageOf(error))) return 0;
-      else health.fail(messageOf(error));
+      else health.fail(messageOf(error), this.#isStarved() ? 0 : 1);
       return Math.max(LIMITS.checkMs, health.backoffMs);
     } finally {
       this.#reportFailure();
     }
+  }
+
+  /** systemd may then respond too late, which says nothing about the running replica. */
+  #isStarved(): boolean {
+    return this.#running?.version === this.assignment.version && this.#host.lacksMemory?.() === true;
   }
 
   #reportFailure(): void {
@@ -141,7 +147,7 @@ export class Replica {
       if (await updater.judge(running, failure)) health.onPassedTrial(running, systemClock.mono());
       return updater.isOnTrial ? LIMITS.startingCheckMs : 0;
     }
-    const mustStop = health.observe(running, failure, systemClock.mono());
+    const mustStop = health.observe(running, failure, systemClock.mono(), this.#host.lacksMemory?.());
     if (failure === null || health.status.state !== 'starting') await updater.admitClients(health.status.state);
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
     await supervisor.stopFailing(name);
