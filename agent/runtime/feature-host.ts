@@ -33,7 +33,7 @@ import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { findDeclaration } from './declarations.ts';
-import { recordCall } from './record-call.ts';
+import { CallRecorder } from './call-recorder.ts';
 import { START_SLOW_MS, StartFailures, withinStartLimit } from './start-failures.ts';
 import { type Stop, stopAll } from './stop-all.ts';
 
@@ -45,6 +45,7 @@ export class FeatureHost {
   readonly #members: Members;
   readonly #quotas: StoreQuotas;
   readonly #activity = new Activity();
+  readonly #calls: CallRecorder;
   readonly #dataDisk: DataDisk;
   readonly #rpc: PeerRpc;
   readonly #streams: PeerStreams;
@@ -75,6 +76,7 @@ export class FeatureHost {
     this.#nodeStarted = new Promise((resolve) => {
       this.#onNodeStarted = resolve;
     });
+    this.#calls = new CallRecorder(node, environment.clock);
     this.#members = new Members(node);
     this.#quotas = new StoreQuotas(node.store, environment.healthRegistry.for('store'));
     this.#dataDisk = new DataDisk(
@@ -203,12 +205,11 @@ export class FeatureHost {
   ): Promise<Route<NonNullable<Contract[Section]>[string], unknown> | undefined> {
     const declared = await findDeclaration(this.#environment.features, section, method);
     if (declared === undefined) return undefined;
-    const { activity, timeline } = declared.spec as Pick<StreamSpec, 'activity' | 'timeline'>;
+    const { activity, timeline, isFrequent } = declared.spec as Partial<StreamSpec>;
     const handle = (service: AnyService, input: unknown, context: unknown): unknown => {
       const handler = service[section]?.[method];
       assert(handler !== undefined, 'every declared method has a handler');
-      if (timeline !== undefined)
-        recordCall(this.#environment.node, timeline, input, (context as RpcContext).principal);
+      if (timeline != null) this.#calls.record(timeline, input, (context as RpcContext).principal, isFrequent);
       if (activity === undefined) return handler(input as never, context as never);
       const { from, principal } = context as RpcContext;
       const details = accountedTo(principal);

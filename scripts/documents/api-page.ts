@@ -18,22 +18,25 @@ export async function apiPage(): Promise<string> {
     'trailer. To upload raw bytes, send the input as base64url JSON in the `robonet-input` header. `GET /v1/events` streams events.',
     '`GET /v1/allowed/METHOD` checks your role for a method without calling it.',
     '',
-    "*Role* is the lowest operator role that may call the method; `local` means only on the node's own socket. `?` marks an optional field.",
+    "*Role* is the lowest operator role that may call the method; `local` means only on the node's own socket. The [safeguard](security.md#safeguards) limits what one member can do with it. `?` marks an optional field.",
   ];
   for (const feature of features) {
     const { api, rpc, streams: channels, topics, operations } = await contractOf(feature);
     if (api === undefined && rpc === undefined) continue;
-    const methods = Object.entries(api ?? {}).map(([name, { summary, streams, upload, input, role, risk }]) => [
-      `\`${name}\``,
-      [
-        summary,
-        ...(upload ? ['Takes an upload.'] : []),
-        ...(streams === undefined ? [] : [`Streams ${streams}.`]),
-      ].join(' '),
-      fieldsOf(input),
-      role,
-      risk,
-    ]);
+    const methods = Object.entries(api ?? {}).map(
+      ([name, { summary, streams, upload, input, role, risk, safeguard = '' }]) => [
+        `\`${name}\``,
+        [
+          summary,
+          ...(upload ? ['Takes an upload.'] : []),
+          ...(streams === undefined ? [] : [`Streams ${streams}.`]),
+        ].join(' '),
+        fieldsOf(input),
+        role,
+        risk,
+        typeof safeguard === 'string' ? safeguard : `none. ${safeguard.none}`,
+      ],
+    );
     const calls = Object.entries(rpc ?? {}).map(([name, { summary, input, output, access }]) => [
       `\`${name}\``,
       summary,
@@ -41,7 +44,11 @@ export async function apiPage(): Promise<string> {
       fieldsOf(output),
       access,
     ]);
-    lines.push('', `## ${feature.name}`, ...markdownTable(['Method', 'Purpose', 'Input', 'Role', 'Risk'], methods));
+    lines.push(
+      '',
+      `## ${feature.name}`,
+      ...markdownTable(['Method', 'Purpose', 'Input', 'Role', 'Risk', 'Safeguard'], methods),
+    );
     lines.push(...markdownTable(['Call between members', 'Purpose', 'Input', 'Output', 'Access'], calls));
     for (const [heading, specs] of [
       ['Stream', channels],

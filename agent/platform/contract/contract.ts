@@ -11,9 +11,27 @@ export type { Access, Role };
 /** `read` changes nothing, `write` is an ordinary change, `high` needs the voters' approval. */
 export type Risk = 'read' | 'write' | 'high';
 
+/** What keeps one member without a key from doing lasting harm with a method. test/safeguards.test.ts tries it. */
+export type Safeguard =
+  /** `sentinel undo` reverts whatever it changes without an approval. */
+  | 'undo'
+  /** It takes effect only with the voters' approval or an admin's key. */
+  | 'approval'
+  /** It changes only the node that it is called on. */
+  | 'own-node'
+  /** It starts, feeds or ends work, and changes no definition or stored data. */
+  | 'transient'
+  /** An exception of the security model, with what the owner can do about a misuse. */
+  | { readonly none: string };
+
 export interface Recorded {
-  /** Records each call in the timeline. It completes "PRINCIPAL asked to …"; `{field}` takes a field of the input. */
-  readonly timeline?: string;
+  /**
+   * Records each call in the timeline. It completes "PRINCIPAL asked to …"; `{field}` takes a required field of the
+   * input. Null for a method that an idle client polls.
+   */
+  readonly timeline?: string | null;
+  /** Only a principal's first call in an hour is recorded. The text then takes no fields. */
+  readonly isFrequent?: true;
 }
 
 /** A method of the local API. Input and output are JSON. */
@@ -24,6 +42,8 @@ export interface ApiMethodSpec extends Recorded {
   readonly output: z.ZodType;
   readonly role: Role;
   readonly risk: Risk;
+  /** Required with `timeline`, unless the risk is `read`. */
+  readonly safeguard?: Safeguard;
   /** The response is a sequence of JSON items, or of raw bytes (`output: z.custom<Uint8Array>()`). */
   readonly streams?: 'items' | 'bytes';
   /** The handler reads the request's `body`. */

@@ -50,6 +50,9 @@ export const revertNodeMethod = {
   summary: "Revert one node's changes since a time.",
   role: 'admin',
   risk: 'write',
+  safeguard: 'undo',
+  timeline: 'revert changes of nodes',
+  isFrequent: true,
   input,
   output: revertReportSchema,
 } as const satisfies ApiMethodSpec;

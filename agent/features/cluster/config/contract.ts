@@ -41,6 +41,8 @@ export const contract = {
       summary: 'Validate a change and request its approval. `change` is null if nothing would change.',
       role: 'admin',
       risk: 'high',
+      safeguard: 'approval',
+      timeline: 'change settings',
       input: changeRequest,
       output: z.object({ change: changeView.nullable(), request: z.string().nullable() }),
     },

@@ -46,6 +46,9 @@ export const contract = {
       summary: 'Set a key, optionally only at a given revision or for a limited time.',
       role: 'user',
       risk: 'write',
+      safeguard: 'undo',
+      timeline: 'set kv values',
+      isFrequent: true,
       input: z
         .strictObject({
           key,
@@ -83,6 +86,9 @@ export const contract = {
       summary: 'Delete a key, or all keys under a prefix.',
       role: 'user',
       risk: 'write',
+      safeguard: 'undo',
+      timeline: 'delete kv values',
+      isFrequent: true,
       input: z.strictObject({ key, prefix: flag, ifRevision: revision.optional(), dryRun: flag }),
       output: deletion,
     },

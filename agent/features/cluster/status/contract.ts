@@ -94,7 +94,7 @@ export const contract = {
     FEATURE_FAILED:
       'a feature did not start on a node; it is retried, and the node takes no work of that kind meanwhile',
     BACKGROUND_FAILING: 'background work on a node keeps failing; the problem clears when it next succeeds',
-    METHOD_CALLED: 'somebody asked to run a command in a container, pull an image or export a volume',
+    METHOD_CALLED: 'somebody asked for a change or an export; the request may have failed',
     CHECK_FAILED: 'a feature could not check its own health',
     HEALTH_UNKNOWN:
       'a member is online, but did not report its problems: it is frozen, unreachable from here or runs an older version',

@@ -42,6 +42,8 @@ export const contract = {
       summary: 'Give a name to an HTTP port of some nodes, such as the S3 endpoint. Returns its link.',
       role: 'admin',
       risk: 'write',
+      safeguard: 'undo',
+      timeline: 'add the name {name}',
       input: z.strictObject({
         name: publishedName,
         port,
@@ -55,6 +57,8 @@ export const contract = {
       summary: 'Remove a name that was added.',
       role: 'admin',
       risk: 'write',
+      safeguard: 'undo',
+      timeline: 'remove the name {name}',
       input: z.strictObject({ name: publishedName, dryRun }),
       output: z.null(),
     },
@@ -69,6 +73,8 @@ export const contract = {
       summary: 'Set the local authority or the domain, after its secret. Null turns one off.',
       role: 'admin',
       risk: 'high',
+      safeguard: 'approval',
+      timeline: 'change the HTTPS settings',
       input: z.strictObject({
         local: localSettings.nullish(),
         domain: domainSettings.nullish(),

@@ -30,6 +30,8 @@ export const contract = {
       summary: 'Upgrade members one at a time.',
       role: 'admin',
       risk: 'high',
+      safeguard: 'approval',
+      timeline: 'upgrade agents',
       input: z.strictObject({
         nodes: z.array(nodeReference).min(1).max(APPROVAL_LIMITS.targetsMax),
         release: z.strictObject({ version: z.string().min(1).max(64), build: z.string().min(1).max(64) }),
@@ -40,6 +42,8 @@ export const contract = {
       summary: 'Raise the mesh version, which ends the rollback window.',
       role: 'admin',
       risk: 'high',
+      safeguard: 'approval',
+      timeline: 'raise the mesh version',
       input: z.strictObject({ dryRun: z.boolean().default(false) }),
       output: z.object({ from: z.int(), to: z.int() }),
     },

@@ -149,6 +149,8 @@ export const contract = {
       summary: 'Open the Prometheus endpoint on this node, or close it with null.',
       role: 'admin',
       risk: 'write',
+      safeguard: 'own-node',
+      timeline: 'open or close the Prometheus endpoint',
       input: z.strictObject({ listen: listenSchema.nullable() }),
       output: endpoint,
     },

@@ -47,6 +47,8 @@ export const contract = {
       summary: 'Store an encrypted secret.',
       role: 'admin',
       risk: 'high',
+      safeguard: 'approval',
+      timeline: 'set the secret {name}',
       input: z.strictObject({
         name,
         envelope,
@@ -58,6 +60,8 @@ export const contract = {
       summary: 'Delete a secret.',
       role: 'admin',
       risk: 'high',
+      safeguard: 'approval',
+      timeline: 'delete the secret {name}',
       input: z.strictObject({ name }),
       output: requested,
     },

@@ -16,6 +16,8 @@ export const contract = {
       summary: 'Run an action on nodes, one at a time.',
       role: 'admin',
       risk: 'high',
+      safeguard: 'approval',
+      timeline: 'run the action {action}',
       input: z.strictObject({
         action: z.string().min(1).max(32),
         words: z.array(z.string().max(300)).max(64).default([]),

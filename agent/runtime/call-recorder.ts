@@ -1,0 +1,46 @@
+/** Writes the `timeline` entries that contracts declare. */
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import type { Clock } from '#agent/platform/time/clock.ts';
+import { printable } from '#core/terminal/table.ts';
+import { HOUR, type Millis } from '#core/time/time.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+
+const FIELD_CHARACTERS_MAX = 200;
+const REMEMBERED_MAX = 1_024;
+
+export class CallRecorder {
+  readonly #node: Pick<MeshNode, 'record'>;
+  readonly #clock: Pick<Clock, 'mono'>;
+  /** Of frequent calls, by principal and text. */
+  readonly #recordedAt = new Map<string, Millis>();
+
+  constructor(node: Pick<MeshNode, 'record'>, clock: Pick<Clock, 'mono'>) {
+    this.#node = node;
+    this.#clock = clock;
+  }
+
+  /** Call it before the handler, so that a request that fails halfway is recorded too. */
+  record(template: string, input: unknown, by: Principal, isFrequent = false): void {
+    const fields = input as Readonly<Record<string, unknown>>;
+    if (fields['dryRun'] === true) return;
+    const who = describePrincipal(by);
+    if (isFrequent && (by.kind === 'agent' || !this.#isDue(`${by.kind} ${who} ${template}`))) return;
+    const action = template.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) =>
+      String(fields[field]).slice(0, FIELD_CHARACTERS_MAX),
+    );
+    this.#node.record({
+      code: 'METHOD_CALLED',
+      severity: 'info',
+      text: printable(`${who} asked to ${action}${isFrequent ? ' (listed once an hour)' : ''}`),
+      data: { author: by.name, authorKind: by.kind, authorNode: by.node },
+    });
+  }
+
+  #isDue(key: string): boolean {
+    const now = this.#clock.mono();
+    if (now - (this.#recordedAt.get(key) ?? -Infinity) < HOUR) return false;
+    if (this.#recordedAt.size >= REMEMBERED_MAX) this.#recordedAt.clear();
+    this.#recordedAt.set(key, now);
+    return true;
+  }
+}
