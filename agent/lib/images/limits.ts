@@ -34,6 +34,10 @@ export const IMAGE_LIMITS = {
   reserveBytes: 100 * MIB,
   /** An image that could not be loaded in advance is tried again after this time. */
   preloadRetryMs: 10 * SECOND,
+  /** A check for a newer image is reused this long. */
+  tagCheckMs: 12 * HOUR,
+  /** A failed check for a newer image is reused this long. */
+  tagCheckRetryMs: 15 * MINUTE,
   /** An image that nothing uses is removed after this time. */
   unusedMsMax: 7 * DAY,
   /** Time between searches for unused images. */

@@ -153,7 +153,7 @@ async function follow(
   return { message: `Another change of ${name} has replaced this one.`, tone: 'warning' };
 }
 
-export function describeDeployment({ name, phase, progress, error, unplaced }: DeploymentView): {
+export function describeDeployment({ name, phase, progress, error, unplaced, request }: DeploymentView): {
   text: string;
   tone: Tone;
 } {
@@ -161,7 +161,13 @@ export function describeDeployment({ name, phase, progress, error, unplaced }: D
   if (phase === 'done') return { text: `The last change of ${name} is complete.`, tone: 'good' };
   if (phase === 'failed') return { text: `The change of ${name} failed: ${cause}`, tone: 'critical' };
   if (phase === 'undone') return { text: `The change of ${name} was undone, because ${cause}`, tone: 'critical' };
-  if (phase === 'approval') return { text: `The change of ${name} waits for an admin's approval.`, tone: 'active' };
+  if (phase === 'approval') {
+    const command = request === null ? 'requests' : `approve ${request.slice(0, 8)}`;
+    return {
+      text: `The change of ${name} waits for an admin's approval, under Approvals or with \`robonet ${command}\`.`,
+      tone: 'active',
+    };
+  }
   if (unplaced !== undefined) return { text: `${name} waits for a node: ${unplaced}`, tone: 'warning' };
   const doing = { preparing: 'Preparing', 'rolling-out': 'Changing', undoing: 'Undoing the failed change of' }[phase];
   return { text: [`${doing} ${name}…`, ...progress].join(' '), tone: 'active' };

@@ -69,3 +69,9 @@ export function canonical(value: unknown): string {
       : part,
   );
 }
+
+/** Whether it has a grant, or a secret other than its own private values. */
+export function reachesBeyondItself(name: string, spec: ServiceSpec): boolean {
+  const usesOtherSecrets = Object.values(spec.secrets).some((secret) => !secret.startsWith(`app.${name}.`));
+  return usesOtherSecrets || isPrivileged({ ...spec, secrets: {} });
+}

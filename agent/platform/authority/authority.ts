@@ -29,6 +29,8 @@ export interface AuthorRights {
   readonly role: Exclude<Role, 'local'> | null;
   /** Why the role is null, such as `kim is no longer an operator`. */
   readonly ended: string | null;
+  /** The rights ended only because the operator's key was revoked. */
+  readonly isRevoked?: true;
   /** The signatures were checked. False for a definition without an author. */
   readonly isVerified: boolean;
 }
@@ -155,7 +157,7 @@ export class Authority {
     // This node may not have applied the entry that added the operator yet.
     if (operator === undefined && credentials.commitIndex() < author.index)
       return { role: 'user', ended: null, isVerified: false };
-    if (operator === undefined) return ended(`${author.name} is no longer an operator`);
+    if (operator === undefined) return { ...ended(`${author.name} is no longer an operator`), isRevoked: true };
     const isVerified =
       isSigned === true &&
       operator.name === author.name &&

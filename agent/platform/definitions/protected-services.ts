@@ -2,7 +2,7 @@
 import { Fault } from '#core/errors/fault.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import type { Platform } from '../feature.ts';
-import { pack } from '../codec/payload.ts';
+import { pack, unpack } from '../codec/payload.ts';
 import { describePrincipal, type Principal } from '../contract/principal.ts';
 
 /** Among the keys of the services feature, followed by the name. It outlives the service, as its data does. */
@@ -25,10 +25,16 @@ export async function protect(platform: Pick<Platform, 'store'>, service: string
   if (!isProtected(platform, service)) await platform.store.raw.put(keyOf(service), pack(true));
 }
 
-/** For a request from another node, which does not carry `isManager`. A paired device with the role `user` is a manager. */
-export function isPairedManager({ store }: Pick<Platform, 'store'>, { key, role, via }: Principal): boolean {
-  if (key === undefined || role !== 'user' || via !== undefined) return false;
-  return store.raw.local.get(`ui/approved/devices/${formatPublicKey(Buffer.from(key, 'hex'))}`) !== undefined;
+/** The role with which an operator's key was paired with the web page. It is still known after a revocation. */
+export function deviceRoleOf({ store }: Pick<Platform, 'store'>, key: string | undefined): string | undefined {
+  if (key === undefined) return undefined;
+  const entry = store.raw.local.get(`ui/approved/devices/${formatPublicKey(Buffer.from(key, 'hex'))}`);
+  return entry && (unpack(entry.value) as { readonly role?: string } | null)?.role;
+}
+
+/** For a request from another node, which does not carry `isManager`. */
+export function isPairedManager(platform: Pick<Platform, 'store'>, { key, role, via }: Principal): boolean {
+  return role === 'user' && via === undefined && deviceRoleOf(platform, key) === 'manager';
 }
 
 /** `action` completes "only an admin may". */

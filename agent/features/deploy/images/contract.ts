@@ -21,6 +21,13 @@ export const bundle = z
   )
   .readonly();
 
+const tagCheck = z.discriminatedUnion('state', [
+  z.object({ state: z.literal('known'), digest: digestSchema }),
+  z.object({ state: z.literal('checking') }),
+  z.object({ state: z.literal('failed'), cause: z.string() }),
+]);
+export type TagCheck = z.infer<typeof tagCheck>;
+
 export const imageView = imagePin.extend({
   name: z.string().describe('the name under which it was last stored'),
   tags: z.array(z.string()).describe('the names that stand for it now'),
@@ -80,6 +87,14 @@ export const contract = {
       risk: 'read',
       input: query,
       output: imagePin.extend({ createdAt: z.number().nullable() }),
+    },
+    'images.newest': {
+      summary:
+        'The newest digest of each of these tags of the mesh. Asks the registries in the background, and caches the results.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ images: z.array(query.shape.image).max(1_000) }),
+      output: z.record(z.string(), tagCheck),
     },
     'images.pull': {
       summary: 'Fetch an image into the mesh, unless it is there.',

@@ -10,7 +10,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { startAgents } from '#test/kit/agents.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
 import { readArchive } from './archive.ts';
 import { digestOf, hexOf, OCI, plainManifest } from './manifests.ts';
 import { parseMirrors } from './mirrors.ts';
@@ -78,6 +78,26 @@ test('two pulls at once fetch a layer once', async () => {
   const { host, starts } = await registryOf([newLayer()]);
   await Promise.all([pull(host), pull(host)]);
   expect(starts).toEqual([0]);
+});
+
+test('a check for a newer image asks once, only about pulled tags, and reports a failure', async () => {
+  const { server, host } = await registryOf([newLayer()]);
+  const newest = async (image) => (await client.call('images.newest', { images: [image] }))[image];
+  const { pin } = (await pull(host)).at(-1);
+  await Array.fromAsync(client.stream('images.pull', { image: `${host}/app:gone` }));
+  const { blobs, manifest } = imageOf([newLayer()]);
+  server.removeAllListeners('request').on('request', ({ url }, response) => {
+    response.statusCode = url.endsWith('gone') ? 404 : 200;
+    response.end(blobs.get(url.split('/').at(-1)) ?? blobs.get(manifest.digest));
+  });
+
+  expect(await newest(`${host}/other:1`)).toMatchObject({ state: 'failed' });
+  expect(await newest(`${host}/other@${pin.digest}`)).toEqual({ state: 'known', digest: pin.digest });
+  expect(await newest(`${host}/app:1`)).toEqual({ state: 'checking' });
+  await eventually(async () => expect(await newest(`${host}/app:gone`)).toMatchObject({ state: 'failed' }));
+  await eventually(async () =>
+    expect(await newest(`${host}/app:1`)).toEqual({ state: 'known', digest: manifest.digest }),
+  );
 });
 
 test('a mirror is asked first, and the registry continues where the mirror fails', async () => {

@@ -13,12 +13,14 @@ import { Library, objectOf } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 import { LocalImages } from './local-images.ts';
 import { readAll } from './manifests.ts';
+import { TagChecks } from './tag-checks.ts';
 
 export function start(platform: Platform): Service<'images'> {
   const { authority, health, store } = platform;
   const library = new Library(platform);
   const local = new LocalImages(platform, library);
   const collector = new Collector(platform, library);
+  const tags = new TagChecks(platform, library);
   const unloading = health.loop('removing unused images from Podman', { graceMs: LIMITS.collectMs });
   let unloaded: Promise<unknown> = Promise.resolve();
   const unload = (): void => {
@@ -34,6 +36,7 @@ export function start(platform: Platform): Service<'images'> {
       'images.inspect': ({ image, ...freshness }, { signal }) => library.inspect(image, freshness, signal),
       'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),
       'images.pull': ({ image, ...freshness }, { signal }) => library.pull(image, freshness, signal),
+      'images.newest': ({ images }) => Object.fromEntries(images.map((image) => [image, tags.check(image)])),
       'images.list': () => collector.list(),
       'images.missing': async ({ digests }) => {
         const objects = await library.objects();

@@ -530,7 +530,7 @@ export const contract = {
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
     SERVICE_FILES_KEPT: "an app started without some of the owner's edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',
-    SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
+    SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',
     SERVICE_ULIMITS_UNAPPROVED: 'a service from release 0.2 has raised ulimits, which now need approval',
     NODE_UNPREPARED: 'a node lacks the private values or the certificate of an app that it may run',
     OUT_OF_MEMORY: 'the kernel has killed a container or another process for lack of memory',

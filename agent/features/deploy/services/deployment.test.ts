@@ -183,6 +183,18 @@ test('private files are stored encrypted, and a member without a key gets them i
   expect(await filesOf(name)).toEqual(target.source.files);
 });
 
+test('a manager may replace private values, but not edit a file that could show them', async () => {
+  await deploy('diary', compose({ environment: { KEY: '${KEY}' } }, { '.env': 'KEY=hidden' }));
+  const { api } = a
+    .platform('ui')
+    .as({ kind: 'operator', name: 'phone', node: b.node.status().self.aid, role: 'admin', isManager: true });
+  const check = (edit) => api.call('services.check', { name: 'diary', target: { kind: 'edit', ...edit } });
+  expect(await check({ variables: { KEY: 'other' } })).toMatchObject({ errors: [] });
+  await expect(check({ files: { 'compose.yaml': composeFile({ restart: '${KEY}' }) } })).rejects.toThrow(
+    'only an admin',
+  );
+});
+
 test("the agent's parser reads neither its node's files nor its environment", async () => {
   const directory = project('node', { 'node.env': 'A=1', '.env': 'NAME=file' });
   vi.stubEnv('NAME', 'environment');

@@ -4,12 +4,12 @@ import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { isProtected, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
+import { deviceRoleOf, isProtected, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import type { Records } from './records.ts';
-import { isPrivileged, versionOf, withdraws } from '#agent/lib/services/versions.ts';
+import type { Definition, Records } from './records.ts';
+import { isPrivileged, reachesBeyondItself, versionOf, withdraws } from '#agent/lib/services/versions.ts';
 import { hasVolumes } from './volume-link.ts';
 import { Delegations } from './delegations.ts';
 
@@ -56,18 +56,22 @@ export class Permissions {
     );
   }
 
-  /** The services that stop when the holder's rights end. */
+  revokedAuthor(name: string, definition: Definition): Author | undefined {
+    return this.#authorsOf(name, definition).find(
+      ({ key, ...author }) =>
+        key !== undefined && this.#platform.authority.revocationOf({ ...author, key }) !== undefined,
+    );
+  }
+
+  /** The services that stop, or need a review, when the holder's rights end. */
   dependants(holder: Holder): Dependant[] {
-    return this.#records
-      .all()
-      .filter(({ key: name, value: { spec, author } }) =>
-        [author, this.#scopeOf(name, this.#baseOf(name, spec))?.value.author].some((each) => dependsOn(each, holder)),
-      )
-      .map(({ key: name }) => ({
-        what: `service ${name}`,
-        ends: true,
-        next: `robonet service update ${name} --adopt`,
-      }));
+    return this.#records.all().flatMap(({ key: name, value }) => {
+      const authors = this.#authorsOf(name, value).filter((each) => dependsOn(each, holder));
+      if (authors.length === 0) return [];
+      const ends = holder.isBan || authors.some((each) => !this.#survivesRevocation(name, value.spec, each));
+      const what = ends ? `service ${name}` : `the author of ${name}, which keeps running`;
+      return [{ what, ends, next: `robonet service update ${name} --adopt` }];
+    });
   }
 
   /** An older agent marks no service as protected. */
@@ -181,8 +185,20 @@ export class Permissions {
       : undefined;
   }
 
+  /** A lost phone must not stop the apps. An admin approved a manager's grant, but an admin device approved its own. */
+  #survivesRevocation(name: string, spec: ServiceSpec, author: Author | undefined): boolean {
+    const role = deviceRoleOf(this.#platform, author?.key);
+    return role === 'manager' || (role === 'admin' && !reachesBeyondItself(name, spec));
+  }
+
+  /** Of the definition, and of the request that approved it. */
+  #authorsOf(name: string, { spec, author }: Definition): readonly Author[] {
+    return [author, this.#scopeOf(name, this.#baseOf(name, spec))?.value.author].filter((each) => each !== undefined);
+  }
+
   #ended(name: string, spec: ServiceSpec, author: Author | undefined): string | null {
-    const { role, ended } = this.#platform.authority.rightsOf(author, subjectOf(name, spec));
+    const { role, ended, isRevoked } = this.#platform.authority.rightsOf(author, subjectOf(name, spec));
+    if (isRevoked === true && this.#survivesRevocation(name, spec, author)) return null;
     return role === 'viewer' ? `${author?.name ?? 'its author'} may now only view the mesh` : ended;
   }
 }

@@ -39,7 +39,12 @@ export class Problems {
     const entries = this.#parts.records.all();
     const ofMesh = [
       ...this.#degraded(entries),
-      ...entries.flatMap((entry) => [...this.#ofDefinition(entry), ...this.#leftData(entry), ...ulimits(entry)]),
+      ...entries.flatMap((entry) => [
+        ...this.#ofDefinition(entry),
+        ...this.#ofRevokedDevice(entry),
+        ...this.#leftData(entry),
+        ...ulimits(entry),
+      ]),
     ];
     return [...replicas.flatMap(failing), ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
   }
@@ -106,6 +111,15 @@ export class Problems {
         next: `robonet service update ${name} --adopt`,
       },
     ];
+  }
+
+  #ofRevokedDevice({ key: name, value }: Entry<Definition>): readonly Problem[] {
+    const { permissions } = this.#parts;
+    const device = permissions.revokedAuthor(name, value);
+    if (device === undefined || permissions.revocation(name, value.spec, value.author) !== null) return [];
+    const text = `${name} was last changed from the device ${device.name}, which is revoked`;
+    const next = `Check \`robonet app history ${name}\`. If that change was yours, run \`robonet service update ${name} --adopt\`.`;
+    return [{ code: 'SERVICE_UNADOPTED', severity: 'warning', subject: name, text, next }];
   }
 
   #leftData({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {

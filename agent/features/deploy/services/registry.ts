@@ -30,7 +30,7 @@ import {
   type Definition,
   KEYS,
 } from './records.ts';
-import { isPrivileged, rolledBack, versionOf } from '#agent/lib/services/versions.ts';
+import { isPrivileged, reachesBeyondItself, rolledBack, versionOf } from '#agent/lib/services/versions.ts';
 import { hasVolumes } from './volume-link.ts';
 
 interface Request extends Omit<DeployRequest, 'target'> {
@@ -383,10 +383,4 @@ export class Registry {
     const next = 'Remove the cause on one of these nodes, or change --on, --needs or --port.';
     if (why !== null) throw new Fault('RN-TASK-001', `no node can run ${name}. ${why}`, { next });
   }
-}
-
-/** Whether it has a grant, or a secret other than its own private values. */
-function reachesBeyondItself(name: string, spec: ServiceSpec): boolean {
-  const usesOtherSecrets = Object.values(spec.secrets).some((secret) => !secret.startsWith(`app.${name}.`));
-  return usesOtherSecrets || isPrivileged({ ...spec, secrets: {} });
 }

@@ -8,7 +8,7 @@ import { errors } from '#agent/lib/services/errors.ts';
 import { appSource, sourceView, type SourceView } from '#agent/lib/services/source.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { isPairedManager, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -79,7 +79,10 @@ export async function unsealHere(
 
 function checkReader(platform: Platform, name: string, by: Principal): void {
   if (by.kind === 'agent' || platform.authority.actsAsAdmin(by)) return;
-  throw new Fault('RN-MESH-131', `only an admin may use the private files of ${name}`, { next: USE_ADMIN_KEY });
+  const next = isPairedManager(platform, by)
+    ? "Do this on an admin device, or in `robonet ui` on an admin's computer."
+    : USE_ADMIN_KEY;
+  throw new Fault('RN-MESH-131', `only an admin may use the private files of ${name}`, { next });
 }
 
 const unreadable = (name: string): Fault =>

@@ -26,9 +26,9 @@ export const devicesPanel: CorePanel = {
           done: `${name} is revoked.`,
           async preview() {
             const dependants = await api.call('approvals.all-dependants', { key: hex(parsePublicKey(key)) });
-            const warnings = dependants
-              .filter(({ ends }) => ends)
-              .map(({ what }) => `${what} stops until you take it over.`);
+            const warnings = dependants.map(({ what, ends }) =>
+              ends ? `This stops until you take it over: ${what}.` : `You must still change ${what}.`,
+            );
             return { steps: [`${name} loses its access to the mesh.`], warnings };
           },
         },

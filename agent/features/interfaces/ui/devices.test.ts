@@ -5,6 +5,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { robonetProgram } from '#agent/program.ts';
 import { features } from '#agent/features.ts';
+import { restartContainer } from '#agent/features/deploy/services/local-containers.ts';
+import { hex } from '#core/bytes/bytes.ts';
+import { parsePublicKey } from '#mesh/driver/operator-key.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { DeviceSession } from './device-session.ts';
@@ -91,7 +94,7 @@ async function pair(...words) {
   const post = async (path, input) => (await send(path, input, headers)).json();
   const buttons = async (route) =>
     (await post('page', route)).blocks
-      .flatMap((block) => block.rows ?? block.cards ?? [block])
+      .flatMap((block) => block.rows ?? block.cards ?? block.notices ?? [block])
       .flatMap(({ actions = [] }) => actions);
   const press = async (route, label, values = {}) => {
     const { id } = (await buttons(route)).find((button) => button.label === label);
@@ -108,6 +111,7 @@ async function pair(...words) {
   return {
     code,
     keys,
+    key: hex(parsePublicKey(offer.key)),
     headers,
     post,
     buttons,
@@ -198,11 +202,41 @@ test('a manager rolls a service back from its page', async () => {
   ]);
 });
 
+test("another node restarts a protected app's container for a manager, but for no other user and no workflow", async () => {
+  const parts = { platform: attic.platform('services'), permissions: { isClosedTo: () => true } };
+  const local = { restartContainer: vi.fn(async () => {}) };
+  const phone = { kind: 'operator', name: 'phone', node: 'another', role: 'user', key: manager.key };
+  for (const other of [{ key: '0'.repeat(64) }, { via: 'workflow nightly' }, { role: 'viewer' }])
+    await expect(restartContainer(parts, local, { name: 'reader' }, { ...phone, ...other })).rejects.toThrow(
+      'only an admin',
+    );
+  await restartContainer(parts, local, { name: 'reader' }, phone);
+  expect(local.restartContainer).toHaveBeenCalledOnce();
+});
+
 test('a revoked device loses its login and its download links', async () => {
   const { url } = await manager.press({ panel: 'files' }, 'Download');
   expect(await attic.robonet(['operator', 'revoke', 'phone'])).toMatchObject({ code: 0 });
   expect(await statusWith(manager.headers)).toBe(401);
   expect((await fetch(`${origin}/${url}`)).ok).toBe(false);
+});
+
+test("a revoked device's apps may still run and are reported, except for a grant that it approved itself", async () => {
+  const lost = await pair('lost', '--role', 'admin', '--yes');
+  const spec = { command: ['true'], replicas: 0 };
+  await lost.api.call('services.apply', { name: 'plain', spec });
+  await lost.api.call('services.apply', { name: 'granted', spec: { ...spec, grant: { write: ['/srv'] } } });
+  await eventually(() => attic.client.call('services.list', { name: 'granted' }));
+  const { out } = await attic.robonet(['operator', 'revoke', 'lost', '--json']);
+  expect(JSON.parse(out).dependants.filter(({ ends }) => ends)).toMatchObject([{ what: 'service granted' }]);
+
+  const reported = async () =>
+    (await attic.client.call('status', {})).problems
+      .flatMap(({ text }) => /^(\w+) was last changed/.exec(text)?.[1] ?? [])
+      .sort();
+  await eventually(async () => expect(await reported()).toEqual(['nap', 'plain', 'reader']));
+  expect(await admin.press({ panel: 'apps', item: 'nap' }, 'Take over')).toEqual({ message: 'nap is stopped.' });
+  await eventually(async () => expect(await reported()).toEqual(['plain', 'reader']));
 });
 
 test('the name stays reserved while a device holds a key under it', async () => {
@@ -217,9 +251,11 @@ test('the name stays reserved while a device holds a key under it', async () => 
 test.each([
   ['Run `robonet node forget a` or `robonet node drain a --undo`.', [{ node: 'a', isOver: true }]],
   ['Run `robonet volume dismiss wiki`.', [{ volume: 'wiki' }]],
+  ['robonet alerts acknowledge disk-full', [{ alert: 'disk-full' }]],
+  ['Run `robonet node verify shed`.', [{ node: 'shed' }]],
   ['Run `robonet state dismiss --on NODE`.', []],
   ['Run `robonet image prune --all`.', []],
 ])('only a complete, safe command becomes a button: %s', (next, inputs) => {
-  const [{ actions }] = problemNotices({ problems: [{ severity: 'warning', text: '', next }] });
+  const [{ actions }] = problemNotices(attic.client, { problems: [{ severity: 'warning', text: '', next }] });
   expect(actions.map(({ input }) => input)).toEqual(inputs);
 });

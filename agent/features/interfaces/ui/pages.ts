@@ -90,7 +90,9 @@ export class Pages {
         id: [code, nodes, text.replace(/\b\d[\d.]* ?\w*/g, '')].join(),
         text,
       })),
-      blocks: [...problemBlocks(route, snapshot), ...blocks].map((block) => this.#withButtons(block)),
+      blocks: [...problemBlocks(this.#session.client, route, snapshot), ...blocks].map((block) =>
+        this.#withButtons(block),
+      ),
     };
   }
 
@@ -100,7 +102,10 @@ export class Pages {
     signal: AbortSignal,
   ): Promise<Action> {
     const snapshot = await this.#snapshot(await this.#session.status());
-    const blocks = [...problemBlocks(route, snapshot), ...(await this.#load(route, snapshot, signal))];
+    const blocks = [
+      ...problemBlocks(this.#session.client, route, snapshot),
+      ...(await this.#load(route, snapshot, signal)),
+    ];
     const action = blocks
       .flatMap(partsWithActions)
       .flatMap(({ actions = [] }) => actions)
@@ -215,12 +220,12 @@ function buttonOf(action: Action): Button {
 }
 
 /** The start page shows the problems, also when its panel fails. Backups repeats its own, such as an overdue run. */
-function problemBlocks({ panel, item }: Route, { status }: Snapshot): readonly PageBlock<Action>[] {
+function problemBlocks(api: ApiCaller, { panel, item }: Route, { status }: Snapshot): readonly PageBlock<Action>[] {
   if (panel === 'backups') {
     const problems = status.problems.filter(({ code }) => code.startsWith('BACKUP_'));
     return [
-      { kind: 'notices', notices: problemNotices({ problems }).map((notice) => ({ ...notice, link: undefined })) },
+      { kind: 'notices', notices: problemNotices(api, { problems }).map((notice) => ({ ...notice, link: undefined })) },
     ];
   }
-  return panel === START_PANEL && item === undefined ? [{ kind: 'notices', notices: problemNotices(status) }] : [];
+  return panel === START_PANEL && item === undefined ? [{ kind: 'notices', notices: problemNotices(api, status) }] : [];
 }

@@ -25,7 +25,7 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
     ...(volumes === undefined ? [versionsTable] : [volumesTable, versionsTable, snapshotsTable]),
   ];
   const [facts, notices, tables] = await Promise.all([
-    readFacts(api),
+    readFacts(api, [app]),
     noticesOf(request, app),
     Promise.all(parts.map((part) => part(request, app).catch(failureBlock))),
   ]);
@@ -39,7 +39,12 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
     {
       kind: 'details',
       title: 'Overview',
-      entries: [['State', stateCell(app)], ...facts.entriesOf(app), ['Cause', troubleOf(app) ?? null]],
+      entries: [
+        ['State', stateCell(app)],
+        ...facts.entriesOf(app),
+        ['Update check', facts.checkFailureOf(app)],
+        ['Cause', troubleOf(app) ?? null],
+      ],
       actions,
     },
     ...(containers === undefined ? [] : [containersTable(app)]),
@@ -51,7 +56,7 @@ async function noticesOf(
   { api, status, formatDate }: PanelRequest & Snapshot,
   { name }: ServiceView,
 ): Promise<readonly Notice[]> {
-  const own = problemNotices(status)
+  const own = problemNotices(api, status)
     .filter(({ link }) => link?.item === name)
     .map((notice) => ({ ...notice, link: undefined }));
   const deployment = await api.call('services.deployment', { name });

@@ -15,7 +15,8 @@ export const appsPanel: CorePanel = {
   async load(request) {
     const { api, item } = request;
     if (item !== undefined) return appPage(request, item);
-    const [apps, facts] = await Promise.all([api.call('services.list', {}), readFacts(api)]);
+    const apps = await api.call('services.list', {});
+    const facts = await readFacts(api, apps);
     const cardOf = (app: ServiceView): Card => ({
       title: app.name,
       link: { panel: START_PANEL, item: app.name },

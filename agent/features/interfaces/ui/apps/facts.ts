@@ -1,23 +1,41 @@
 /** What the Apps page and an app's own page both show. */
+import type { TagCheck } from '#agent/features/deploy/images/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Cell, Entries } from '#agent/platform/contract/panel.ts';
+import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 
 export interface Facts {
   entriesOf(app: ServiceView): Entries;
   hasUpdate(app: ServiceView): boolean;
+  /** Why it is unknown whether there is an update. */
+  checkFailureOf(app: ServiceView): string | null;
 }
 
 const UNKNOWN: Cell = { text: 'unknown', tone: 'muted' };
 
+const containersOf = ({ spec }: ServiceView): readonly ContainerSpec[] => Object.values(spec.containers ?? {});
+
 /** A part that cannot be read is shown as unknown, and the apps stay listed. */
-export async function readFacts(api: ApiCaller): Promise<Facts> {
-  const [backups, updates] = await Promise.all([
+export async function readFacts(api: ApiCaller, apps: readonly ServiceView[]): Promise<Facts> {
+  const images = [...new Set(apps.flatMap(containersOf).map(({ image }) => image))];
+  const [backups, newest] = await Promise.all([
     api.call('backups.apps', {}).catch(() => undefined),
-    api.call('autoupdate.list', {}).catch(() => undefined),
+    images.length === 0 ? undefined : api.call('images.newest', { images }).catch(() => undefined),
   ]);
-  const hasUpdate = ({ name }: ServiceView): boolean =>
-    updates?.apps.some((app) => app.name === name && app.available.length > 0) === true;
+  const checksOf = (app: ServiceView): readonly TagCheck[] =>
+    containersOf(app).map(({ image }) => newest?.[image] ?? { state: 'failed', cause: 'the node gave no answer' });
+  const hasUpdate = (app: ServiceView): boolean =>
+    containersOf(app).some(({ image, pin }) => {
+      const check = newest?.[image];
+      return check?.state === 'known' && check.digest !== pin?.digest;
+    });
+  const updateOf = (app: ServiceView): Cell => {
+    const states = checksOf(app).map(({ state }) => state);
+    if (hasUpdate(app)) return { text: 'available', tone: 'active' };
+    if (states.includes('failed')) return { text: 'check failed', tone: 'warning' };
+    return states.includes('checking') ? { text: 'checking…', tone: 'muted' } : null;
+  };
   const backupOf = ({ name }: ServiceView): Cell => {
     const backup = backups?.find((app) => app.name === name);
     if (backup === undefined) return UNKNOWN;
@@ -27,11 +45,12 @@ export async function readFacts(api: ApiCaller): Promise<Facts> {
   };
   return {
     hasUpdate,
+    checkFailureOf: (app) => checksOf(app).find((check) => check.state === 'failed')?.cause ?? null,
     entriesOf: (app) => [
       ['Link', linkOf(app)],
       ['Last backup', backupOf(app)],
       ['Runs on', app.replicas.map(({ node }) => node).join(', ')],
-      ['Update', hasUpdate(app) ? { text: 'available', tone: 'active' } : null],
+      ['Update', updateOf(app)],
     ],
   };
 }

@@ -1,6 +1,7 @@
 /** The ways to add a machine to the mesh. */
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { Details } from '#agent/platform/contract/panel.ts';
+import type { Action, Details } from '#agent/platform/contract/panel.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 
 export function addNodeBlock({ self }: StatusAnswer): Details {
   const peer = self.address === null ? '' : ` --peer ${self.address}`;
@@ -30,4 +31,20 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
       },
     ],
   };
+}
+
+export function verifyAction(name: string, fingerprint?: string): Action {
+  const condition = fingerprint === undefined ? 'it is your own machine' : `it shows the fingerprint ${fingerprint}`;
+  return {
+    label: 'Verify',
+    method: 'access.verify',
+    input: { node: fingerprint ?? name },
+    confirm: `Verify ${name} only if ${condition}. It may then read stored files, start work on other nodes and become a voter.`,
+    done: `${name} is verified.`,
+  };
+}
+
+export function verifyActions({ name, fingerprint, access }: NodeView): readonly Action[] {
+  const isVerifiable = access != null && access.admission !== 'verified' && access.suspended == null;
+  return isVerifiable ? [verifyAction(name, fingerprint)] : [];
 }

@@ -5,6 +5,7 @@ import { describeMetric, isPluginMetric, type SeriesName } from '#agent/lib/metr
 import type { History } from '#agent/features/monitoring/metrics/contract.ts';
 import type { Action, Chart, Details, PanelRequest, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { verifyActions } from './add-node.ts';
 import { type Blocks, failureBlock, SEVERITY_TONES, type Snapshot, stateOf, time } from './shared.ts';
 
 const POINTS = 240;
@@ -100,6 +101,6 @@ function details(node: NodeView): Details {
       ['Skills', capabilities?.skills.join(', ') || null],
       ['Labels', labels.join(', ') || null],
     ],
-    actions: [drain],
+    actions: [...verifyActions(node), drain],
   };
 }

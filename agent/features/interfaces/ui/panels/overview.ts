@@ -4,7 +4,7 @@ import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts
 import { quorumWords } from '#agent/lib/status/quorum-text.ts';
 import type { Cell, Figures, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { addNodeBlock } from './add-node.ts';
+import { addNodeBlock, verifyActions } from './add-node.ts';
 import { waitingCount, waitingMachines } from './approvals.ts';
 import { nodePage } from './node.ts';
 import { problemNotices } from './problems.ts';
@@ -26,7 +26,7 @@ export const overviewPanel: CorePanel = {
     const problems = status.problems.filter(({ code }) => !SHOWN_UNDER_APPROVALS.includes(code));
     const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
     return [
-      { kind: 'notices', notices: problemNotices({ ...status, problems }) },
+      { kind: 'notices', notices: problemNotices(request.api, { ...status, problems }) },
       ...(status.requests.length === 0 ? [] : [waitingMachines(status.requests)]),
       figures(request, nodes, await request.tiles()),
       {
@@ -49,7 +49,10 @@ export const overviewPanel: CorePanel = {
         kind: 'table',
         title: 'All nodes',
         columns: ['Node', 'State', 'Role', 'CPU', 'Memory', 'Disk', 'Network', ...(hasSensor ? ['Temperature'] : [])],
-        rows: nodes.map((node) => ({ cells: row(node, metrics.get(node.aid) ?? {}, hasSensor) })),
+        rows: nodes.map((node) => ({
+          cells: row(node, metrics.get(node.aid) ?? {}, hasSensor),
+          actions: verifyActions(node),
+        })),
         empty: '',
       },
       addNodeBlock(status),

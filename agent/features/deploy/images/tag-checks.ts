@@ -1,0 +1,54 @@
+/** What the mesh's tags stand for in their registries, for callers that ask often and cannot wait. */
+import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { TagCheck } from './contract.ts';
+import type { Library } from './library.ts';
+import { parseReference } from './reference.ts';
+
+interface Cached {
+  /** The mesh's digest for the tag when the check began. A pull changes it, and so outdates the result. */
+  readonly stored: string;
+  result: TagCheck;
+  /** Monotonic; infinite while the check runs. */
+  expiresAt: number;
+}
+
+export class TagChecks {
+  readonly #platform: Platform;
+  readonly #library: Library;
+  /** By the tag's full name. */
+  readonly #cache = new Map<string, Cached>();
+
+  constructor(platform: Platform, library: Library) {
+    this.#platform = platform;
+    this.#library = library;
+  }
+
+  /** A viewer may call this, so it asks only about tags that the mesh has pulled. */
+  check(image: string): TagCheck {
+    const known = this.#library.find(image);
+    if (known === undefined) return { state: 'failed', cause: `the mesh does not have ${image}` };
+    const { name, target } = parseReference(image);
+    const followsRegistry = !known.value.isPushed && target !== known.key && known.value.tags.includes(name);
+    if (!followsRegistry) return { state: 'known', digest: known.key };
+    const cached = this.#cache.get(name);
+    if (cached?.stored === known.key && this.#platform.clock.mono() < cached.expiresAt) return cached.result;
+    const started: Cached = { stored: known.key, result: { state: 'checking' }, expiresAt: Infinity };
+    this.#cache.set(name, started);
+    void this.#ask(image, started);
+    return started.result;
+  }
+
+  async #ask(image: string, entry: Cached): Promise<void> {
+    const { clock, signal } = this.#platform;
+    try {
+      const { digest } = await this.#library.resolve(image, { refresh: true }, signal);
+      entry.result = { state: 'known', digest };
+      entry.expiresAt = clock.mono() + LIMITS.tagCheckMs;
+    } catch (error) {
+      entry.result = { state: 'failed', cause: messageOf(error) };
+      entry.expiresAt = clock.mono() + LIMITS.tagCheckRetryMs;
+    }
+  }
+}
