@@ -69,6 +69,7 @@ const effect = z.object({
     'file-sent',
     'grant',
     'host-path',
+    'fallback',
     'no-fallback',
     'no-snapshots',
     'other-origin',

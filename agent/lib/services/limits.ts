@@ -54,6 +54,8 @@ export const SERVICE_LIMITS = {
   trialExitsMs: 12 * SECOND,
   /** Until a new version has been up this long, the last healthy one returns if it keeps failing. */
   probationMs: 10 * MINUTE,
+  /** Time for a second voter to look up the images of an unattended update. */
+  witnessMsMax: 2 * MINUTE,
   /** A replica that fails and recovers this often within the window is reported, although it is healthy at the moment. */
   recoveriesMax: 5,
   recoveriesWindowMs: 24 * HOUR,

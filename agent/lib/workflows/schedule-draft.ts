@@ -17,3 +17,6 @@ export interface Draft {
 export function isScheduleName(name: string): boolean {
   return /^schedule-[0-9a-f]{16}$/.test(name);
 }
+
+/** Begins the names of the workflows that `robonet auto-update` saves. */
+export const AUTO_UPDATE_PREFIX = 'auto-update-';

@@ -4,7 +4,7 @@ import { SECOND } from '#core/time/time.ts';
 import { ContainerChecks } from './container-checks.ts';
 import type { ServiceFolder } from './container-folder.ts';
 import type { PlannedContainer } from './container-plan.ts';
-import { containerUnit, hasEnded, showUnits, starterUnit, type Unit } from './container-units.ts';
+import { containerUnit, hasEnded, isStopping, showUnits, starterUnit, type Unit } from './container-units.ts';
 import type { ContainerStatus } from './containers.ts';
 import { listenersOf, whyUnreachable } from './listening.ts';
 import { DESCRIPTION_PREFIX, unitOf } from './systemd-driver.ts';
@@ -87,6 +87,7 @@ export class ContainerMonitor {
       usage: { cpuSeconds: sum('CPUUsageNSec') / 1e9, memoryBytes: sum('MemoryCurrent') },
       containers: containers.map(({ name, state }) => ({ name, state })),
       ...(plan.version === undefined && { restartsTogether: true }),
+      ...(isStopping(parent) && { isStopping: true }),
       unready:
         names === 'unhealthy'
           ? NAME_PROBLEMS[names]

@@ -22,6 +22,11 @@ export function hasEnded({ LoadState, SubState, Job = '' }: Unit): boolean {
   return LoadState !== 'loaded' || ((SubState === 'dead' || SubState === 'failed') && Job === '');
 }
 
+/** For a service's unit, whose stop job waits until the containers have ended. */
+export function isStopping({ SubState = '', Job = '' }: Unit): boolean {
+  return (SubState === 'exited' && Job !== '') || /^(?:stop|final)/.test(SubState);
+}
+
 /** The last line that is neither a warning of Podman nor systemd's advice. */
 export const launchErrorOf = (output: string): string =>
   output.split('\n').findLast((line) => !/^$|level=warning|^Job for|^See /.test(line)) ?? '';

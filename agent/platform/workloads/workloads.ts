@@ -67,6 +67,8 @@ export interface ProcessState {
   readonly containers?: readonly ContainerStatus[];
   /** Release 0.2 started the containers, so none can keep running through an update. */
   readonly restartsTogether?: boolean;
+  /** The whole service is being stopped, as for a move of its volumes, so exits are no failures. */
+  readonly isStopping?: boolean;
   /** Why a container is not ready. */
   readonly unready?: string | undefined;
 }

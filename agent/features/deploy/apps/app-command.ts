@@ -125,7 +125,8 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
 export async function down(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output } = context;
   const client = clientFor(invocation);
-  const { name, spec } = await findApp(client, invocation.argument(0), context);
+  const { name, spec, updatedBy } = await findApp(client, invocation.argument(0), context);
+  if (updatedBy !== undefined) output.note(`Removing ${name} also ends its unattended updates.`);
   const volumes = Object.keys(spec.volumes ?? {});
   const kept = volumes.length === 0 ? '' : `, and keep its volumes ${volumes.join(', ')}`;
   if (invocation.flag('dryRun'))

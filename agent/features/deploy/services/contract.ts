@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
 import { deploymentPlan, deploymentView, deployRequest, versionPrefix } from '#agent/lib/services/deployment.ts';
 import { fileProblems, sourceView } from '#agent/lib/services/source.ts';
-import { digestSchema, containerName, containerSpec } from '#agent/platform/workloads/container-spec.ts';
+import { digestSchema, containerName, containerSpec, imagePin } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINER_STATES } from '#agent/platform/workloads/containers.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
@@ -69,6 +69,7 @@ export const serviceView = z.strictObject({
   unplaced: z.string().nullable().describe('why some replicas have no node'),
   stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
   author: z.string().nullable().optional().describe('whose rights it runs with'),
+  updatedBy: z.string().optional().describe('the node that may update its images unattended'),
   isProtected: z.boolean().optional().describe("its changes and data need an admin's key or an approval"),
   leftBehind: z
     .array(z.object({ node: z.string(), path: z.string() }))
@@ -451,6 +452,13 @@ export const contract = {
       access: 'read',
       input: z.object(deploymentQuery),
       output: deploymentView.nullable(),
+    },
+    'services.witness-update': {
+      summary: 'Look up the tags of an unattended update, and record that they stand for these images.',
+      timeline: 'confirm the new images of {name}',
+      access: 'work',
+      input: z.object({ name: serviceName, pins: z.record(containerName, imagePin) }),
+      output: z.null(),
     },
     'services.report': {
       summary: 'The replicas on this node, and whether it accepts more.',

@@ -1,28 +1,118 @@
+/** Sets up the standing approval of unattended updates, and has a witness confirm each of them. */
+import { errors } from '#agent/lib/services/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import { isPrivileged } from '#agent/lib/services/versions.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
-import type { Parts } from './parts.ts';
+import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Delegation } from './delegations.ts';
 import { existingVolumes, withoutSnapshots } from './deployment-data-effects.ts';
+import type { Parts } from './parts.ts';
 
 type Method = Api['services.delegate-updates'];
 
+const refused = (text: string): Fault => new Fault(errors['RN-SERVICE-002'], text);
+
 export async function delegateUpdates(
-  { platform, records, permissions }: Parts,
+  parts: Parts,
   { name, isOff, reason, dryRun }: ParsedInputOf<Method>,
 ): Promise<OutputOf<Method>> {
-  const self = platform.members.self();
-  const warnings: string[] = [];
+  const { platform, records, permissions } = parts;
   await records.definitions.get(name);
-  if (!isOff) {
-    const { spec } = records.find(name).value;
+  const spec = isOff ? undefined : records.find(name).value.spec;
+  const warnings: string[] = [];
+  if (spec !== undefined) {
     warnings.push(...withoutSnapshots(spec, await existingVolumes(platform, name, [spec])).map(({ text }) => text));
     warnings.push(
-      `${self.name} will choose the new images without further approval. They get the data, grants and secrets of ${name}.`,
+      `${platform.members.self().name} will install the new images without further approval. They get the data, grants and secrets of ${name}.`,
     );
   }
-  const writes = permissions.delegations.assign(name, isOff ? undefined : self.aid);
+  const writes = permissions.delegations.assign(name, spec && (await delegationFor(parts, spec)));
   if (dryRun || writes.length === 0) return { request: null, warnings };
   const { request } = await platform.store.requestApproval(
     { writes },
     reason ?? `${isOff ? 'end' : 'allow'} unattended updates of ${name}`,
   );
   return { request, warnings };
+}
+
+async function delegationFor(
+  { platform: { api, members } }: Parts,
+  { containers = {} }: ServiceSpec,
+): Promise<Delegation> {
+  const stored = await api.call('images.list', {});
+  const pushed = Object.values(containers).filter(({ pin }) =>
+    stored.some(({ digest, isPushed }) => isPushed && digest === pin?.digest),
+  );
+  const witnesses = members.list().filter(({ voter, self }) => voter && !self);
+  return {
+    node: members.self().aid,
+    witnesses: witnesses.map(({ aid }) => aid).sort(),
+    pushed: [...new Set(pushed.map(({ image }) => image))],
+    isActive: true,
+  };
+}
+
+/** On the delegate, before it commits `spec`. */
+export async function confirmUpdate(
+  { platform, permissions, nodes }: Parts,
+  name: string,
+  spec: ServiceSpec,
+): Promise<void> {
+  const witnesses = permissions.delegations.activeOf(name)?.witnesses ?? [];
+  if (witnesses.length === 0 || !isPrivileged(spec)) return;
+  const pins = Object.fromEntries(
+    Object.entries(spec.containers ?? {}).flatMap(([key, { pin }]) => (pin === undefined ? [] : [[key, pin] as const])),
+  );
+  const refusals: string[] = [];
+  for (const node of witnesses) {
+    try {
+      await platform.rpc.call(node, 'services.witness-update', { name, pins }, { timeoutMs: LIMITS.witnessMsMax });
+      return;
+    } catch (error) {
+      refusals.push(`${nodes.nameOf(node)}: ${messageOf(error)}`);
+    }
+  }
+  throw new Fault(
+    errors['RN-SERVICE-002'],
+    `no other voter confirms the new images of ${name} (${refusals.join('; ')})`,
+    {
+      next: `Give another voter access to the registry, or run \`robonet auto-update app ${name}\` again.`,
+    },
+  );
+}
+
+/** On a witness, which looks each changed tag up itself. */
+export async function witnessUpdate(
+  { platform, records, permissions }: Parts,
+  from: string,
+  name: string,
+  pins: Readonly<Record<string, ImagePin>>,
+): Promise<null> {
+  await records.definitions.get(name);
+  const current = records.find(name).value.spec;
+  const containers = Object.entries(current.containers ?? {});
+  const updated = containers.map(([key, each]) => [key, { ...each, pin: pins[key] }] as const);
+  const writes = permissions.delegatedUpdate(from, name, current, {
+    ...current,
+    containers: Object.fromEntries(updated),
+  });
+  if (writes === undefined) throw refused(`no approval lets that node update ${name}`);
+  const pushed = permissions.delegations.activeOf(name)?.pushed ?? [];
+  const images = await platform.use('images');
+  for (const [key, { image, pin }] of containers) {
+    if (pins[key]?.digest === pin?.digest) continue;
+    // `replace` ignores the mesh's record of the tag, which the delegate could have written.
+    const { digest } = await platform.api.call('images.resolve', {
+      image,
+      refresh: true,
+      replace: !pushed.includes(image),
+    });
+    if (digest !== pins[key]?.digest) throw refused(`${image} stands for another image`);
+    if (images.pusherOf(image, digest) !== undefined) throw refused(`${image} was pushed without an admin's key`);
+  }
+  await platform.store.transact({ writes });
+  return null;
 }

@@ -1,6 +1,11 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { versionOf } from '#agent/lib/services/versions.ts';
+import { witnessUpdate } from './delegate-updates.ts';
 import { Permissions } from './permissions.ts';
+import { removedVersion } from './removed-version.ts';
+
+vi.mock('./rank-nodes.ts', () => ({ rankNodes: () => ['a'] }));
 
 const specOf = (digit, more = {}) =>
   serviceSpec.parse({
@@ -15,28 +20,46 @@ const specOf = (digit, more = {}) =>
   });
 
 /** Version 1 is approved, and the node `a` may update it. */
-function setUp() {
+function setUp(witnesses = []) {
   const entries = new Map();
   let revision = 0;
   const write = (writes) => {
     revision += 1;
     for (const { kind, key, value } of writes) {
-      if (kind === 'put') entries.set(key, { key, value, revision });
+      if (kind === 'put') entries.set(key, { key, value, revision, created: entries.get(key)?.created ?? revision });
       else entries.delete(key);
     }
   };
-  const list = (prefix) => ({ entries: [...entries.values()].filter(({ key }) => key.startsWith(prefix)) });
-  const at = (prefix) => ({ at, local: { list, get: (key) => entries.get(prefix + key) } });
+  const at = (base) => ({
+    at,
+    transact: ({ writes }) => write(writes),
+    local: {
+      get: (key) => entries.get(base + key),
+      list: (prefix) => ({
+        entries: [...entries.values()]
+          .filter(({ key }) => key.startsWith(base + prefix))
+          .map((entry) => ({ ...entry, key: entry.key.slice(base.length) })),
+      }),
+    },
+  });
   const definition = { created: 1, value: { spec: specOf('1') } };
-  const permissions = new Permissions(
-    { store: at(''), authority: { rightsOf: () => ({ role: 'admin', ended: null }) } },
-    { definitions: { local: { get: () => definition } }, placementOf: () => ({ versions: {} }) },
-  );
-  write(permissions.approve('shop', specOf('1'), {}));
-  write(permissions.delegations.assign('shop', 'a'));
+  const placement = { versions: {}, proven: [] };
+  const platform = {
+    store: at(''),
+    authority: { rightsOf: () => ({ role: 'admin', ended: null }) },
+    members: { self: () => ({ aid: witnesses[0] ?? 'a' }) },
+  };
+  const records = {
+    definitions: { get: vi.fn(), local: new Map([['shop', definition]]) },
+    find: () => definition,
+    placementOf: () => placement,
+  };
+  const permissions = new Permissions(platform, records);
+  write(permissions.approve('shop', [{ spec: specOf('1'), author: {} }]));
+  write(permissions.delegations.assign('shop', { node: 'a', witnesses, pushed: [], isActive: true }));
   const mayRun = (spec) => permissions.refusal('shop', spec, undefined, 1) === null;
   const claim = (node, spec) => write(permissions.delegations.record(node, 'shop', spec, specOf('1'), [specOf('2')]));
-  return { permissions, definition, write, mayRun, claim };
+  return { platform, records, placement, permissions, definition, write, mayRun, claim };
 }
 
 test('one approval covers a series of updates by the delegate', () => {
@@ -66,4 +89,51 @@ test('its end leaves the running version approved, and no later one', () => {
   write(permissions.delegations.assign('shop', undefined));
   claim('a', specOf('3'));
   expect([specOf('2'), specOf('3')].map(mayRun)).toEqual([true, false]);
+});
+
+test('a later app of the same name does not inherit it', () => {
+  const { permissions, definition } = setUp();
+  definition.created = 9;
+  expect(permissions.delegations.activeOf('shop')).toBeUndefined();
+});
+
+test('a witness must find the same digest in the registry', async () => {
+  const parts = setUp(['b']);
+  const pinOf = (digit) => specOf(digit).containers.web.pin;
+  parts.platform.use = () => ({ pusherOf: () => undefined });
+  parts.platform.api = { call: (_, { replace }) => pinOf(replace ? '2' : '3') };
+  parts.claim('a', specOf('2'));
+  expect(parts.mayRun(specOf('2'))).toBe(false);
+  await expect(witnessUpdate(parts, 'a', 'shop', { web: pinOf('3') })).rejects.toThrow('another image');
+  await expect(witnessUpdate(parts, 'c', 'shop', { web: pinOf('2') })).rejects.toThrow('no approval');
+  await witnessUpdate(parts, 'a', 'shop', { web: pinOf('2') });
+  expect(parts.mayRun(specOf('2'))).toBe(true);
+});
+
+test('a dropped grant stays approved for an undo until the probation ends', () => {
+  const { permissions, definition, placement, write, mayRun } = setUp();
+  const earlier = specOf('1');
+  const next = specOf('2', { network: undefined });
+  Object.assign(placement, { proven: [versionOf(earlier)], versions: { [versionOf(earlier)]: earlier } });
+  write(permissions.withdraw('shop', next));
+  definition.value.spec = next;
+  expect([mayRun(earlier), permissions.needsApproval('shop', earlier)]).toEqual([true, true]);
+  for (const isProvisional of [true, false]) {
+    Object.assign(placement, { proven: [next, earlier].map(versionOf), isProvisional });
+    write(permissions.withdrawFallback('shop', next));
+    expect(mayRun(earlier)).toBe(isProvisional);
+  }
+});
+
+test.each([
+  ['returns', {}, true],
+  ['that was never approved does not return', { spec: specOf('7') }, false],
+  ['that was not healthy does not return', { proven: [] }, false],
+  ['does not return on other volumes', { volumes: 'other' }, false],
+  ['does not bring a dropped grant back', { next: specOf('2', { network: undefined }) }, false],
+])('a removed version %s', (_, { spec = specOf('1'), next = specOf('2'), ...ended }, returns) => {
+  const parts = { ...setUp(), volumes: { idOf: () => 'same' } };
+  parts.records.definitions.local.clear();
+  parts.records.historyOf = () => [{ spec }, { ended: { proven: [versionOf(spec)], volumes: 'same', ...ended } }];
+  expect(removedVersion(parts, 'shop', { ...next, volumes: { data: {} } }) !== undefined).toBe(returns);
 });

@@ -1,50 +1,72 @@
 /**
- * A standing approval for one node to change the digests of a service's images, and nothing else. That node records
- * each such version under its own keys, with the digests of the approved version from which it derives.
+ * A standing approval for one node to change the digests of a service's images, and nothing else. That node and a
+ * witness each record such a version under their own keys, with the digests of the approved one from which it derives.
  */
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { imagePin } from '#agent/platform/workloads/container-spec.ts';
-import type { Write } from '#mesh/store/types.ts';
+import type { Entry, Write } from '#mesh/store/types.ts';
+import type { Records } from './records.ts';
 
-/** Followed by `NAME/NODE`. False ends it, and leaves the versions from before then approved. */
+/** Followed by `NAME/NUMBER`. */
 export const DELEGATION_KEYS = 'approved/_updaters/';
+
+export const delegation = z.object({
+  node: z.string(),
+  /** The other voters when it was approved. If there were any, one of them must confirm each version. */
+  witnesses: z.array(z.string()),
+  /** The images for which a witness asks no registry. */
+  pushed: z.array(z.string()),
+  /** The only field that changes. The versions from before its end stay approved. */
+  isActive: z.boolean(),
+});
+export type Delegation = z.infer<typeof delegation>;
 
 const pins = z.record(z.string(), imagePin);
 const versionKeys = (node: string, name: string): string => `nodes/${node}/updates/${name}/`;
 
 export class Delegations {
   readonly #store: FeatureStore;
+  readonly #records: Records;
 
-  constructor(store: FeatureStore) {
+  constructor(store: FeatureStore, records: Records) {
     this.#store = store;
+    this.#records = records;
   }
 
-  has(name: string, node: string): boolean {
-    return this.#store.local.get(`${DELEGATION_KEYS}${name}/${node}`)?.value === true;
+  activeOf(name: string): Delegation | undefined {
+    return this.#sinceCreation(name).find(({ value }) => value.isActive)?.value;
   }
 
-  /** For an approved transaction that makes `node` the only delegate. Empty if it is. */
-  assign(name: string, node: string | undefined): readonly Write<unknown>[] {
-    const ended = this.#delegates(name)
-      .filter((each) => each.isActive && each.node !== node)
-      .map((each) => each.node);
-    const added = node === undefined || this.has(name, node) ? [] : [node];
-    return [...added, ...ended].map((each) => ({
+  /** For an approved transaction that makes `next` the only active one. Empty if it is. */
+  assign(name: string, next: Delegation | undefined): readonly Write<unknown>[] {
+    if (isDeepStrictEqual(this.activeOf(name), next)) return [];
+    const all = this.#all(name);
+    const put = (key: string, value: Delegation): Write<unknown> => ({
       kind: 'put',
-      key: `${DELEGATION_KEYS}${name}/${each}`,
-      value: each === node,
-    }));
+      key: `${DELEGATION_KEYS}${name}/${key}`,
+      value,
+    });
+    const ended = all
+      .filter(({ value }) => value.isActive)
+      .map(({ key, value }) => put(key, { ...value, isActive: false }));
+    return next === undefined ? ended : [put(String(all.length), next), ...ended];
   }
 
   /** The definition whose approval covers `spec`, if a delegate has deployed it. */
   baseOf(name: string, spec: ServiceSpec): ServiceSpec | undefined {
-    for (const { node, isActive, revision } of this.#delegates(name)) {
-      const entry = this.#store.local.get(versionKeys(node, name) + versionOf(spec));
-      const approved = pins.safeParse(entry?.value).data;
-      if (entry === undefined || approved === undefined || (!isActive && entry.revision > revision)) continue;
+    for (const { value, revision } of this.#sinceCreation(name)) {
+      const recordOf = (node: string): z.infer<typeof pins> | undefined => {
+        const entry = this.#store.local.get(versionKeys(node, name) + versionOf(spec));
+        const isInTime = entry !== undefined && (value.isActive || entry.revision < revision);
+        return isInTime ? pins.safeParse(entry.value).data : undefined;
+      };
+      const approved = recordOf(value.node);
+      const isConfirmed = value.witnesses.length === 0 || value.witnesses.some((node) => recordOf(node) !== undefined);
+      if (approved === undefined || !isConfirmed) continue;
       const containers = Object.entries(spec.containers ?? {}).map(
         ([key, each]) => [key, { ...each, pin: approved[key] }] as const,
       );
@@ -53,7 +75,7 @@ export class Delegations {
     return undefined;
   }
 
-  /** The delegate's writes for deploying `spec`. They also delete its records of versions other than `kept`. */
+  /** The writes by which `node` records `spec`. They also delete its records of versions other than `kept`. */
   record(
     node: string,
     name: string,
@@ -71,12 +93,13 @@ export class Delegations {
     ];
   }
 
-  #delegates(name: string): readonly { node: string; isActive: boolean; revision: number }[] {
-    const prefix = `${DELEGATION_KEYS}${name}/`;
-    return this.#store.local.list(prefix).entries.map(({ key, value, revision }) => ({
-      node: key.slice(prefix.length),
-      isActive: value === true,
-      revision,
-    }));
+  #all(name: string): readonly Entry<Delegation>[] {
+    return this.#store.at(`${DELEGATION_KEYS}${name}/`, delegation).local.list('').entries;
+  }
+
+  /** A later service of the same name inherits none. */
+  #sinceCreation(name: string): readonly Entry<Delegation>[] {
+    const createdAt = this.#records.definitions.local.get(name)?.created ?? 0;
+    return this.#all(name).filter(({ created }) => created > createdAt);
   }
 }

@@ -46,6 +46,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const volumes = await volumesOf(draft);
   const translation = translate(name, source, volumes);
   const { app } = translation;
+  draft.renamed = app.renamed;
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
   const hosts = hostsFor(draft, on);

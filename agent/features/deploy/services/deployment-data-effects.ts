@@ -7,6 +7,7 @@ import { versionOf } from '#agent/lib/services/versions.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Draft } from './deployment-draft.ts';
 import type { PlannedChange } from './deployment-effects.ts';
+import { removedVersion } from './removed-version.ts';
 
 type Existing = ReadonlyMap<string, 'local' | 'replicated'>;
 
@@ -36,11 +37,14 @@ export async function dataEffects(draft: Draft, change: PlannedChange): Promise<
 const lastSpecOf = ({ name, parts }: Draft): ServiceSpec | undefined =>
   parts.records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec ?? undefined;
 
-/** `app down` ends the approval of the healthy version, so that version cannot return by itself. */
 function afterRemoval(draft: Draft, spec: ServiceSpec, existing: Existing): readonly Effect[] {
   const { name } = draft;
   const removed = lastSpecOf(draft);
   if (removed === undefined || existing.size === 0 || versionOf(removed) === versionOf(spec)) return [];
+  if (removedVersion(draft.parts, name, spec) !== undefined) {
+    const text = `If this fails, the removed version ${versionOf(removed).slice(0, 7)} returns with its data.`;
+    return [{ kind: 'fallback', level: 'notice', subject: name, text }, ...withoutSnapshots(spec, existing)];
+  }
   const text = `${name} was removed, so this change is not undone if it fails. \`robonet app up\` needs no \`app down\` before it.`;
   return [{ kind: 'no-fallback', level: 'notice', subject: name, text }];
 }
@@ -88,7 +92,7 @@ function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing:
     const successor = added.find((volume) => after.get(volume) === before.get(subject)) ?? onlyOther;
     const isRenamed = successor !== undefined && source !== undefined;
     const advice = isRenamed
-      ? `To keep its data in use, add \`x-robonet: {renamed: {${successor}: ${subject}}}\` to the Compose file.`
+      ? renameAdvice(draft, successor, subject)
       : `Its data stays until \`robonet volume remove ${name}/${subject}\`.`;
     return {
       kind: 'volume-unused',
@@ -98,6 +102,13 @@ function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing:
     };
   });
   return [...ofAdded, ...ofUnused];
+}
+
+function renameAdvice({ renamed }: Draft, added: string, unused: string): string {
+  const [key] = [...(renamed ?? [])].find(([, volume]) => volume === added) ?? [];
+  return key === undefined
+    ? `To keep its data in use, add \`x-robonet: {renamed: {${added}: ${unused}}}\` to the Compose file.`
+    : `To keep its data in use, change \`${key}: ${added}\` to \`${key}: ${unused}\` under \`renamed\`.`;
 }
 
 const originOf = ({ host, directory }: AppSource): string =>

@@ -29,6 +29,8 @@ export interface Draft {
   readonly steps: Step[];
   /** A secret that a step stores, so that no node has it yet. */
   pendingSecret?: string;
+  /** By its name in the Compose file, each volume that has another name in the mesh. */
+  renamed?: ReadonlyMap<string, string>;
   /** The snapshot on which the new version starts. */
   restore?: string;
   /** Undefined keeps the present source, and null is none. A step may set it. */

@@ -65,6 +65,10 @@ function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): re
 
 function fallback({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {
   if (current === undefined || !isPrivileged(current) || !withdraws(spec, current)) return [];
+  if (spec.containers !== undefined && spec.replicas > 0) {
+    const text = `This takes a grant, a secret or a node away. If the update fails, the earlier version returns with it; \`robonet app down ${name}\` beforehand prevents that.`;
+    return [{ kind: 'fallback', level: 'notice', subject: name, text }];
+  }
   const text =
     'This takes a grant, a secret or a node away, so the present version cannot return without a new approval.';
   return [{ kind: 'no-fallback', level: 'notice', subject: name, text }];

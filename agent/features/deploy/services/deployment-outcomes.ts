@@ -1,7 +1,8 @@
 /** Ends committed deployments. It runs on the leader and uses only replicated state, so it survives any node. */
 import { versionOf } from '#agent/lib/services/versions.ts';
+import type { Entry } from '#mesh/store/types.ts';
 import type { Parts } from './parts.ts';
-import type { Assignment } from './records.ts';
+import { type Assignment, type Definition, KEYS } from './records.ts';
 import type { Registry } from './registry.ts';
 import { listServices } from './views.ts';
 import { hasVolumes } from './volume-link.ts';
@@ -21,8 +22,19 @@ export function fallbackOf({ records, permissions }: Parts, name: string): Assig
 }
 
 export async function recordOutcomes(parts: Parts, registry: Registry): Promise<void> {
-  const results = await Promise.allSettled(parts.records.all().map(({ key }) => recordOutcome(parts, registry, key)));
+  const results = await Promise.allSettled(
+    parts.records.all().flatMap((entry) => [recordOutcome(parts, registry, entry.key), endFallback(parts, entry)]),
+  );
   for (const result of results) if (result.status === 'rejected') throw result.reason;
+}
+
+async function endFallback(
+  { platform, permissions }: Parts,
+  { key, value, revision }: Entry<Definition>,
+): Promise<void> {
+  const writes = permissions.withdrawFallback(key, value.spec);
+  const checks = [{ kind: 'revision', key: KEYS.definitions + key, equals: revision }] as const;
+  if (writes.length > 0) await platform.store.transact({ checks, writes });
 }
 
 async function recordOutcome(parts: Parts, registry: Registry, name: string): Promise<void> {

@@ -38,7 +38,13 @@ export async function makePlan(parts: Parts, registry: Registry, input: Input, c
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(await wantedSpec(draft, target))));
   await parts.volumes.connect(wanted);
   const { by, current, pendingSecret } = draft;
-  const request = { ...options, kind: target.kind, restore: draft.restore, ifRevision: options.ifRevision ?? revision };
+  const request = {
+    ...options,
+    kind: target.kind,
+    isUnattended: target.kind === 'update' && target.pins !== undefined,
+    restore: draft.restore,
+    ifRevision: options.ifRevision ?? revision,
+  };
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 
   const { spec, change, version } = preview;

@@ -304,6 +304,21 @@ test('a rollback names the version whose data can return, and a change after `ap
   expect(await run('app', 'up', folderFor('third'), '--dry-run')).toContain('not undone');
 });
 
+test('a renamed folder can keep its data, and a mistake in `renamed` is named', async () => {
+  const up = (folder, renamed, ...flags) => {
+    const files = {
+      'compose.yaml': composeFile({ volumes: [`./${folder}:/d`] }),
+      'compose.override.yaml': `x-robonet: {renamed: {${renamed}}}`,
+      [`${folder}/file`]: '',
+    };
+    return run('app', 'up', project('moved', files), ...flags);
+  };
+  await up('old', '', '--yes');
+  expect(await up('new', 'dir.new: dir.old', '--dry-run')).not.toContain('no longer used');
+  expect(await up('new', 'dir.new: dir.olt', '--dry-run')).toContain('to `dir.new: dir.old`');
+  expect(await up('new', 'dir.old: dir.new', '--dry-run')).toContain('NEW_NAME: OLD_NAME');
+});
+
 test('`app stop` reports a stop only when the nodes have confirmed it', async () => {
   await deploy('slow', compose());
   vi.spyOn(Registry.prototype, 'awaitStop').mockResolvedValueOnce(['b']);

@@ -7,6 +7,7 @@ interface Observation {
   readonly pid: number;
   readonly restarts: number;
   readonly exit: string;
+  readonly containers?: ReplicaStatus['containers'];
 }
 
 export class Health {
@@ -77,13 +78,20 @@ export class Health {
    * `failure` is the result of the health check. Returns whether the replica must be stopped, to start again after
    * `backoffMs`. While the node lacks memory, checks time out whatever the replica does, so failures are only reported.
    */
-  observe({ pid, restarts, exit }: Observation, failure: string | null, now: number, lacksMemory = false): boolean {
+  observe(
+    { pid, restarts, exit, containers = [] }: Observation,
+    failure: string | null,
+    now: number,
+    lacksMemory = false,
+  ): boolean {
     const exits = restarts + Number(pid === 0);
     const seen = this.#supervised?.exits ?? restarts;
     this.#supervised = { restarts, exits: Math.max(seen, exits) };
     if (exits > seen)
       this.fail(pid === 0 ? `the command ${exit}` : 'the command exited and was restarted', exits - seen);
-    this.#countEarly(Math.max(0, exits - seen));
+    // A container that nothing restarts exits only once, so each look at it counts against a new version.
+    const staysDown = containers.some(({ state }) => state === 'failed');
+    this.#countEarly(Math.max(Number(staysDown), exits - seen));
     if (pid === 0) return this.backoffMs > 0;
     if (pid !== this.#process.pid) {
       if (this.#process.pid !== 0 && this.#state.state !== 'failing') this.fail('the command exited and was restarted');

@@ -13,6 +13,13 @@ export interface Change {
   /** Null after a stop. */
   readonly spec: ServiceSpec | null;
   readonly author?: Author | undefined;
+  /** Only for a stop, which deletes the placement. */
+  readonly ended?: Ending | undefined;
+}
+
+export interface Ending extends Pick<Plan, 'proven' | 'failed'> {
+  /** The id of the replicated volumes that the service left. */
+  readonly volumes?: string | undefined;
 }
 
 /**

@@ -25,20 +25,25 @@ export const APPROVAL_KEYS = {
 
 const scope = z.object({ replicas: z.int(), author: authorSchema });
 
+export interface Approved {
+  readonly spec: ServiceSpec;
+  readonly author: Author;
+}
+
 /** What an author signs. */
 export const subjectOf = (name: string, spec: ServiceSpec | null): string =>
   `service ${name} ${spec === null ? 'stopped' : versionOf(spec)}`;
 
 export class Permissions {
   readonly delegations: Delegations;
-  readonly #platform: Pick<Platform, 'store' | 'authority'>;
+  readonly #platform: Pick<Platform, 'store' | 'authority' | 'members'>;
   readonly #records: Records;
   readonly #scopes: FeatureStore<z.infer<typeof scope>>;
 
-  constructor(platform: Pick<Platform, 'store' | 'authority'>, records: Records) {
+  constructor(platform: Pick<Platform, 'store' | 'authority' | 'members'>, records: Records) {
     this.#platform = platform;
     this.#records = records;
-    this.delegations = new Delegations(platform.store);
+    this.delegations = new Delegations(platform.store, records);
     this.#scopes = platform.store.at(APPROVAL_KEYS.scopes, scope);
   }
 
@@ -102,17 +107,24 @@ export class Permissions {
   needsApproval(name: string, spec: ServiceSpec): boolean {
     if (!isPrivileged(spec)) return false;
     if (this.refusal(name, spec, undefined, spec.replicas) !== null) return true;
-    if (this.#scopeOf(name, this.#baseOf(name, spec)) !== undefined) return false;
-    // An older agent's approval records neither a replica count nor a withdrawal.
     const current = this.#records.definitions.local.get(name)?.value.spec;
-    return current === undefined || spec.replicas > current.replicas || withdraws(current, spec);
+    if (current === undefined || withdraws(current, spec)) return true;
+    // An older agent's approval records no replica count.
+    return this.#scopeOf(name, this.#baseOf(name, spec)) === undefined && spec.replicas > current.replicas;
+  }
+
+  /** Whether it had an approval, which may have ended since. */
+  wasApproved(name: string, spec: ServiceSpec): boolean {
+    return [spec, this.#baseOf(name, spec)].some(
+      (each) => this.#platform.store.local.get(`${APPROVAL_KEYS.approvals}${name}/${versionOf(each)}`) !== undefined,
+    );
   }
 
   /** For an approved transaction. Only those can delete approvals, so each one cleans up after the earlier ones. */
-  approve(name: string, spec: ServiceSpec, author: Author): readonly Write<unknown>[] {
+  approve(name: string, versions: readonly Approved[]): readonly Write<unknown>[] {
     const { store } = this.#platform;
-    const id = `${name}/${versionOf(spec)}`;
-    const used = [id, ...this.#versionsInUse(name).map((each) => `${name}/${versionOf(each)}`)];
+    const idOf = (spec: ServiceSpec): string => `${name}/${versionOf(spec)}`;
+    const used = [...versions.map(({ spec }) => spec), ...this.#versionsInUse(name)].map(idOf);
     const unused = store.local
       .list(`${APPROVAL_KEYS.approvals}${name}/`)
       .entries.map(({ key }) => key.slice(APPROVAL_KEYS.approvals.length))
@@ -121,34 +133,54 @@ export class Permissions {
       ...unused.flatMap((other) =>
         Object.values(APPROVAL_KEYS).map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + other })),
       ),
-      { kind: 'put', key: APPROVAL_KEYS.approvals + id, value: true },
-      { kind: 'put', key: APPROVAL_KEYS.scopes + id, value: { replicas: spec.replicas, author } },
-      { kind: 'put', key: APPROVAL_KEYS.active + id, value: true },
+      ...versions.flatMap(({ spec, author }): Write<unknown>[] => [
+        { kind: 'put', key: APPROVAL_KEYS.approvals + idOf(spec), value: true },
+        { kind: 'put', key: APPROVAL_KEYS.scopes + idOf(spec), value: { replicas: spec.replicas, author } },
+        { kind: 'put', key: APPROVAL_KEYS.active + idOf(spec), value: true },
+      ]),
     ];
   }
 
-  /** Ends the approval of each version that has a privilege which `next` lacks. Null ends all. */
+  /** Ends the approval of each version that has a privilege which `next` lacks, except its fallback. Null ends all. */
   withdraw(name: string, next: ServiceSpec | null): readonly Write<unknown>[] {
-    const kept =
-      next === null
-        ? []
-        : [next, this.#baseOf(name, next), ...this.#versionsInUse(name).filter((earlier) => !withdraws(next, earlier))];
+    const kept = next === null ? [] : this.#keptBy(name, next);
     const keys = kept.map((spec) => `${APPROVAL_KEYS.active}${name}/${versionOf(spec)}`);
     const { entries } = this.#platform.store.local.list(`${APPROVAL_KEYS.active}${name}/`);
     return entries.filter(({ key }) => !keys.includes(key)).map(({ key }) => ({ kind: 'delete', key }));
   }
 
-  /** The writes by which `node` deploys `spec` without a new approval, if it may. Only its digests may differ from `current`'s. */
+  /** Ends the approval that `withdraw` left to the fallback, once `current` has outlasted its probation. */
+  withdrawFallback(name: string, current: ServiceSpec): readonly Write<unknown>[] {
+    const earlier = Object.values(this.#records.placementOf(name).versions);
+    return earlier.some((spec) => isPrivileged(spec) && withdraws(current, spec)) ? this.withdraw(name, current) : [];
+  }
+
+  /**
+   * This node's writes, as the delegate or a witness, if `node` may deploy `spec` without a new approval. Only its
+   * digests may differ from `current`'s.
+   */
   delegatedUpdate(
     node: string,
     name: string,
     current: ServiceSpec,
     spec: ServiceSpec,
   ): readonly Write<unknown>[] | undefined {
-    if (!this.delegations.has(name, node) || this.needsApproval(name, current)) return undefined;
+    if (this.delegations.activeOf(name)?.node !== node || this.needsApproval(name, current)) return undefined;
+    const self = this.#platform.members.self().aid;
     return isPrivileged(spec)
-      ? this.delegations.record(node, name, spec, this.#baseOf(name, current), this.#versionsInUse(name))
+      ? this.delegations.record(self, name, spec, this.#baseOf(name, current), this.#versionsInUse(name))
       : [];
+  }
+
+  #keptBy(name: string, next: ServiceSpec): readonly ServiceSpec[] {
+    const { proven, isProvisional, versions } = this.#records.placementOf(name);
+    const version = versionOf(next);
+    const mayBeUndone = next.containers !== undefined && next.replicas > 0 && (proven[0] !== version || isProvisional);
+    const fallback = mayBeUndone ? versions[proven.find((each) => each !== version) ?? ''] : undefined;
+    return [
+      ...[next, fallback ?? next].flatMap((spec) => [spec, this.#baseOf(name, spec)]),
+      ...this.#versionsInUse(name).filter((earlier) => !withdraws(next, earlier)),
+    ];
   }
 
   /** The definition whose approval counts for `spec`. */

@@ -33,7 +33,7 @@ export const definition = z.object({
 });
 export type Definition = z.infer<typeof definition>;
 
-const placement = z.object({
+export const placement = z.object({
   replicas: z.array(z.object({ node: z.string(), version: z.string(), tried: names.optional() })).readonly(),
   /** The versions that run, and the last two healthy ones. */
   versions: z.record(z.string(), storedSpec),
@@ -49,7 +49,7 @@ const placement = z.object({
 });
 export type Placement = z.infer<typeof placement>;
 
-const UNPLACED: Placement = {
+export const UNPLACED: Placement = {
   replicas: [],
   versions: {},
   authors: {},
@@ -65,6 +65,7 @@ const change = z.object({
   action: changeAction,
   spec: storedSpec.nullable(),
   author: authorSchema.optional(),
+  ended: z.object({ proven: names, failed: names, volumes: z.string().optional() }).optional(),
 });
 
 const sourceReference = z.object({
@@ -153,6 +154,14 @@ export class Records {
 
   historyOf(name: string): readonly Change[] {
     return this.histories.local.get(name)?.value ?? [];
+  }
+
+  /** The latest that is known, also from before the service was removed. */
+  outcomeOf(name: string, version: string): 'healthy' | 'failed' | null {
+    const known = [...this.historyOf(name).flatMap(({ ended }) => ended ?? []), this.placementOf(name)];
+    const latest = known.findLast(({ proven, failed }) => proven.includes(version) || failed.includes(version));
+    if (latest === undefined) return null;
+    return latest.failed.includes(version) ? 'failed' : 'healthy';
   }
 
   deploymentsOf(name: string): Deployments {

@@ -31,6 +31,8 @@ import {
   KEYS,
 } from './records.ts';
 import { isPrivileged, reachesBeyondItself, rolledBack, versionOf } from '#agent/lib/services/versions.ts';
+import { confirmUpdate } from './delegate-updates.ts';
+import { endingOf, putFallback, removedVersion } from './removed-version.ts';
 import { hasVolumes } from './volume-link.ts';
 
 interface Request extends Omit<DeployRequest, 'target'> {
@@ -41,6 +43,8 @@ interface Request extends Omit<DeployRequest, 'target'> {
   /** Of the deployment. */
   readonly id?: string | undefined;
   readonly kind?: Target['kind'];
+  /** An update to given digests, which a standing approval may cover. */
+  readonly isUnattended?: boolean;
   /** Undefined keeps the present one. */
   readonly source?: SourceReference | null | undefined;
   /** For a dry run, a secret that will exist by then. */
@@ -105,7 +109,7 @@ export class Registry {
       ...diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec)),
       ...effects.map(({ text }) => text),
     ];
-    const changesOnlyDigests = request.kind === 'update' && before !== undefined && isNewVersion;
+    const changesOnlyDigests = request.isUnattended === true && before !== undefined && isNewVersion;
     const delegated = changesOnlyDigests
       ? permissions.delegatedUpdate(platform.members.self().aid, name, before, spec)
       : undefined;
@@ -134,8 +138,12 @@ export class Registry {
     if (delegated !== undefined && pushed !== '')
       throw refused(`an image of ${name} was pushed without an admin's key`, 'Push it again as an admin.');
     if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, withoutSecret(spec, pendingSecret));
+    if (delegated !== undefined && !dryRun) await confirmUpdate(this.#parts, name, spec);
 
     const author = platform.authority.sign(by, subjectOf(name, spec));
+    const removed = removedVersion(this.#parts, name, spec);
+    const fallbacks =
+      removed === undefined ? [] : [{ spec: removed, author: platform.authority.sign(by, subjectOf(name, removed)) }];
     const definition: Definition = {
       spec,
       previous: (isNewVersion ? before : existing?.value.previous) ?? null,
@@ -146,6 +154,7 @@ export class Registry {
     const { checks, writes } = this.#record(name, existing, action ?? this.#actionOf(name, before, spec), spec, author);
     writes.push(
       ...(delegated ?? []),
+      ...fallbacks.map((fallback) => putFallback(name, fallback)),
       ...permissions.protect(name, spec, by),
       this.#putDeployment(request, spec),
       putDefinition(name, definition),
@@ -164,7 +173,10 @@ export class Registry {
       const summary = `${pushed}on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`;
       const transaction = {
         checks,
-        writes: [...writes.reverse(), ...(needsGrant ? permissions.approve(name, spec, author) : [])],
+        writes: [
+          ...writes.reverse(),
+          ...(needsGrant ? permissions.approve(name, [{ spec, author }, ...fallbacks]) : []),
+        ],
       };
       // The only voter would take a manager's request for an admin's approval.
       const needsAdmin = by.isManager === true && reachesBeyondItself(name, spec);
@@ -329,6 +341,8 @@ export class Registry {
     const earlier: readonly Change[] = isRecorded
       ? history
       : [...history, { at: 0, node: '', action: 'updated', spec: existing.value.spec }];
+    const ended = spec === null ? endingOf(this.#parts, name) : undefined;
+    const added: Change = { at: author.at, node: author.node, action, spec, author, ended };
     return {
       checks: [
         { kind: 'revision', key: KEYS.definitions + name, equals: existing?.revision ?? 0 },
@@ -339,7 +353,7 @@ export class Registry {
         {
           kind: 'put',
           key: KEYS.histories + name,
-          value: withChange(earlier, { at: author.at, node: author.node, action, spec, author }).map((change) => ({
+          value: withChange(earlier, added).map((change) => ({
             ...change,
             spec: packSpec(change.spec),
           })),

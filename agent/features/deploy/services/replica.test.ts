@@ -91,3 +91,22 @@ test('failed checks restart a replica only once its node has memory again', asyn
   lacksMemory.mockReturnValue(false);
   await checkUntil(() => supervisor.stopFailing.mock.calls.length > 0);
 });
+
+test('a container that stays down counts against its version, unless the service is being stopped', async () => {
+  const running = { version: '1', pid: 0, restarts: 0, containers: [{ state: 'failed' }], isStopping: true };
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const onFailing = vi.fn();
+  const replica = new Replica(
+    { name: 'shop', version: '1', spec: {} },
+    { supervisor: { inspect: async () => running }, updater: idleUpdater(), signal: stopped.signal, onFailing },
+  );
+  await vi.waitFor(() => expect(replica.status.detail).toBe('its containers are stopping'));
+  expect(onFailing).not.toHaveBeenCalled();
+  running.isStopping = false;
+  await vi.waitFor(() => {
+    replica.loop.wake();
+    expect(replica.status.earlyFailures).toBeGreaterThan(2);
+  });
+  expect(replica.status.failures).toBe(1);
+});

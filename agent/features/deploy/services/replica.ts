@@ -125,7 +125,8 @@ export class Replica {
     const running = await supervisor.inspect(assignment.name);
     this.#measure(running?.usage);
     this.#running = running;
-    const obstacle = await updater.review(assignment, running);
+    const obstacle =
+      running?.isStopping === true ? 'its containers are stopping' : await updater.review(assignment, running);
     if (obstacle !== undefined) {
       health.wait(obstacle);
       return LIMITS.startingCheckMs;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
@@ -16,8 +17,8 @@ import {
 } from '#agent/platform/contract/request-text.ts';
 import { PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import { APPROVAL_KEYS } from './permissions.ts';
-import { definition, type Definition, deployments, KEYS } from './records.ts';
-import { DELEGATION_KEYS } from './delegations.ts';
+import { definition, type Definition, deployments, KEYS, placement, type Placement } from './records.ts';
+import { delegation, type Delegation, DELEGATION_KEYS } from './delegations.ts';
 
 const specIn = (stored: unknown): ServiceSpec | undefined => definition.safeParse(stored).data?.spec;
 const isChanged = (name: string, { names }: WriteContext): boolean => names(KEYS.definitions).includes(name);
@@ -29,11 +30,47 @@ const bookkeeping = (key: string, context: WriteContext): Explanation =>
 const ofRemoved = (name: string, { after }: WriteContext): Explanation =>
   after(KEYS.definitions + name) === undefined ? [] : undefined;
 
-/** An approval must be for the definition that the approver reads, and for no more replicas. */
+/** An approval must be for a definition that the approver reads, and for no more replicas. */
 function approval(key: string, context: WriteContext, replicas = 0): Explanation {
   const [name = ''] = key.split('/');
   const spec = isChanged(name, context) ? specIn(context.after(KEYS.definitions + name)) : undefined;
-  return spec !== undefined && key === `${name}/${versionOf(spec)}` && replicas <= spec.replicas ? [] : undefined;
+  const placed = context.names(KEYS.placements).includes(name) ? context.after(KEYS.placements + name) : undefined;
+  const fallbacks = Object.values(placement.safeParse(placed).data?.versions ?? {});
+  const isCovered = (each: ServiceSpec): boolean => key === `${name}/${versionOf(each)}` && replicas <= each.replicas;
+  return spec !== undefined && [spec, ...fallbacks].some(isCovered) ? [] : undefined;
+}
+
+/** The version from before `app down`, as it differs from the new definition. */
+function explainFallback(name: string, { replicas, versions }: Placement, context: WriteContext): Explanation {
+  const next = isChanged(name, context) ? specIn(context.after(KEYS.definitions + name)) : undefined;
+  if (next === undefined || replicas.length > 0) return undefined;
+  return Object.values(versions).flatMap((spec) => [
+    access(`if that fails, run ${name} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
+    ...fieldDiffs(next, spec).map((field) => change(`if that fails, ${describeSetting(field)}`)),
+  ]);
+}
+
+function explainDelegation(key: string, value: Delegation, { current, nameOf }: WriteContext): Explanation {
+  const [name = ''] = key.split('/');
+  const { node, witnesses, pushed, isActive } = value;
+  if (!isActive) {
+    const onlyEnds = isDeepStrictEqual(delegation.safeParse(current(DELEGATION_KEYS + key)).data, {
+      ...value,
+      isActive: true,
+    });
+    return onlyEnds ? [change(`stop letting ${nameOf(node)} choose new images for ${name}`)] : undefined;
+  }
+  const who = witnesses.length === 0 ? 'alone' : `with ${witnesses.map((each) => nameOf(each)).join(' or ')}`;
+  return [
+    access(
+      `let ${nameOf(node)} ${who} choose new images for ${name} without further approval; they get its data, grants and secrets`,
+    ),
+    ...pushed.map((image) => access(`accept pushed images under the tag ${image}`)),
+  ];
+}
+
+function describeSetting(field: Parameters<typeof describeField>[0]): string {
+  return `set ${field.container === undefined ? '' : `in the container ${field.container}, `}${describeField(field)}`;
 }
 
 function explainDefinition(
@@ -54,11 +91,7 @@ function explainDefinition(
     danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
     ...(spec.replicas === 0 ? [loss(`stop the service ${name} and keep its definition`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to the snapshot ${restore}`)]),
-    ...fields.map((field) =>
-      change(
-        `set ${field.container === undefined ? '' : `in the container ${field.container}, `}${describeField(field)}`,
-      ),
-    ),
+    ...fields.map((field) => change(describeSetting(field))),
   ];
 }
 
@@ -81,16 +114,8 @@ export const rules: readonly WriteRule[] = [
       ? approval(key, context)
       : undefined,
   ),
-  onPut(DELEGATION_KEYS, z.boolean(), (key, isActive, { nameOf }) => {
-    const [name = '', node = ''] = key.split('/');
-    return isActive
-      ? [
-          access(
-            `let ${nameOf(node)} choose new images for ${name} without further approval; they get its data, grants and secrets`,
-          ),
-        ]
-      : [change(`stop letting ${nameOf(node)} choose new images for ${name}`)];
-  }),
+  onPut(KEYS.placements, placement, explainFallback),
+  onPut(DELEGATION_KEYS, delegation, explainDelegation),
   onPut(APPROVAL_KEYS.active, z.literal(true), (key, _, context) => approval(key, context)),
   onPut(APPROVAL_KEYS.scopes, z.object({ replicas: z.int(), author: authorSchema }), (key, { replicas }, context) =>
     approval(key, context, replicas),

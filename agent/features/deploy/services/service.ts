@@ -36,7 +36,7 @@ import { availabilityOf } from './availability.ts';
 import { MemoryKills } from './memory-kills.ts';
 import { Preparation } from './preparation.ts';
 import { listVersions } from './version-history.ts';
-import { delegateUpdates } from './delegate-updates.ts';
+import { delegateUpdates, witnessUpdate } from './delegate-updates.ts';
 import { Drills } from './backup-drill.ts';
 import { fillHostPath } from './backup-host-paths.ts';
 
@@ -174,6 +174,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         throw new Fault('RN-MESH-131', 'only an admin may look for paths on another node', { next: USE_ADMIN_KEY });
       },
       'services.restart-here': (target, { principal }) => restartContainer(parts, local, target, principal),
+      'services.witness-update': ({ name, pins }, { from }) => witnessUpdate(parts, from, name, pins),
       'services.report': () => local.report(),
       'services.folders': async () => [...(await folders.list())],
     },

@@ -24,7 +24,7 @@ export function snapshotOf(version: string, snapshots: readonly SnapshotView[]):
 export async function listVersions(parts: Parts, name: string): Promise<VersionView[]> {
   const { records } = parts;
   const current = records.find(name).value;
-  const { failed, proven, versions } = records.placementOf(name);
+  const { failed, versions } = records.placementOf(name);
   const snapshots = await snapshotsOf(parts, name);
   // The history of a large definition is short, and an older agent kept none.
   const undated = [...Object.values(versions), current.spec].map((spec) => ({ spec, at: 0, author: undefined }));
@@ -36,13 +36,15 @@ export async function listVersions(parts: Parts, name: string): Promise<VersionV
     if (spec === null) continue;
     const version = versionOf(spec);
     const snapshot = snapshotOf(version, snapshots);
-    const earlierState = proven.includes(version) ? 'replaced' : 'unproven';
+    const isCurrent = version === versionOf(current.spec) && !failed.includes(version);
+    const outcome = records.outcomeOf(name, version) ?? 'unproven';
+    const earlierState = outcome === 'healthy' ? 'replaced' : outcome;
     views.delete(version);
     views.set(version, {
       version,
       at: at || null,
       author: author?.name ?? null,
-      state: failed.includes(version) ? 'failed' : version === versionOf(current.spec) ? 'current' : earlierState,
+      state: isCurrent ? 'current' : earlierState,
       images: Object.entries(spec.containers ?? {}).map(([container, { image, pin }]) => ({
         container,
         image,

@@ -20,10 +20,9 @@ export function listHistory({ records, nodes }: Parts, changes: Changes, only: s
   if (only !== undefined && changes.historyOf(only).length === 0) records.find(only);
   const names = only === undefined ? records.histories.local.list('').entries.map(({ key }) => key) : [only];
   return names.flatMap((name) => {
-    const { proven, failed } = records.placementOf(name);
     return changes.historyOf(name).map(({ at, action, spec, author }): HistoryEntry => {
       const version = spec && versionOf(spec);
-      const outcome = failed.includes(version ?? '') ? 'failed' : proven.includes(version ?? '') ? 'healthy' : null;
+      const outcome = records.outcomeOf(name, version ?? '');
       return {
         name,
         at: at || null,
@@ -68,6 +67,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   });
   const others = platform.members.list().filter(({ aid }) => !usable.some((replica) => replica.aid === aid));
   const previous = records.rollbackOf(entry);
+  const delegation = parts.permissions.delegations.activeOf(name);
   const view = {
     name,
     spec: nodes.withNames(spec),
@@ -79,6 +79,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     unplaced: usable.length < spec.replicas ? await nodes.whyNone(others, name, spec, reports) : null,
     stalled,
     author: author === undefined ? null : describePrincipal(author),
+    ...(delegation && { updatedBy: nodes.nameOf(delegation.node) }),
     isProtected: parts.permissions.isProtected(name),
     leftBehind: leftBehind(parts, name).map(({ node, path }) => ({ node: nodes.nameOf(node), path })),
   };

@@ -32,6 +32,11 @@ export class VolumeLink {
     return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#volumes?.holderOf(name) : undefined;
   }
 
+  /** Differs after the volumes were deleted and created again. Undefined without replicated volumes. */
+  idOf(name: string): string | undefined {
+    return this.#volumes?.versionsOf(name)?.id;
+  }
+
   /** A string says what the replica waits for. */
   async attach(assignment: Assignment): Promise<AttachedVolumes | string | undefined> {
     const { name, spec } = assignment;

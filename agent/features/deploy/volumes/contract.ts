@@ -163,10 +163,10 @@ export interface Update {
 }
 
 export interface Volumes {
-  /** The version that clients last reached, and the one on trial. Undefined without replicated volumes. */
+  /** The volumes' id, the version that clients last reached, and the one on trial. Undefined without replicated volumes. */
   versionsOf(
     service: string,
-  ): { readonly committed: string | undefined; readonly onTrial: string | undefined } | undefined;
+  ): { readonly id: string; readonly committed: string | undefined; readonly onTrial: string | undefined } | undefined;
   /** Takes a marked snapshot. Call on the holder after `attach`, and attach again after a restore. */
   beginUpdate(service: string, update: Update): Promise<void>;
   /** Must succeed before any client reaches the version. */

@@ -170,7 +170,7 @@ export function start(platform: Platform): Service<'volumes'> {
       versionsOf: (service) => {
         const record = parts.sets.local.get(service)?.value;
         if (record === undefined || volumesOfKind(record, 'replicated').length === 0) return undefined;
-        return { committed: record.version, onTrial: record.trial?.to };
+        return { id: record.id, committed: record.version, onTrial: record.trial?.to };
       },
       beginUpdate: async (service, update) => local.holder(service).beginUpdate(update),
       commitUpdate: async (service, version) => local.holder(service).commitUpdate(version),

@@ -63,8 +63,13 @@ test('it leaves a holder that responds, or that may still have its lease', async
   ).toEqual([false, false, false, false]);
 });
 
-test("a loss is dated by the former holder's clock", async () => {
+test.each([
+  ["is dated by the former holder's clock", undefined, true],
+  ["is reported if the copy lacks an update's snapshot", { snapshot: '1-2-0' }, true],
+  ['is not reported during an update', { snapshot: '1-1-0' }, false],
+])('a loss %s', async (_, trial, isLost) => {
   const record = {
+    trial,
     epoch: 1,
     holder: 'a',
     standbys: ['b'],
@@ -97,5 +102,5 @@ test("a loss is dated by the former holder's clock", async () => {
   });
   standby.renew('a', { epoch: 1, revision: 1, newest: '1-1-0', ageMs: 500, wall: 70_000, isBroken: false });
   expect(await standby.takeOver(1)).toBe(69_500);
-  expect(swap.mock.calls[0][1].loss).toMatchObject({ node: 'a', since: 69_500 });
+  expect(swap.mock.calls[0][1].loss).toEqual(isLost ? expect.objectContaining({ node: 'a', since: 69_500 }) : null);
 });

@@ -167,7 +167,9 @@ export class Standby {
       // The former holder may write until its lease ends.
       const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - this.#set.lease.beforeTakeover(value, sinceBoot()));
       this.#set.guard.confirm();
-      await this.#set.swap(revision, withLoss(next, { node: value.holder, since, maxMs }));
+      // No client has reached the service since the snapshot of an update that is on trial.
+      const isLossless = value.trial?.snapshot === newest.id;
+      await this.#set.swap(revision, isLossless ? next : withLoss(next, { node: value.holder, since, maxMs }));
       parts.platform.node.record({
         code: 'VOLUME_MOVED',
         severity: 'warning',

@@ -1,7 +1,7 @@
 /** Plans and saves the workflows of an apply file. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { invalid } from '#agent/lib/config/catalog.ts';
-import { isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
+import { AUTO_UPDATE_PREFIX, isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
 import { readWorkflowFile, type WorkflowFile } from '#agent/lib/workflows/workflow-file.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
@@ -50,7 +50,11 @@ export async function planWorkflows(
       changes.push({ name, change: before === undefined ? 'created' : 'updated', submit });
   }
   for (const { name } of prune ? saved : [])
-    if (!isScheduleName(name) && !files.some(({ workflow }) => workflow.name === name))
+    if (
+      !isScheduleName(name) &&
+      !name.startsWith(AUTO_UPDATE_PREFIX) &&
+      !files.some(({ workflow }) => workflow.name === name)
+    )
       changes.push({
         name,
         change: 'removed',

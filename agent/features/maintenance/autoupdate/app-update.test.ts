@@ -1,26 +1,39 @@
 import { expect, test, vi } from 'vitest';
 import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
 import { DAY } from '#core/time/time.ts';
-import { updateApp } from './app-update.ts';
+import { reportLateFailures, updateApp } from './app-update.ts';
 
 const NOW = Date.UTC(2026, 0);
 
-/** Two scheduled runs, while the tag stands for an image that is undone. Returns the number of deployments. */
-async function attempts({ createdAt = NOW - 4 * DAY, message = 'it exited', state = 'failed' }) {
+function setUp({ createdAt = NOW - 4 * DAY, message = 'it exited', state = 'failed', phase = 'undone' }) {
   const containers = { web: { image: 'web:1', pin: { digest: 'old' } } };
   const responses = {
-    'services.list': [{ name: 'shop', state: 'healthy', spec: { replicas: 1, containers } }],
+    'services.list': [{ name: 'shop', state: 'healthy', updatedBy: 'a', spec: { replicas: 1, containers } }],
     'images.inspect': { digest: 'new', createdAt },
     'services.versions': [{ version: '2', state, snapshot: null, images: [{ digest: 'new' }] }],
+    'workflows.list': { workflows: [{ name: 'auto-update-app-shop' }] },
     'services.deploy': { id: '1' },
-    'services.deployment': { phase: 'undone', version: '2', error: { message } },
+    'services.deployment': { phase, version: '2', error: { message } },
   };
   const call = vi.fn(async (method) => responses[method]);
-  const platform = { api: { call }, clock: { agreedWall: () => NOW, sleep: vi.fn() } };
+  const platform = { api: { call }, clock: { agreedWall: () => NOW, wall: () => NOW, sleep: vi.fn() } };
   const stored = new Map();
-  const apps = { get: (name) => stored.get(name), put: (name, value) => stored.set(name, { value }) };
-  for (let run = 0; run < 2; run += 1) await updateApp(platform, { apps }, { name: 'shop', minAgeMs: 3 * DAY });
+  const apps = {
+    get: (key) => stored.get(key),
+    put: (key, value) => stored.set(key, { key, value }),
+    delete: (key) => stored.delete(key),
+    local: { list: () => ({ entries: [...stored.values()] }) },
+  };
+  const run = () => updateApp(platform, { apps }, { name: 'shop', minAgeMs: 3 * DAY });
   const count = (method) => call.mock.calls.filter(([each]) => each === method).length;
+  return { responses, run, count, review: () => reportLateFailures(platform, { apps }) };
+}
+
+/** Two scheduled runs, while the tag stands for an image that is undone. Returns the number of deployments. */
+async function attempts(given) {
+  const { run, count } = setUp(given);
+  await run();
+  await run();
   expect(count('alerts.notify')).toBe(count('services.deploy'));
   return count('services.deploy');
 }
@@ -33,4 +46,24 @@ test.each([
   ['that the owner rolled back is not installed again', { state: 'replaced' }, 0],
 ])('an image %s', async (_, given, count) => {
   expect(await attempts(given)).toBe(count);
+});
+
+test('an update that fails later is reported once, and not tried again', async () => {
+  const { responses, run, review, count } = setUp({ phase: 'done', state: 'current' });
+  await run();
+  for (const outcome of ['healthy', 'failed', 'failed']) {
+    responses['services.history'] = [{ version: '2', outcome }];
+    await review();
+  }
+  await run();
+  expect(['services.deploy', 'alerts.notify'].map(count)).toEqual([1, 2]);
+});
+
+test('a schedule does nothing without its approval, and ends with its app', async () => {
+  const { responses, run, count } = setUp({});
+  delete responses['services.list'][0].updatedBy;
+  await expect(run()).rejects.toThrow('not approved');
+  responses['services.list'] = [];
+  await run();
+  expect(['services.deploy', 'workflows.remove'].map(count)).toEqual([0, 1]);
 });

@@ -3,10 +3,12 @@ import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Containers, ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { RunResult } from './contract.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { type AppRecord, type Records, UNCHECKED } from './records.ts';
+import { Schedules } from './schedules.ts';
 
 type Candidate = AppRecord['available'][number] & ImagePin;
 type Deployment = NonNullable<OutputOf<Api['services.deployment']>>;
@@ -20,14 +22,23 @@ const describe = (images: readonly Candidate[]): string =>
 /** `platform` acts for the admin who asked for the schedule. */
 export async function updateApp(
   platform: Platform,
-  { apps }: Records,
+  records: Records,
   { name, minAgeMs }: ParsedInputOf<Api['autoupdate.run-app']>,
   signal: AbortSignal,
 ): Promise<RunResult> {
   const { api, clock } = platform;
+  const { apps } = records;
   const before = (await apps.get(name))?.value ?? UNCHECKED;
   const view = (await api.call('services.list', {})).find((each) => each.name === name);
-  if (view === undefined || view.spec.replicas === 0) return { text: `${name} is not running` };
+  if (view === undefined) {
+    await new Schedules(platform, records).ofRemovedApp(name);
+    return { text: `${name} was removed, so its schedule has ended` };
+  }
+  if (view.updatedBy === undefined)
+    throw stopped(
+      `the schedule of ${name} is not approved, as after \`app down\`; run \`robonet auto-update app ${name}\`, or end it with --off`,
+    );
+  if (view.spec.replicas === 0) return { text: `${name} is not running` };
   const now = await clock.agreedWall();
   const available = await newerImages(platform, view.spec.containers ?? {}, before, now);
   const refused = [...before.failed, ...(await earlierDigests(platform, name))];
@@ -43,11 +54,12 @@ export async function updateApp(
   const pins = Object.fromEntries(
     due.map(({ container, digest, architectures }) => [container, { digest, architectures }]),
   );
-  const { id } = await api.call('services.deploy', {
-    name,
-    target: { kind: 'update', pins },
-    ifRevision: view.revision,
-  });
+  const started = await api
+    .call('services.deploy', { name, target: { kind: 'update', pins }, ifRevision: view.revision })
+    .catch((error: unknown) => (isFault(error, 'RN-SERVICE-003') ? null : Promise.reject(error)));
+  if (started === null) return { text: `${name} stays as it is: its newer images have failed in another update` };
+  const { id } = started;
+  const digests = due.map(({ digest }) => digest);
   const { phase, error, version } = await endOf(platform, name, id, signal);
   const outcome = phase === 'done' ? 'updated' : phase === 'undone' ? 'undone' : 'failed';
   const text = (
@@ -62,15 +74,34 @@ export async function updateApp(
   await apps.put(name, {
     ...checked,
     available: outcome === 'updated' ? available.filter((each) => !due.includes(each)) : available,
-    failed: [...before.failed, ...(isImageAtFault ? due.map(({ digest }) => digest) : [])].slice(
-      -LIMITS.failedDigestsMax,
-    ),
+    failed: [...before.failed, ...(isImageAtFault ? digests : [])].slice(-LIMITS.failedDigestsMax),
     last: { at: now, outcome, text },
+    installed: outcome === 'updated' ? { version, digests, images: describe(due).slice(0, 500) } : undefined,
   });
   // The workflow notifies the owner of a failed run.
   if (outcome === 'failed') throw stopped(text, `Read \`robonet app logs ${name}\`.`);
   await api.call('alerts.notify', { source: 'auto-update', summary: text, severity: 'warning', key: `${name} ${id}` });
   return { text, isUndone: outcome === 'undone' };
+}
+
+/** Corrects the result of each update that has failed after it was reported as a success. */
+export async function reportLateFailures({ api, clock }: Platform, { apps }: Records): Promise<void> {
+  for (const { key: name, value } of apps.local.list('').entries) {
+    const { installed, ...record } = value;
+    if (installed === undefined) continue;
+    const history = await api
+      .call('services.history', { name })
+      .catch((error: unknown) => (isFault(error, 'RN-SERVICE-001') ? [] : Promise.reject(error)));
+    if (!history.some(({ version, outcome }) => version === installed.version && outcome === 'failed')) continue;
+    const text = `the update of ${name} (${installed.images}) failed after clients had reached it, so the earlier version returned on the present data; \`robonet app rollback ${name} --with-data\` takes the data back too`;
+    const key = `${name} ${installed.version}`;
+    await api.call('alerts.notify', { source: 'auto-update', summary: text, severity: 'warning', key });
+    await apps.put(name, {
+      ...record,
+      failed: [...record.failed, ...installed.digests].slice(-LIMITS.failedDigestsMax),
+      last: { at: clock.wall(), outcome: 'undone', text },
+    });
+  }
 }
 
 async function newerImages(

@@ -13,10 +13,10 @@ export const autoupdate: Feature = {
   service: () => import('./service.ts'),
   background: ({ store }, wake) => {
     const check = (): void => {
-      if (store.local.list('approved/', { limit: 1 }).entries.length > 0) wake();
+      if (store.local.list('', { limit: 1 }).entries.length > 0) wake();
     };
     check();
-    return store.onChange('approved/', check);
+    return store.onChange('', check);
   },
   backup: { omits: 'the approvals of unattended updates' },
 };

@@ -14,6 +14,8 @@ export const AUTOUPDATE_LIMITS = {
   absenceMs: 15 * MINUTE,
   /** Time between checks of a step's progress. */
   pollMs: 2 * SECOND,
+  /** Time between checks of whether an installed update has failed since. */
+  reviewMs: 30 * SECOND,
   /** Digests that are remembered as failed for one app. */
   failedDigestsMax: 50,
 } as const;

@@ -7,11 +7,11 @@ const POLICY = { cron: '0 2 * * *', timezone: 'UTC', on: [], mayReboot: true, se
 const DUE = 10 * DAY + 2 * HOUR;
 const nodes = ['a', 'b', 'c'].map((name) => ({ aid: name, name, self: name === 'a', voter: true }));
 
-function request({ policy = POLICY, now = DUE, saved, other = null }) {
+function request({ policy = POLICY, now = DUE, saved, other = null, offline }) {
   const platform = {
-    members: { self: () => nodes[0], online: () => nodes },
+    members: { self: () => nodes[0], list: () => nodes },
     clock: { wall: () => now },
-    rpc: { call: async () => other },
+    rpc: { call: async (node) => (node === offline ? Promise.reject(new Error('unreachable')) : other) },
     api: { call: async () => [] },
     state: { file: () => ({ readJson: () => ({ value: saved }), writeJson: vi.fn() }) },
     health: { loop: () => ({ run: vi.fn() }) },
@@ -31,6 +31,7 @@ test.each([
   ['that covers only other nodes', { policy: { ...POLICY, on: ['b'] } }, 'no approved schedule'],
   ['at another time', { now: DUE - HOUR }, 'allows no update now'],
   ['twice for one scheduled time', { now: DUE + HOUR, saved: { phase: 'done', slot: DUE } }, 'allows no update now'],
+  ['while a voter is offline', { policy: { ...POLICY, on: ['a'] }, offline: 'c' }, 'unreachable'],
   ["during another node's", { other: { phase: 'installing' } }, 'b is still being updated'],
 ])('a node refuses an update %s', async (_, given, message) => {
   await expect(request(given)).rejects.toThrow(message);

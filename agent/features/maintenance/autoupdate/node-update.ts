@@ -9,7 +9,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { type NodeProgress, nodeProgress } from './contract.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
-import { isCovered, type NodePolicy, type Records } from './records.ts';
+import { isCovered, mustBeOnline, type NodePolicy, type Records } from './records.ts';
 
 const savedState = nodeProgress.extend({
   run: z.string(),
@@ -64,7 +64,7 @@ export class NodeUpdate {
     if (known !== null) return known;
     const policy = (await this.#records.nodePolicy.get('nodes'))?.value;
     if (policy === undefined || !isCovered(policy, members.self())) throw stopped('no approved schedule covers it');
-    const others = members.online().filter((node) => !node.self && isCovered(policy, node));
+    const others = members.list().filter((node) => !node.self && mustBeOnline(policy, node));
     for (const { aid, name } of others) {
       const theirs = await rpc.call(aid, 'autoupdate.progress', {});
       if (theirs !== null && !hasEnded(theirs)) throw stopped(`${name} is still being updated`);

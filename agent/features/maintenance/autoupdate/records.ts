@@ -18,7 +18,12 @@ export const nodePolicy = z.object({
 export type NodePolicy = z.infer<typeof nodePolicy>;
 
 /** For display and as defaults. The app's workflow holds the schedule that counts. */
-const appRecord = appUpdates.extend({ cron: cron.optional(), failed: z.array(z.string()) });
+const appRecord = appUpdates.extend({
+  cron: cron.optional(),
+  failed: z.array(z.string()),
+  /** The last update, which the mesh still undoes if it fails during its probation. */
+  installed: z.object({ version: z.string(), digests: z.array(z.string()), images: z.string() }).optional(),
+});
 export type AppRecord = z.infer<typeof appRecord>;
 
 export const UNCHECKED: AppRecord = { minAgeMs: 0, checkedAt: null, available: [], last: null, failed: [] };
@@ -39,4 +44,9 @@ export function isCovered({ on }: NodePolicy, { aid, liveness, capabilities }: N
     liveness !== 'left' &&
     (on.length === 0 ? capabilities?.sleeps !== true && capabilities?.drain === undefined : on.includes(aid))
   );
+}
+
+/** For the update of another node: this one may be rebooting for its own, or be needed for the quorum. */
+export function mustBeOnline(policy: NodePolicy, node: NodeView): boolean {
+  return isCovered(policy, node) || (node.voter && node.capabilities?.sleeps !== true);
 }

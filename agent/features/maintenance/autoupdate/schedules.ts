@@ -1,4 +1,5 @@
 /** Each schedule is a saved workflow with one step, and an approval for what that step may do. */
+import { AUTO_UPDATE_PREFIX } from '#agent/lib/workflows/schedule-draft.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -6,11 +7,11 @@ import { systemTimeZone } from '#core/node/time-zone.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { Overview, Scheduled } from './contract.ts';
 import { stopped } from './errors.ts';
-import { isCovered, NODES_KEY, type Records, UNCHECKED } from './records.ts';
+import { isCovered, mustBeOnline, NODES_KEY, type Records, UNCHECKED } from './records.ts';
 import { describePolicy } from './request-text.ts';
 
-const APP_PREFIX = 'auto-update-app-';
-const NODES_WORKFLOW = 'auto-update-nodes';
+const APP_PREFIX = `${AUTO_UPDATE_PREFIX}app-`;
+const NODES_WORKFLOW = `${AUTO_UPDATE_PREFIX}nodes`;
 const DEFAULT_CRONS = { app: '0 4 * * *', nodes: '0 2 * * 0' } as const;
 
 type Workflow = ParsedInputOf<Api['workflows.apply']>['definition'];
@@ -54,6 +55,12 @@ export class Schedules {
     return { ...saved, request, warnings: self.capabilities?.sleeps === true ? [...warnings, sleeps] : warnings };
   }
 
+  /** The approval has ended with the app. */
+  async ofRemovedApp(name: string): Promise<void> {
+    await this.#records.apps.delete(name);
+    await this.#remove(APP_PREFIX + name, false);
+  }
+
   async ofNodes(input: ParsedInputOf<Api['autoupdate.schedule-nodes']>): Promise<Scheduled> {
     const { store, members, clock } = this.#platform;
     const { isOff, reason, dryRun } = input;
@@ -91,7 +98,11 @@ export class Schedules {
     const request = dryRun
       ? null
       : (await store.requestApproval({ writes }, reason ?? "update the nodes' packages on a schedule")).request;
-    return { ...saved, warnings: [], request };
+    const warnings = members
+      .list()
+      .filter((node) => mustBeOnline(policy, node) && node.liveness !== 'up')
+      .map(({ name }) => `${name} is offline, and no node is updated until it is back.`);
+    return { ...saved, warnings, request };
   }
 
   async list(): Promise<Overview> {
@@ -101,10 +112,15 @@ export class Schedules {
       schedule: suspended === undefined ? triggers.join(', ') : `suspended: ${suspended}`,
       nextAt,
     }));
+    const services = await api.call('services.list', {});
     const apps = schedules
       .filter(({ workflow }) => workflow.startsWith(APP_PREFIX))
-      .map((schedule) => {
-        const name = schedule.workflow.slice(APP_PREFIX.length);
+      .flatMap((saved) => {
+        const name = saved.workflow.slice(APP_PREFIX.length);
+        const app = services.find((each) => each.name === name);
+        if (app === undefined) return [];
+        const unapproved = `suspended until \`robonet auto-update app ${name}\` is approved`;
+        const schedule = app.updatedBy === undefined ? { ...saved, schedule: unapproved, nextAt: null } : saved;
         const { minAgeMs, checkedAt, available, last } = this.#records.apps.local.get(name)?.value ?? UNCHECKED;
         return { name, ...schedule, minAgeMs, checkedAt, available, last };
       });

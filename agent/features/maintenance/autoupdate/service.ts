@@ -1,6 +1,7 @@
 /** The autoupdate feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { updateApp } from './app-update.ts';
+import { reportLateFailures, updateApp } from './app-update.ts';
+import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { updateNodes } from './node-rollout.ts';
 import { NodeUpdate } from './node-update.ts';
 import { recordsOf } from './records.ts';
@@ -10,6 +11,9 @@ export function start(platform: Platform): Service<'autoupdate'> {
   const records = recordsOf(platform.store);
   const own = new NodeUpdate(platform, records);
   own.resume();
+  platform.loop('reviewing unattended updates', { every: LIMITS.reviewMs, leaderOnly: true }, () =>
+    reportLateFailures(platform, records),
+  );
   return {
     api: {
       'autoupdate.list': () => new Schedules(platform, records).list(),

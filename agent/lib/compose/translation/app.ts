@@ -19,6 +19,8 @@ export interface App {
   readonly uploads: readonly LocalPath[];
   /** By volume, the folder that fills it when it is created. */
   readonly seeds: ReadonlyMap<string, LocalPath>;
+  /** By its name in the file, each volume that has another name in the mesh. */
+  readonly renamed: ReadonlyMap<string, string>;
   readonly privateValues: ReadonlyMap<string, string>;
   /** Containers whose image is looked up at every deployment. */
   readonly alwaysPulled: readonly string[];
@@ -64,6 +66,10 @@ export function appOf(
   for (const [volume, { field }] of settings.volumes)
     if (!mounts.volumes.has(volume))
       findings.error(field.at, `the app has no volume ${volume}; choose from: ${[...mounts.volumes].join(', ')}`);
+  // Only a warning, because the volume may belong to a profile that is off.
+  for (const [volume, { at }] of settings.renamed)
+    if (!mounts.renamed.has(volume))
+      findings.warn(at, `no container mounts a volume ${volume}, so this is not applied; write \`NEW_NAME: OLD_NAME\``);
   if (services.length === 0)
     findings.error(model.at, 'no service is enabled; add one under `services:`, or choose a profile with --profile');
   if ((settings.fields.replicas ?? 1) > 1 && mounts.volumes.size > 0)
@@ -96,6 +102,7 @@ export function appOf(
       spec: { ...data, containers: published.containers },
       uploads: mounts.uploads,
       seeds: mounts.seeds,
+      renamed: mounts.renamed,
       privateValues: draft.privateValues,
       alwaysPulled,
       isNameOptional: publish === undefined && reachablePorts(containers).length === 0,

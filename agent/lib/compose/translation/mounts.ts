@@ -24,6 +24,8 @@ export class Mounts {
   /** By volume, the folder that fills it when it is created. */
   readonly seeds = new Map<string, LocalPath>();
   readonly volumes = new Set<string>();
+  /** The entries of `renamed` that apply. */
+  readonly renamed = new Map<string, string>();
   readonly #draft: Draft;
   readonly #settings: Settings;
   /** Paths beside the file that some container may write. */
@@ -212,7 +214,7 @@ export class Mounts {
   }
 
   #folderVolume(path: string): string {
-    return volumeNameOf(relative(this.#draft.project.directory, path) || '.', 'dir.');
+    return this.#nameInMesh(volumeNameOf(relative(this.#draft.project.directory, path) || '.', 'dir.'));
   }
 
   #tmpfs(item: Field, target: string, flags: string): ContainerMount {
@@ -286,12 +288,17 @@ export class Mounts {
   }
 
   #volumeName(origin: string, prefix = ''): string {
-    const own = volumeNameOf(origin, prefix);
+    const name = this.#nameInMesh(volumeNameOf(origin, prefix));
+    this.volumes.add(name);
+    return name;
+  }
+
+  #nameInMesh(own: string): string {
     const earlier = this.#settings.renamed.get(own);
     const name = earlier === undefined ? own : textOf(earlier);
     if (earlier !== undefined && !/^[a-z\d][\w.-]{0,62}$/i.test(name))
       throw new FieldError(earlier.at, "expected a volume's name as in `robonet volume list`, without the app's");
-    this.volumes.add(name);
+    if (earlier !== undefined) this.renamed.set(own, name);
     return name;
   }
 }
