@@ -111,6 +111,21 @@ test("a client of a container in the host's network never reaches a version that
   expect(await update).toContain('was undone');
 }, 300_000);
 
+test('an update is undone if it drops a secret, or follows `app down`', async () => {
+  await push('9');
+  expect(await sh('grep -v TOKEN compose.yaml >plain.yaml; ! robonet app up --file plain.yaml --yes')).toContain(
+    'was undone',
+  );
+  expect(await read('v')).toBe('2');
+  await sh('robonet auto-update app notes --yes');
+  expect(await sh('robonet app down')).toContain('ends its unattended updates');
+  await sh('robonet workflow run auto-update-app-notes');
+  expect(await sh('robonet workflow list')).not.toContain('auto-update');
+  expect(await sh('! robonet app up --yes')).toMatch(/the removed version \w+ returns[^]*was undone/);
+  expect(await read('v')).toBe('2');
+  expect(await sh('robonet app history')).not.toContain('unproven');
+}, 600_000);
+
 test('the nodes update their packages one at a time, reboot if needed, and stop at a failure', async () => {
   await Promise.all(NODES.map((node) => sh(REPOSITORY, node)));
   await sh('echo "touch /run/reboot-required" >/root/hook; robonet volume move notes --to a');

@@ -52,7 +52,9 @@ export class Removals {
         `${snapshot.id} is the newest snapshot of ${service}, from which it would recover`,
         'Choose an older one.',
       );
-    const description = `the snapshot ${snapshot.id} of ${service}, from ${formatTimestamp(snapshot.at)}`;
+    const version = snapshot.updates?.at(-1)?.from?.slice(0, 7);
+    const use = version === undefined ? '' : `, which has the data for a rollback to version ${version}`;
+    const description = `the snapshot ${snapshot.id} of ${service}, from ${formatTimestamp(snapshot.at)}${use}`;
     const key = `${KEYS.removedSnapshots}${folderNameOf(service, record.id)}/${snapshot.id}`;
     const request = await this.#request(
       { writes: [{ kind: 'put', key, value: true }] },
@@ -119,7 +121,10 @@ export class Removals {
   #removalOfOne({ service, record, names: [name = ''] }: Found): Transaction['writes'] {
     const parts = this.#parts;
     if (Object.hasOwn(parts.demandOf?.(service)?.volumes ?? {}, name))
-      throw refused(`service ${service} uses ${name}`, 'Deploy it without that volume first.');
+      throw refused(
+        `service ${service} uses ${name}`,
+        'Deploy it without that volume first. A rollback keeps the volumes of the later version.',
+      );
     if (record.trial !== undefined) throw refused(`${service} is being updated`, 'Try again when that has ended.');
     if (!isOnline(parts, record.holder)) throw refused(`${nameOf(parts, record.holder)} holds it, and is offline`);
     const { [name]: _, ...volumes } = record.volumes;

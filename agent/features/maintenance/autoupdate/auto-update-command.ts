@@ -72,6 +72,8 @@ async function schedule(
   };
   const { description, warnings } = await send({ ...input, dryRun: true });
   for (const warning of warnings) output.note(printable(warning));
+  if (!input.isOff && (await clientFor(invocation).call('alerts.rules', {}, { signal })).receivers.length === 0)
+    output.note('Alerts have no receiver, so nobody is notified of the results. See `robonet alerts apply --help`.');
   const what = printable(`${description}${invocation.flag('now') ? ', starting now' : ''}`);
   if (invocation.flag('dryRun')) return sayWould(context, what);
   output.note(`About to ${what}.`);

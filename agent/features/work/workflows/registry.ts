@@ -22,7 +22,7 @@ import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
 import { needsAdmin } from './methods.ts';
 import type { RunRecord, SavedRecord } from '#agent/lib/workflows/records.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
-import { isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
+import { AUTO_UPDATE_PREFIX, isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
 import { describeWorkflow } from './views.ts';
 
 export class Registry {
@@ -67,7 +67,9 @@ export class Registry {
     if (
       caller.role !== 'local' &&
       caller.role !== 'admin' &&
-      (isScheduleName(workflow.name) || (await this.#isPrivileged(workflow)))
+      (isScheduleName(workflow.name) ||
+        workflow.name.startsWith(AUTO_UPDATE_PREFIX) ||
+        (await this.#isPrivileged(workflow)))
     )
       throw new Fault(
         'RN-MESH-131',
