@@ -164,6 +164,7 @@ async function unpack(
     }
   };
   await Promise.all([pipeline(tar, entries as unknown as NodeJS.WritableStream), save()]).catch((cause: unknown) => {
+    if (cause instanceof Fault) throw cause;
     throw new Fault(errors['RN-IMAGE-006'], `the archive cannot be unpacked: ${messageOf(cause)}`, { cause });
   });
   return { files, links };

@@ -1,6 +1,7 @@
 /** Recognizes and undoes the compression of archives and layers. */
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress, type ZstdDecompress } from 'node:zlib';
+import { extract } from 'tar-stream';
 import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -14,6 +15,9 @@ export type Bytes = AsyncIterable<Uint8Array>;
 const MAGIC = { gzip: '1f8b', zstd: '28b52ffd', xz: 'fd377a58', bzip2: '425a68' };
 export const MAGIC_BYTES = 4;
 const CHUNK_BYTES = 256 * 1024;
+/** What follows an entry by more than this is padding, which is slow to parse. */
+const HEADER_BYTES_MAX = 1024 * 1024;
+const SPARSE_SIZE_KEYS = ['GNU.sparse.size', 'GNU.sparse.realsize'];
 
 export function compressionOf(start: Buffer): string | undefined {
   return Object.entries(MAGIC).find(([, magic]) => start.toString('hex', 0, MAGIC_BYTES).startsWith(magic))?.[0];
@@ -101,11 +105,28 @@ export async function checkExpansion(
   }
 }
 
-async function countUpTo(bytesMax: number, content: Bytes): Promise<number> {
+/** Podman writes the holes of a sparse file as zeros, so its whole size counts. */
+async function countUpTo(bytesMax: number, tar: Bytes): Promise<number> {
   let bytes = 0;
-  for await (const chunk of content) {
+  let sparseBytes = 0;
+  let parseUntil = HEADER_BYTES_MAX;
+  // Without a buffer, each write is parsed before the next.
+  const options = { allowUnknownFormat: true, highWaterMark: 1 };
+  const entries = extract(options).on('entry', (header, content, next) => {
+    const { pax } = header as { readonly pax?: Readonly<Record<string, string>> | null };
+    parseUntil = bytes + header.size + HEADER_BYTES_MAX;
+    sparseBytes += Math.max(0, ...SPARSE_SIZE_KEYS.map((key) => Number(pax?.[key]) || 0));
+    content.on('error', () => undefined).resume();
+    next();
+  });
+  // Podman decides whether the archive is valid. After an error, only its bytes count.
+  let resume = (): void => undefined;
+  for (const event of ['drain', 'error'] as const) entries.on(event, () => resume());
+  for await (const chunk of tar) {
+    const isParsed = bytes < parseUntil && !entries.destroyed;
     bytes += chunk.length;
-    if (bytes > bytesMax) break;
+    if (isParsed && !entries.write(chunk)) await new Promise<void>((resolve) => (resume = resolve));
+    if (bytes + sparseBytes > bytesMax) break;
   }
-  return bytes;
+  return bytes + sparseBytes;
 }

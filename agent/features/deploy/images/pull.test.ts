@@ -130,10 +130,18 @@ test.each([
   ['nas:99999', undefined],
 ])('reads the mirrors %j', (text, mirrors) => expect(parseMirrors(text)).toEqual(mirrors));
 
+function sparseLayer(version) {
+  const script = `cd "$(mktemp -d)"; head -c 900000 /dev/urandom >first; truncate -s 1G holes
+    tar -cz --format=posix --sparse --sparse-version=${version} first holes; rm -r "$PWD"`;
+  return execFileSync('sh', ['-ec', script]);
+}
+
 const ZEROS = Buffer.alloc(10_000_000);
 test.each([
   ['gzip', () => [Buffer.concat(Array(10).fill(gzipSync(ZEROS)))]],
   ['zstd', () => [Buffer.concat(Array(10).fill(zstdCompressSync(ZEROS)))]],
+  ['a sparse file', () => [sparseLayer('1.0')]],
+  ['a sparse file in the older format', () => [sparseLayer('0.1')]],
   ['many small layers', () => Array(10).fill(gzipSync(ZEROS))],
 ])('an image that unpacks a thousandfold is refused: %s', async (_title, layers) => {
   const { host } = await registryOf(layers());

@@ -50,7 +50,8 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
       await client.call('images.put-blob', { digest }, { signal, body: createReadStream(file) });
     }
     for (const tag of tags) {
-      const pin = await client.call('images.tag', tag, { signal });
+      // The agent reads every layer, which takes minutes for a large image on a Pi.
+      const pin = await client.call('images.tag', tag, { signal, timeoutMs: 0 });
       output.document('image', { name: tag.image, ...pin });
       output.line(
         printable(`${tag.image} is in the mesh for ${pin.architectures.join(', ')} (${pin.digest.slice(0, 19)}).`),
@@ -86,7 +87,10 @@ export const tarOf = (archive: Bytes): Bytes => uncompressed(archive, decompress
 async function* decompressWith(program: string, input: Bytes): AsyncGenerator<Uint8Array, void> {
   const child = spawn(program, ['--decompress', '--stdout'], { stdio: ['pipe', 'pipe', 'ignore'] });
   await once(child, 'spawn').catch((cause: unknown) => {
-    throw new Error(`it is compressed with ${program}, which is not installed`, { cause });
+    throw new Fault(errors['RN-IMAGE-006'], `the archive is compressed with ${program}, which is not installed`, {
+      cause,
+      next: `Install ${program} on this computer, or compress the archive with gzip.`,
+    });
   });
   const closed = once(child, 'close');
   // Input that breaks off makes the program fail.

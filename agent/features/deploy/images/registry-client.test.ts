@@ -299,6 +299,21 @@ test('a layer resumes where it broke, through a redirect and a new token', async
   expect(ranges).toEqual({ token: [undefined], storage: [undefined, 'bytes=400-', 'bytes=800-'] });
 });
 
+test('a registry that redirects to another gets an anonymous token there', async () => {
+  const asked = [];
+  const other = await serve(({ url, headers }, response) => {
+    if (url.startsWith('/token')) {
+      asked.push([decodeURIComponent(url), headers.authorization]);
+      return response.end('{"token":"t"}');
+    }
+    const challenge = `Bearer realm="http://${other}/token",scope="repository:new/app:pull"`;
+    response.writeHead(headers.authorization === 'Bearer t' ? 200 : 401, { 'www-authenticate': challenge }).end(LAYER);
+  });
+  const host = await serve((_, response) => response.writeHead(307, { location: `http://${other}/` }).end());
+  expect(await clientFor(`${host}/app`, 'kim:pw').resolve()).toBe(digestOf(LAYER));
+  expect(asked).toEqual([['/token?scope=repository:new/app:pull', undefined]]);
+});
+
 test('a server that ignores Range still delivers the layer', async () => {
   const { pull, requests } = await scripted([breakAfter(600), breakAfter(300), whole]);
   expect(await pull()).toEqual(LAYER);

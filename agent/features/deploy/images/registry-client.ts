@@ -51,7 +51,8 @@ export class RegistryClient {
   readonly #origin: string;
   /** Fetching a manifest counts against Docker Hub's rate limit. */
   readonly #documents = new Map<string, Buffer>();
-  #authorization: string | undefined;
+  /** By the origin that asked for it. */
+  readonly #authorizations = new Map<string, string | undefined>();
   /** Whether the registry has responded to any request. */
   #wasReached = false;
 
@@ -166,20 +167,19 @@ export class RegistryClient {
 
   async #request(path: string, method: 'GET' | 'HEAD', from = 0): Promise<IncomingMessage> {
     const url = new URL(`/v2/${this.#reference.repository}/${path}`, this.#origin);
-    const { response, origin } = await this.#follow(url, this.#authorization, method, from);
-    // Also when a token has expired. A server to which the registry redirects must not choose where credentials go.
-    if (response.statusCode !== 401 || origin !== this.#origin) return response;
-    await this.#authenticate(response.destroy().headers['www-authenticate'] ?? '');
-    return (await this.#follow(url, this.#authorization, method, from)).response;
+    const { response, origin } = await this.#follow(url, this.#authorizations, method, from);
+    if (response.statusCode !== 401) return response;
+    // Also when a token has expired.
+    const challenge = response.destroy().headers['www-authenticate'] ?? '';
+    this.#authorizations.set(origin, await this.#authenticate(challenge, origin === this.#origin));
+    return (await this.#follow(url, this.#authorizations, method, from)).response;
   }
 
-  async #authenticate(challenge: string): Promise<void> {
-    const credentials = await this.#options.credentials();
+  /** A server to which the registry redirects must not choose where credentials go, so its token is anonymous. */
+  async #authenticate(challenge: string, isRegistry: boolean): Promise<string | undefined> {
+    const credentials = isRegistry ? await this.#options.credentials() : undefined;
     const basic = credentials === undefined ? undefined : `Basic ${Buffer.from(credentials.trim()).toString('base64')}`;
-    if (!/^bearer\s/i.test(challenge)) {
-      this.#authorization = basic;
-      return;
-    }
+    if (!/^bearer\s/i.test(challenge)) return basic;
     const parameters = new Map(
       [...challenge.matchAll(/(\w+)=(?:"([^"]*)"|([^\s,]*))/g)].map(([, key = '', a, b]) => [
         key.toLowerCase(),
@@ -188,20 +188,22 @@ export class RegistryClient {
     );
     const realm = new URL(parameters.get('realm') ?? '');
     if (parameters.has('service')) realm.searchParams.set('service', parameters.get('service') ?? '');
-    realm.searchParams.set('scope', `repository:${this.#reference.repository}:pull`);
-    const { response } = await this.#follow(realm, basic);
+    // The repository may have another name there.
+    const scope = isRegistry ? undefined : parameters.get('scope');
+    realm.searchParams.set('scope', scope ?? `repository:${this.#reference.repository}:pull`);
+    const { response } = await this.#follow(realm, new Map([[realm.origin, basic]]));
     const { token, access_token: other } = parseDocument(
       tokenResponse,
       await readAll(this.#accepted(response)),
       "the registry's token",
     );
-    this.#authorization = `Bearer ${token ?? other ?? ''}`;
+    return `Bearer ${token ?? other ?? ''}`;
   }
 
-  /** Only the first origin gets the credentials. */
+  /** Each origin gets only its own authorization. */
   async #follow(
     first: URL,
-    authorization: string | undefined,
+    authorizations: ReadonlyMap<string, string | undefined>,
     method: 'GET' | 'HEAD' = 'GET',
     from = 0,
   ): Promise<{ readonly response: IncomingMessage; readonly origin: string }> {
@@ -209,11 +211,12 @@ export class RegistryClient {
     for (let redirects = 0; redirects <= LIMITS.redirectsMax; redirects += 1) {
       if (url.protocol !== 'https:' && this.#origin.startsWith('https:'))
         throw new Error(`it refers to ${url.origin}, which has no TLS`);
+      const authorization = authorizations.get(url.origin);
       const headers = {
         accept: MANIFEST_TYPES.join(', '),
         'user-agent': 'roboNet',
         ...(from > 0 && { range: `bytes=${String(from)}-` }),
-        ...(authorization !== undefined && url.origin === first.origin && { authorization }),
+        ...(authorization !== undefined && { authorization }),
       };
       const response = await sendOutgoing(url, {
         method,
