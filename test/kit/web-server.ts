@@ -19,12 +19,18 @@ export const published = (name, http, spec = {}) =>
 export async function startWebServer(
   publications,
   secured,
-  { kind = 'local', isLocal = true, isInternal = false, page } = {},
+  { kind = 'local', isLocal = true, isInternal = false, mayBeContainer = false, page } = {},
 ) {
   const authority = constrainedAuthority(LOCAL_DOMAINS);
   const pair = issueCertificate(authority.cert + authority.key, secured, Date.now());
   const choice = { kind, isValid: true, context: createSecureContext(pair) };
-  const networks = { hostOf: () => '127.0.0.1', nameOf: String, isLocal: () => isLocal, isInternal: () => isInternal };
+  const networks = {
+    hostOf: () => '127.0.0.1',
+    nameOf: String,
+    isLocal: () => isLocal,
+    isInternal: () => isInternal,
+    mayBeContainer: () => mayBeContainer,
+  };
   const web = new WebServer({
     directory: { authority: undefined, page, isReserved: (host) => host === 'home.local' },
     certificates: { find: (host) => (secured.includes(host) ? choice : undefined) },

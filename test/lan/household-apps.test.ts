@@ -138,10 +138,10 @@ test('edits arrive', async () => {
 test('they work after a move, and the broker keeps its address in the client', async () => {
   await moveTo('mqtt', 'b');
   await expectAllToWork();
-  const address = await sh(`${client} grep broker /etc/hosts`);
+  const address = await sh(`${client} nslookup -type=a broker.`);
   for (const app of ['mqtt', 'feeds']) await moveTo(app, 'c');
   await expectAllToWork();
-  expect(await sh(`${client} grep broker /etc/hosts`)).toBe(address);
+  expect(await sh(`${client} nslookup -type=a broker.`)).toBe(address);
 });
 
 test('they work after a failover', async () => {

@@ -231,6 +231,7 @@ describe('the app', () => {
     ['networks: {default: {ipv4_address: 10.0.0.2}}', 'networks.default.ipv4_address is not applied'],
     ['environment: {UMASK: 022}', 'UMASK: 022 becomes 18'],
     ['environment: [A=$B]', 'the variable B is not set'],
+    ['environment: [PROXIES=172.16.0.0/12]', "if this address means Docker's network"],
     ['command: a && b', "the command ends at '&'"],
     ['volumes: [/var/run/docker.sock:/s]', 'roboNet runs no Docker daemon'],
   ])('warns about %s', (line, text) => {

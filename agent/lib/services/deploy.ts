@@ -14,6 +14,10 @@ import { followDeployment, reportRollout, viewOf } from './rollout-progress.ts';
 import type { ServiceView } from './view.ts';
 import { reportVolumes } from './volume-options.ts';
 
+/** No key of a file causes these, so they are shown once for each app. */
+const DIFFERENCES_FROM_DOCKER =
+  'Unlike in Docker, addresses are in 10.89.0.0/16, volumes are nosuid and nodev, and a container restarts when it is unhealthy or its node has rebooted.';
+
 export interface CommandRequest extends DeployRequest {
   /** The project's folder, if the source was read on this computer. */
   readonly folder?: string | undefined;
@@ -117,6 +121,7 @@ export async function runDeployment(
   const { name, needsApproval, spec } = plan;
   const lines = plan.lines.map(printable);
   output.line(...lines);
+  if (plan.change === 'created' && given.target.kind === 'compose') output.note(DIFFERENCES_FROM_DOCKER);
   if (invocation.flag('dryRun')) {
     const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
     const verb = ['stop', 'start'].includes(given.target.kind) ? given.target.kind : 'deploy';

@@ -14,8 +14,9 @@ export const file = (path: string, content: string, mode = 0o600): BundledFile =
 });
 /** Holds bind mounts of volumes' folders, so nothing may delete it recursively. */
 const SUBPATHS = '/run/robonet-subpaths';
-/** A volume that holds only this folder counts as empty. */
+/** A volume that holds only these folders counts as empty. The second stays until a new volume has its owner. */
 const STAGING = '.robonet-filling';
+const UNOWNED = '.robonet-unowned';
 
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 
@@ -27,17 +28,18 @@ export const bundlePath = (digest: string): string => join('bundles', digest.sli
  * `hold_folder MOUNTPOINT VOLUME NAME…` binds a folder of a volume. Another container could replace it with a link
  * before Podman resolves its path, so this binds the working directory after checking where that is.
  */
-export const MOUNT_FUNCTIONS = `is_empty() { case $(ls -A "$1") in '' | ${STAGING}) ;; *) false;; esac; }
-is_new() { is_empty "$1" && [ "$(stat -c %u "$1")" = 0 ]; }
+export const MOUNT_FUNCTIONS = `is_empty() { [ -z "$(ls -A -I ${STAGING} -I ${UNOWNED} "$1")" ]; }
+mark_if_new() { if is_empty "$1" && [ "$(stat -c %u "$1")" = 0 ]; then mkdir -p "$1/${UNOWNED}"; fi; }
+give_if_new() { if [ -d "$1/${UNOWNED}" ]; then give "$@"; rm -rf "$1/${UNOWNED}"; fi; }
 copy_whole() (
   cd -P "$2"; volume=$PWD
   rm -rf ${STAGING}
+  chown --reference="$1" "$volume"; chmod --reference="$1" "$volume"
   if ! is_empty "$1"; then
     mkdir ${STAGING} && cd -P ${STAGING} && [ "$PWD" = "$volume/${STAGING}" ] && cp -a "$1/." . || exit
     find . -mindepth 1 -maxdepth 1 -exec mv -t "$volume" {} +
     rmdir "$volume/${STAGING}"
   fi
-  chown --reference="$1" "$volume"; chmod --reference="$1" "$volume"
 )
 fill() {
   is_empty "$1" || return 0
@@ -129,14 +131,12 @@ export function mountsOf(
         const steps = [
           ...(given === undefined ? [`mkdir -p ${quoted([volume])}`] : []),
           ...(subpath === undefined ? [] : [`hold_folder ${quoted([source, volume, ...subpath.split('/')])}`]),
-          `if is_new ${path}; then was_new=true; else was_new=false; fi`,
+          ...(mount.readOnly === true ? [] : [`mark_if_new ${path}`]),
           ...(mount.files === undefined
             ? []
-            : [`if is_empty ${path}; then cp -a ${bundlePath(mount.files)}/. ${path}; fi`]),
+            : [`if is_empty ${path}; then copy_whole "$PWD/${bundlePath(mount.files)}" ${path}; fi`]),
           ...(mount.noCopy === true ? [] : [`fill ${quoted([source, localImage(image.digest), mount.target])}`]),
-          ...(mount.readOnly === true
-            ? []
-            : [`if $was_new; then give ${quoted([source, localImage(image.digest), user])}; fi`]),
+          ...(mount.readOnly === true ? [] : [`give_if_new ${quoted([source, localImage(image.digest), user])}`]),
         ];
         return {
           option: bind(source, 'nosuid', 'nodev'),

@@ -14,7 +14,10 @@ const FORWARDING = ['-i $bridge -j ACCEPT', '-o $bridge -m conntrack --ctstate R
 
 /** Where Podman keeps each network, as NAME.json. */
 export const NETWORKS_FOLDER = '/etc/containers/networks';
-const DNS_FOLDER = '/run/containers/networks/aardvark-dns';
+/** Podman's DNS server reads every file here as a network. */
+export const DNS_FOLDER = '/run/containers/networks/aardvark-dns';
+export const RELOAD_DNS = `server=$(cat ${DNS_FOLDER}/aardvark.pid 2>/dev/null) || true
+  if grep -qs aardvark "/proc/$server/comm"; then kill -HUP "$server"; fi`;
 
 const tableOf = (service: string): string => `inet robonet_${service.replaceAll('-', '_')}`;
 
@@ -77,10 +80,8 @@ for network in $(podman network ls --quiet | grep -x 'robonet-${service}\\(\\..*
   [ $# = 2 ] || continue
   bridge=$1
   ip -oneline link show master "$bridge" | grep -o 'netns-[0-9a-f-]*$' | xargs -r -n 1 ip netns delete
-  if rm "${DNS_FOLDER}/$network"; then
-    server=$(cat ${DNS_FOLDER}/aardvark.pid)
-    if grep -qs aardvark "/proc/$server/comm"; then kill -HUP "$server"; fi
-  fi
+  rm -f "${DNS_FOLDER}/$network" "${DNS_FOLDER}/$network.peers"
+  ${RELOAD_DNS}
   ip link delete "$bridge"
   iptables -w -t nat -S NETAVARK-HOSTPORT-DNAT | grep -F "name: $network id:" | sed 's/^-A/-D/' |
     xargs -r -L 1 iptables -w -t nat

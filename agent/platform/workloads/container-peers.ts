@@ -1,10 +1,11 @@
 /**
- * How a container reaches other services. Each peer has a fixed virtual address in the container's hosts file, and
- * rules in the container's own network namespace lead from there to the peer's node. So a program that resolves a name
- * only once still reaches a peer that has moved. Pure.
+ * How a container reaches other services. Each peer's name resolves to a fixed virtual address, and rules in the
+ * container's own network namespace lead from there to the peer's node. So a program that resolves a name only once
+ * still reaches a peer that has moved. Pure.
  */
 import { isIPv4 } from 'node:net';
 import { file } from './container-mounts.ts';
+import { DNS_FOLDER, RELOAD_DNS } from './container-network.ts';
 import { freeNumber } from './container-plan.ts';
 import { hostName } from './container-spec.ts';
 import type { BundledFile, Peer } from './containers.ts';
@@ -14,18 +15,30 @@ const VIRTUAL_HOSTS = { first: 1, count: 65_534 };
 /** Marks the lines of a hosts file that the agent keeps current. */
 const MARK = '# roboNet';
 /** Configuration files for nginx and HAProxy name Docker's DNS server by its address. */
-const DOCKER_DNS = '127.0.0.11';
+export const DOCKER_DNS = '127.0.0.11';
+export const PODMAN_DOMAIN = 'dns.podman';
 
 /**
  * `write_hosts FILE PEERS NODE` renews the marked lines in place, because the file is mounted.
  * `route_peers PID` replaces the rules in the network namespace of that process.
  * `allow_hairpin` lets a container reach its own published ports, which Podman 4.3 does not.
+ * `write_records` gives Podman's DNS server the peers as a second network, because Podman rewrites the first one's file
+ * without a lock. A line with a container's id makes it a member. The server needs an address of its own for each file.
  */
 export const PEER_FUNCTIONS = `write_hosts() {
   { grep -av '${MARK}$' "$1" || true; sed "s/^@node/$3/" "$2"; } >"$1.new"
   cat "$1.new" 1<>"$1"
   truncate --reference="$1.new" "$1"
 }
+write_records() (
+  exec 8>records.lock; flock 8
+  records=${DNS_FOLDER}/$(cat network).peers
+  draft=${DNS_FOLDER}.$(cat network)
+  { echo "127.\${gateway#*.}"; sed 's/$/   _member/' ./*.id; cat peers.records; } >"$draft"
+  if cmp -s "$draft" "$records"; then rm "$draft"; exit; fi
+  mkdir -p ${DNS_FOLDER}; mv "$draft" "$records"
+  ${RELOAD_DNS}
+)
 allow_hairpin() {
   for port in "/sys/class/net/$(cat bridge)/brif/"*; do
     grep -q 1 "$port/hairpin_mode" || ip link set dev "\${port##*/}" type bridge_slave hairpin on
@@ -36,17 +49,22 @@ route_peers() { sed "s/@node/$(cat gateway)/" peers.nft | nsenter --target="$1" 
 /** `peers.direct` has the nodes' own addresses, for containers that get no rules. */
 export function peerFiles(peers: readonly Peer[]): readonly BundledFile[] {
   const taken = new Set<number>();
-  const routes = peers.flatMap(({ names: given, address, ports }) => {
+  const routes = peers.flatMap(({ names: given, address, ports, isDirect }) => {
     const names = given.filter((name) => hostName.safeParse(name).success);
     if (names[0] === undefined || (address !== undefined && !isIPv4(address))) return [];
     const number = freeNumber(names[0], VIRTUAL_HOSTS, taken);
     taken.add(number);
-    return [
-      { names, ports, node: address ?? '@node', virtual: `198.19.${String(number >> 8)}.${String(number & 255)}` },
-    ];
+    const virtual = `198.19.${String(number >> 8)}.${String(number & 255)}`;
+    const resolved = isDirect === true && address !== undefined ? address : virtual;
+    return [{ names, ports, node: address ?? '@node', virtual, resolved }];
   });
-  const hosts = (key: 'node' | 'virtual'): string =>
+  const hosts = (key: 'node' | 'resolved'): string =>
     routes.map((route) => `${route[key]}\t${route.names.join(' ')} ${MARK}\n`).join('');
+  // The fields are an id, the IPv4 and IPv6 addresses, and the names.
+  const records = routes.map(({ resolved, names }) => {
+    const qualified = names.map((name) => `${name}.${PODMAN_DOMAIN}`);
+    return `peer ${resolved}  ${[...names, ...qualified].join()}\n`;
+  });
   const translations = routes.flatMap(({ virtual, node, ports }) => {
     if (ports === undefined) return [`ip daddr ${virtual} dnat to ${node}`];
     return [
@@ -76,7 +94,12 @@ table ip robonet {
   }
 }
 `;
-  return [file('peers.virtual', hosts('virtual')), file('peers.direct', hosts('node')), file('peers.nft', rules)];
+  return [
+    file('peers.virtual', hosts('resolved')),
+    file('peers.records', records.join('')),
+    file('peers.direct', hosts('node')),
+    file('peers.nft', rules),
+  ];
 }
 
 function portRules({ protocol, container, host, count }: NonNullable<Peer['ports']>[number], node: string): string[] {

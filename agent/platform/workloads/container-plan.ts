@@ -1,7 +1,13 @@
 /** What a later agent needs to know of a running service, and which of its containers an update keeps. Pure. */
 import { hash } from 'node:crypto';
 import { healthCheckOf, resolverOf } from './container-arguments.ts';
-import { type Containers, type PublishedPort, publishedPorts, startOrder } from './container-spec.ts';
+import {
+  type Containers,
+  type ContainerSpec,
+  type PublishedPort,
+  publishedPorts,
+  startOrder,
+} from './container-spec.ts';
 import type { ContainerGroup, HealthCheck } from './containers.ts';
 import type { PortRange } from './listening.ts';
 import type { AttachedVolumes, ServiceWorkload } from './workloads.ts';
@@ -33,6 +39,25 @@ export interface Plan {
   readonly ports: readonly string[];
   readonly volumes?: AttachedVolumes | undefined;
 }
+
+export interface ServiceContext {
+  readonly service: ServiceWorkload;
+  readonly group: ContainerGroup;
+  readonly plan: Plan;
+  /** The service's folder under /run. */
+  readonly folder: string;
+  readonly hasMemoryController: boolean;
+  readonly systemdVersion?: number;
+}
+
+/** Options of `podman create`, and the shell functions that go with them. */
+export interface ScriptPart {
+  readonly options: readonly string[];
+  readonly functions: string;
+}
+
+export const networkOwnerOf = ({ network }: ContainerSpec): string | undefined =>
+  typeof network === 'object' ? network.container : undefined;
 
 export const specsOf = ({ containers }: ContainerGroup): Containers =>
   Object.fromEntries(Object.entries(containers).map(([name, { spec }]) => [name, spec]));

@@ -8,7 +8,6 @@ import {
   containerArguments,
   endpointArguments,
   healthCheckOf,
-  namesOf,
   podmanName,
   quoted,
   resolverOf,
@@ -16,8 +15,14 @@ import {
 } from './container-arguments.ts';
 import { fingerprintOf } from './container-fingerprint.ts';
 import { file, MOUNT_FUNCTIONS, mountsOf } from './container-mounts.ts';
-import { PEER_FUNCTIONS } from './container-peers.ts';
-import { type Plan, type PlannedContainer, specsOf } from './container-plan.ts';
+import { nameResolutionOf } from './container-names.ts';
+import {
+  networkOwnerOf,
+  type PlannedContainer,
+  type ScriptPart,
+  type ServiceContext,
+  specsOf,
+} from './container-plan.ts';
 import type { ContainerSpec } from './container-spec.ts';
 import { bindTo, containerUnit } from './container-units.ts';
 import type { BundledFile, ContainerGroup } from './containers.ts';
@@ -29,45 +34,31 @@ const LINE_BYTES_MAX = 60_000;
 /** Time for Podman's own work when it stops a container. */
 const STOP_OVERHEAD_MS = 20 * SECOND;
 
-const DOCKER_HOSTS = `127.0.0.1\tlocalhost
-::1\tlocalhost ip6-localhost ip6-loopback
-fe00::0\tip6-localnet
-ff00::0\tip6-mcastprefix
-ff02::1\tip6-allnodes
-ff02::2\tip6-allrouters`;
-
 /**
  * `create_like_docker` applies containers.conf on top of the node's settings, or before Podman 4.6 in their place.
- * `make_workdir CONTAINER FOLDER` creates a missing working folder, as Docker does. It follows no link of the image.
+ * `prepare_root [FOLDER]` gives / Docker's mode, and creates a missing working folder. It follows no link of the image.
+ * `without_term IMAGE` prints the option that keeps Podman 4 from setting TERM, unless the image sets it.
  * `is_stopped` is false for a container that Podman has lost track of, as after a SIGKILL.
  */
 const FUNCTIONS = `create_like_docker() {
   if grep -q ' 4\\.[0-5]\\.' version; then setting=CONTAINERS_CONF; else setting=CONTAINERS_CONF_OVERRIDE; fi
   env "$setting=$PWD/containers.conf" podman --log-level=error create "$@"
 }
-make_workdir() {
-  root=$(realpath "$(podman mount "$1")")
-  if [ "$(realpath -m "$root$2")" = "$root$2" ]; then mkdir -p "$root$2"; fi
-  podman unmount "$1" >/dev/null
+prepare_root() {
+  root=$(realpath "$(podman mount "$container")")
+  chmod u+w "$root"
+  if [ "$(realpath -m "$root$1")" = "$root$1" ]; then mkdir -p "$root$1"; fi
+  podman unmount "$container" >/dev/null
+}
+without_term() {
+  grep -q ' 4\\.' version || return 0
+  podman image inspect --format='{{json .Config.Env}}' "$1" | grep -q '"TERM=' || echo --unsetenv=TERM
 }
 inspect() { podman container inspect --format="$1" "$container" 2>/dev/null; }
 is_stopped() { [ "$(inspect '{{.State.Status}}')" = exited ]; }
 remove() { podman rm --force --ignore --depend --time=0 "$container"; }`;
 
-export interface ServiceContext {
-  readonly service: ServiceWorkload;
-  readonly group: ContainerGroup;
-  readonly plan: Plan;
-  /** The service's folder under /run. */
-  readonly folder: string;
-  readonly hasMemoryController: boolean;
-  readonly systemdVersion?: number;
-}
-
 export const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));
-
-const networkOwnerOf = ({ network }: ContainerSpec): string | undefined =>
-  typeof network === 'object' ? network.container : undefined;
 
 /** A stopped container starts again with its own files, if its label shows that it has the same settings. */
 export function containerFiles(context: ServiceContext, planned: PlannedContainer): readonly BundledFile[] {
@@ -78,17 +69,19 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
   const check = healthCheckOf(spec, image, resolve);
   const mounts = mountsOf(service, { name, spec, image }, folder);
   const environment = environmentOf(service, name, spec);
-  const hosts = hostsOf(context, planned, spec);
+  const names = nameResolutionOf(context, planned, spec);
   const order = orderOf(context, name, spec);
   const words = containerArguments(spec, image.digest, { service: service.name, hasMemoryController }, resolve);
   const [, imageName = '', ...command] = words.slice(words.indexOf('--'));
   const common = [
     ...RUN_OPTIONS,
     '--unsetenv=container',
+    // Podman adds an account for a numeric user that the image lacks. Under Docker, that user's home is /.
+    '--passwd-entry=$USERNAME:*:$UID:$GID:container user:/:/bin/sh',
     // Many programs look for this file to learn that they are in a container.
     `--volume=${join(folder, 'dockerenv')}:/.dockerenv:ro`,
     ...environment.options,
-    ...hosts.options,
+    ...names.options,
     ...mounts.map((mount) => mount.option),
     ...words.slice(0, words.indexOf('--')),
   ];
@@ -115,12 +108,12 @@ gateway=$(cat gateway 2>/dev/null) || true
 subnet=\${gateway%.*}
 ${FUNCTIONS}
 ${MOUNT_FUNCTIONS}
-${PEER_FUNCTIONS}
 ${environment.functions}
-${hosts.functions}
+${names.functions}
 create() {
-  id=$(create_like_docker --name="$container" ${hostNumber === undefined ? '' : address} ${quoted(common)} "$@")
-  ${spec.workdir === undefined ? '' : `make_workdir "$container" ${quoted([spec.workdir])}`}
+  unset_term=${spec.tty === true ? '' : `$(without_term ${imageName})`}
+  id=$(create_like_docker --name="$container" $unset_term ${hostNumber === undefined ? '' : address} ${quoted(common)} "$@")
+  prepare_root ${quoted([spec.workdir ?? ''])}
 }
 case $1 in
 launch) rm -f ${name}.exit ${name}.restarts; exec ${quoted(launchCommand(context, name, spec))};;
@@ -128,13 +121,13 @@ run)
   exec >/dev/null 2>${name}.error
   ${[...order.beforeStart, ...mounts.flatMap((mount) => mount.steps)].join('\n  ')}
   forget_secrets; store_secrets
-  rm -f ${name}.pid; : >${name}.hosts
+  rm -f ${name}.pid; : >${name}.hosts; touch ${name}.resolv
   found=$(inspect '{{.ID}} {{.State.Status}} {{index .Config.Labels "robonet.settings"}}') || true
   case \${found#* } in
   'exited ${label}' | 'created ${label}') id=\${found%% *};;
   *) [ -z "$found" ] || remove; create ${quoted(own)};;
   esac
-  create_hosts
+  create_hosts; join_peers
   ${start} "$container";;
 once)
   container=$2; number=$3; user=$4; term=$5; shift 5
@@ -142,6 +135,7 @@ once)
   store_secrets >/dev/null 2>&1 || true
   create --rm --interactive --log-driver=none --sdnotify=ignore --tty=false \${term:+--tty "--env=TERM=$term"} \\
     \${user:+"--user=$user"} -- ${imageName} "$@"
+  join_peers
   ${start} --attach --interactive --detach-keys= "$container";;
 created) on_created "$(sed -n 's/.*"pid": *\\([0-9]*\\).*/\\1/p')" >/dev/null 2>&1 || true;;
 peers) renew_peers;;
@@ -175,11 +169,6 @@ esac
   ];
 }
 
-interface ScriptPart {
-  readonly options: readonly string[];
-  readonly functions: string;
-}
-
 /** An inherited variable would also be Podman's, and an environment file has no line breaks. */
 function environmentOf(
   service: ServiceWorkload,
@@ -207,51 +196,6 @@ forget_secrets() { for secret in ${ids}; do podman secret rm $secret >/dev/null 
       file(`${name}.env`, plain.map(({ variable, value }) => `${variable}=${value}\n`).join('')),
       ...stored.map(({ id, value }) => file(id, value)),
     ],
-  };
-}
-
-/**
- * `create_hosts` writes Docker's hosts file. `on_created PID` runs before the container's program, and adds the peers.
- * `renew_peers` applies changed ones.
- */
-function hostsOf(context: ServiceContext, { name }: PlannedContainer, spec: ContainerSpec): ScriptPart {
-  const { service, group, plan, folder } = context;
-  const { network, hostname = '$(printf %.12s "$id")', extraHosts = {}, dns = [], mounts = [], readOnly } = spec;
-  const specs = specsOf(group);
-  const ownerOf = (each: string): string => {
-    const owner = networkOwnerOf(specs[each] as ContainerSpec);
-    return owner === undefined ? each : ownerOf(owner);
-  };
-  const node = network === 'host' ? '127.0.0.1' : '$gateway';
-  // With its own DNS servers, Podman 4.3 does not resolve the other containers.
-  const siblings = plan.containers.flatMap(({ name: other, hostNumber }) =>
-    dns.length === 0 || hostNumber === undefined
-      ? []
-      : `$subnet.${String(hostNumber)}\t${namesOf(service.name, other, specs[other] as ContainerSpec).join(' ')}`,
-  );
-  const lines = [
-    network === 'host' ? '$(cat /etc/hosts)' : DOCKER_HOSTS,
-    ...Object.entries(extraHosts).map(([host, address]) => `${address === 'host-gateway' ? node : address}\t${host}`),
-    ...(network === undefined ? [`$subnet.$number\t${hostname}`, ...siblings] : []),
-  ];
-  const direct = `write_hosts ${name}.hosts peers.direct ${node}`;
-  // The rules include the one that keeps other containers away from the loopback addresses.
-  const routed = `allow_hairpin || true
-  if route_peers "$1"; then
-    nsenter --target="$1" --net sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet' || true
-    write_hosts ${name}.hosts peers.virtual ${node}
-  else ${direct}; fi`;
-  const mount = `--volume=${join(folder, `${ownerOf(name)}.hosts`)}:/etc/hosts:${readOnly === true ? 'ro' : 'rw'},nosuid,nodev`;
-  return {
-    options: ['--no-hosts', ...(mounts.some(({ target }) => target === '/etc/hosts') ? [] : [mount])],
-    functions: `create_hosts() { printf '%s\\n' "${lines.join('\n')}" >${name}.hosts; }
-lock() { exec 9>${name}.lock; flock 9; }
-is_own() { grep -qsF '/${containerUnit(service.name, name)}' "/proc/$1/cgroup"; }
-add_peers() {
-  ${network === undefined ? routed : network === 'host' ? direct : 'true'}
-}
-on_created() { lock; if is_own "$1"; then echo "$1" >${name}.init; fi; add_peers "$1"; }
-renew_peers() { lock; if pid=$(cat ${name}.init 2>/dev/null) && is_own "$pid"; then add_peers "$pid"; fi; }`,
   };
 }
 

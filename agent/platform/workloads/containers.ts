@@ -70,6 +70,8 @@ export interface Peer {
   readonly names: readonly string[];
   /** Of its node. Undefined for this node. */
   readonly address: string | undefined;
+  /** The names resolve to `address` itself, which also works outside the container. */
+  readonly isDirect?: boolean;
   /** Leads the container's own ports to the published ones. If absent, the names lead to every port of the node. */
   readonly ports?: readonly {
     readonly protocol: 'tcp' | 'udp';

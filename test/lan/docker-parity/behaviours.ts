@@ -93,6 +93,12 @@ export function composeFile(mode: string, host: string): string {
   });
 }
 
+export const OTHER_PROJECT = JSON.stringify({
+  'x-robonet': { publish: false },
+  services: { neighbour: { image: IMAGE, ports: ['8090:8080'] } },
+  networks: { default: { name: `${PROJECT}_default`, external: true } },
+});
+
 /** By container and then by behaviour, a command whose output shows it. */
 export type Probes = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
@@ -111,7 +117,7 @@ export const AFTER_START: Probes = {
     'default host name': "hostname | sed 's/[0-9a-f]/x/g'",
     'hostname file': can('[ "$(cat /etc/hostname)" = "$(hostname)" ]'),
     'own name leads to own address': can(`[ "$(hostname -i)" = "$(${ADDRESS})" ]`),
-    'hosts file': `grep -v -e "$(hostname)" -e '# roboNet' /etc/hosts`,
+    'hosts file': `grep -v -e "$(hostname)" /etc/hosts`,
     'published names in the hosts file': can('grep shop.local /etc/hosts'),
     'hosts file is writable': can('echo 127.0.0.9 added >>/etc/hosts'),
     'service name': resolves('db'),
@@ -229,6 +235,13 @@ export const AFTER_START: Probes = {
   },
 };
 
+export const BESIDE_OTHER_PROJECT: Probes = {
+  plain: { 'another project in DNS': can('nslookup -type=a neighbour. 127.0.0.11 | grep ^Name') },
+  user: { 'another project by its container name': get('other-neighbour-1:8080') },
+  tuned: { 'another project with own DNS servers': get('neighbour:8080') },
+  sidecar: { 'another project in a shared namespace': get('neighbour:8080') },
+};
+
 /** After `db` has exited with code 0, and `app` with 1. */
 export const AFTER_EXIT: Probes = {
   db: {
@@ -267,6 +280,7 @@ export const ONE_OFF: Probes = {
   plain: {
     'one-off container has the volumes': 'cat /data/seed',
     'one-off container reaches the others': get('user:80'),
+    'one-off container reaches another project': get('neighbour:8080'),
     'one-off container has its own files': 'ls /tmp | wc -l',
   },
 };

@@ -13,21 +13,18 @@ import {
   AFTER_START,
   AFTER_UPDATE,
   APPLETS,
+  BESIDE_OTHER_PROJECT,
   composeFile,
   IMAGE,
   ONE_OFF,
+  OTHER_PROJECT,
   PROJECT,
 } from './behaviours.ts';
 
-/** By behaviour: words from its row in the guide, and from its warning if a key of the file causes it. */
+/** By behaviour: words from its row in the guide, and from its warning. */
 const DIFFERENCES = {
-  'published names in the hosts file': { row: '| `/etc/hosts`' },
-  'resolv.conf': { row: '| `/etc/resolv.conf`' },
-  'address range': { row: '10.89.0.0/16' },
-  'mode of the root folder': { row: 'mode 555' },
-  'mount options of a volume': { row: '`nosuid`' },
-  'TERM without a terminal': { row: '`TERM`', only: 'podman4' },
-  'HOME of a numeric user': { row: '`HOME`' },
+  'address range': { row: '10.89.0.0/16', warning: '10.89.0.0/16' },
+  'mount options of a volume': { row: '`nosuid`', warning: 'nosuid' },
   '/tmp under read_only': { row: '| `read_only`', warning: 'stay writable' },
   'cap_add for a user': { row: '| `cap_add`', warning: 'gets these capabilities too' },
 };
@@ -78,6 +75,9 @@ async function observe(name, system) {
   await sh(system.load, await tinyImage({ name: IMAGE, text: 'hello', applets: APPLETS }));
   const printed = await up('one');
   await probe(AFTER_START);
+  await sh(`mkdir other; cd other; cat >compose.yaml; ${system.up}`, OTHER_PROJECT);
+  await until(system.exec('plain'), 'timeout 5 wget -qO- http://neighbour:8080/');
+  await probe(BESIDE_OTHER_PROJECT);
   for (const container of ['db', 'app']) {
     // The command may end with the container.
     await sh(`${system.exec(container)} || true`, 'kill -USR2 1');
@@ -103,8 +103,7 @@ test('containers observe the same as under Docker, apart from the documented dif
   const broken = Object.entries(docker.seen).filter(([, output]) => /^$|not found|No such file/.test(output));
   expect.soft(broken).toEqual([]);
   for (const { name, seen } of ours) {
-    const isListed = (behaviour) => behaviour in DIFFERENCES && (DIFFERENCES[behaviour].only ?? name) === name;
-    const expected = Object.entries(docker.seen).filter(([behaviour]) => !isListed(behaviour));
+    const expected = Object.entries(docker.seen).filter(([behaviour]) => !(behaviour in DIFFERENCES));
     expect.soft(seen, name).toMatchObject(Object.fromEntries(expected));
   }
 
@@ -117,6 +116,6 @@ test('containers observe the same as under Docker, apart from the documented dif
       )
       .toBe(true);
     expect.soft(guide.includes(row), row).toBe(true);
-    if (warning !== undefined) expect.soft(ours[0].printed).toContain(warning);
+    expect.soft(ours[0].printed).toContain(warning);
   }
 }, 840_000);

@@ -14,14 +14,18 @@ const REDIRECTS = new Set([301, 302, 307, 308]);
 export const tlsPortOf = ({ ports }: Publication): number | undefined =>
   ports.find(({ port, protocol }) => port === HTTPS_PORT && protocol === 'tcp')?.target;
 
+export function secureUrlOf(request: Request): string {
+  const { url = '' } = request;
+  return `https://${hostOf(url, fieldsOf(request)) ?? ''}${url}`;
+}
+
 /** A redirect that sets a cookie is no loop: the next request differs. */
 export function isRedirectLoop(request: Request, { head }: ResponsePart): boolean {
   if (head === undefined || !REDIRECTS.has(head.statusCode) || !isSecure(request)) return false;
   const { rawHeaders } = head;
   const field = (name: string): string | undefined =>
     rawHeaders.find((_value, index) => index % 2 === 1 && rawHeaders[index - 1]?.toLowerCase() === name);
-  const { url = '' } = request;
-  const asked = URL.parse(`https://${hostOf(url, fieldsOf(request)) ?? ''}${url}`);
+  const asked = URL.parse(secureUrlOf(request));
   return asked !== null && URL.parse(field('location') ?? '')?.href === asked.href && field('set-cookie') === undefined;
 }
 

@@ -13,7 +13,8 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { type Listener, Listeners } from './listeners.ts';
 import { MeshKeys } from './mesh-keys.ts';
 import { MulticastNames } from './multicast-names.ts';
-import { isReserved, type Lan, Networks } from './networks.ts';
+import type { Lan } from '#agent/lib/ingress/lans.ts';
+import { isReserved, Networks } from './networks.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
 import {

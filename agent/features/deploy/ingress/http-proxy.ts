@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { BackendConnections, type Receiver } from './backend-connections.ts';
-import { isRedirectLoop, tlsPortOf } from './backend-tls.ts';
+import { isRedirectLoop, secureUrlOf, tlsPortOf } from './backend-tls.ts';
 import {
   fieldsOf,
   hasBody,
@@ -146,8 +146,9 @@ export class HttpProxy {
       const tlsPort = this.#needingTls.has(pool) && isSecure(request) ? tlsPortOf(pool.publication) : undefined;
       if (tlsPort === undefined) return attempt(pool, port === undefined ? target : { ...target, http: port });
       return attempt(pool, { ...target, http: tlsPort, serverName: host }).then((outcome) => {
-        if (outcome instanceof Error) this.#needingTls.delete(pool);
-        return outcome;
+        if (!(outcome instanceof Error)) return outcome;
+        this.#needingTls.delete(pool);
+        return new Error(`its HTTP port redirects to HTTPS, but its port 443 fails: ${outcome.message}`);
       });
     };
     pool
@@ -166,14 +167,15 @@ export class HttpProxy {
       const head = requestHead(request, pool.publication.forwardedFor !== false, connection);
       // Unlike the response, an unread request also closes if it was pipelined behind another.
       const client: NodeJS.EventEmitter = isRepeatable && request instanceof IncomingMessage ? request : response;
-      const mayUseTls = isRepeatable && target.serverName === undefined && tlsPortOf(pool.publication) !== undefined;
+      const mayUseTls = target.serverName === undefined && tlsPortOf(pool.publication) !== undefined;
       let mayRepeat = true;
       const receiver: Receiver = {
         onPart: (part) => {
           if (part.isLast) release();
           if (mayUseTls && isRedirectLoop(request, part)) {
             this.#needingTls.add(pool);
-            resolve('again');
+            if (!isRepeatable) sendText(response, 307, 'repeat the request', ['Location', secureUrlOf(request)]);
+            resolve(isRepeatable ? 'again' : null);
             exchange.abort();
             return false;
           }

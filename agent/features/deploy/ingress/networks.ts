@@ -1,16 +1,10 @@
 /** This node's networks, and where it reaches the other members. */
+import { type Lan, lansOf } from '#agent/lib/ingress/lans.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { fixedInterfaces, inNetworks, isContainerInterface } from '#core/node/own-interfaces.ts';
 import { isLocalAddress, parseAddress } from '#mesh/membership/address-policy.ts';
 import type { Network } from './pool.ts';
-
-/** An Ethernet or Wi-Fi interface with an IPv4 address. */
-export interface Lan {
-  readonly device: string;
-  readonly address: string;
-  readonly cidr: string;
-  contains(address: string): boolean;
-}
 
 /** Whether an IPv4 address within `cidr` is its first or last, which no host can use. */
 export function isReserved(address: string, cidr: string): boolean {
@@ -36,20 +30,13 @@ export class Networks implements Network {
   }
 
   refresh(): void {
-    const interfaces = Object.entries(fixedInterfaces());
-    const all = interfaces.flatMap(([device, infos]) =>
+    const interfaces = fixedInterfaces();
+    const all = Object.entries(interfaces).flatMap(([device, infos]) =>
       infos.filter(({ internal }) => !internal).map((info) => ({ ...info, device })),
     );
     const four = all.filter(({ family }) => family === 'IPv4');
     this.addresses = four.map(({ address, device }) => ({ address, isContainer: isContainerInterface(device) }));
-    this.lans = four
-      .filter(({ device, mac }) => !isContainerInterface(device) && mac !== '00:00:00:00:00:00')
-      .map(({ device, address, cidr }) => {
-        const six = all.flatMap((other) =>
-          other.device === device && other.family === 'IPv6' ? (other.cidr ?? []) : [],
-        );
-        return { device, address, cidr: cidr ?? address, contains: inNetworks([cidr ?? address, ...six]) };
-      });
+    this.lans = lansOf(interfaces);
     const bridges = all.flatMap(({ device, cidr }) => (isContainerInterface(device) ? (cidr ?? []) : []));
     this.isInternal = inNetworks(['127.0.0.0/8', '::1', ...bridges]);
     // Devices on a LAN with IPv6 use public addresses.
@@ -71,6 +58,14 @@ export class Networks implements Network {
 
   nameOf(node: string): string {
     return this.#members.list().find(({ aid }) => aid === node)?.name ?? node.slice(0, 15);
+  }
+
+  /** A container on another node, or on the host's network, connects from its node's address. */
+  mayBeContainer(client: string): boolean {
+    return this.#members
+      .list()
+      .filter(({ capabilities }) => capabilities?.skills.includes(CONTAINERS_SKILL))
+      .some(({ aid }) => this.#hosts.get(aid) === client || this.#addressesOf(aid).includes(client));
   }
 
   isLocal(client: string): boolean {

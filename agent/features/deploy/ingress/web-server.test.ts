@@ -35,6 +35,8 @@ test.each([
   [{ kind: 'local' }, {}, '*/*', true],
   [{ kind: 'local' }, { redirect: false }, 'text/html', false],
   [{ kind: 'local', isInternal: true }, {}, '*/*', false],
+  [{ kind: 'local', mayBeContainer: true }, {}, '*/*', false],
+  [{ kind: 'local', mayBeContainer: true }, {}, 'text/html', true],
   [{ kind: 'domain', isInternal: true }, {}, '*/*', true],
   [{ kind: 'own' }, {}, '*/*', false],
   [{ kind: 'own' }, {}, 'text/html', true],
@@ -104,6 +106,10 @@ test('an app whose port 80 only redirects is reached at its port 443', async () 
   secure.close().closeAllConnections();
   expect(await ask('https://web.local/a')).toBe(503);
   expect(await ask('https://web.local/old')).toBe('https://web.local:443/new');
+  // After a 301, a client would repeat it without its body.
+  const [response] = await once(stream({ ':method': 'POST', ':path': '/hook' }).end('x'), 'response');
+  expect(response).toMatchObject({ ':status': 307, location: 'https://web.local/hook' });
+  expect(await text(stream({ ':path': '/a' }))).toContain('redirects to HTTPS, but its port 443 fails');
 });
 
 test('the web page is served only over HTTPS, and only to local networks', async () => {

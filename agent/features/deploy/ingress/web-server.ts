@@ -18,7 +18,7 @@ import { CERTIFICATE_PATH, TRUST_PAGE } from './trust-page.ts';
 interface Parts {
   readonly directory: Pick<Directory, 'authority' | 'page' | 'isReserved'>;
   readonly certificates: Pick<Certificates, 'find'>;
-  readonly networks: Pick<Networks, 'isLocal' | 'isInternal'>;
+  readonly networks: Pick<Networks, 'isLocal' | 'isInternal' | 'mayBeContainer'>;
   readonly listeners: Pick<Listeners, 'has'>;
 }
 
@@ -127,8 +127,9 @@ export class WebServer {
     if (found.kind === 'domain' || redirect === true) return true;
     // Containers do not trust a private authority.
     if (networks.isInternal(clientOf(socket))) return false;
+    if (headers.accept?.includes('text/html') === true) return true;
     // Programs that use HTTP beside a name's own certificate keep working.
-    return found.kind === 'local' || headers.accept?.includes('text/html') === true;
+    return found.kind === 'local' && !networks.mayBeContainer(clientOf(socket));
   }
 }
 

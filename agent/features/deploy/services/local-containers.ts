@@ -13,6 +13,7 @@ import { isPairedManager, onlyAdmins } from '#agent/platform/definitions/protect
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { lansOf } from '#agent/lib/ingress/lans.ts';
 import { bundlesOf, effectiveContainers, imagesOf } from '#agent/lib/services/containers.ts';
 import type { ExecOutput } from './contract.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
@@ -67,7 +68,7 @@ export function currentPeers(parts: Parts, own: Pick<Assignment, 'name' | 'spec'
     host,
     address: address ?? others.find(({ name }) => name === service)?.address,
   }));
-  return peersOf(own, published, others);
+  return peersOf(own, published, others, lansOf()[0]?.address);
 }
 
 export async function renewPeers(parts: Parts, name: string, version: string): Promise<void> {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { peerFiles } from '#agent/platform/workloads/container-peers.ts';
 import { peersOf } from './peers.ts';
 
 const ports = [{ host: 15_432, container: 5_432 }];
@@ -22,3 +23,17 @@ test('an app that joins a network cannot take a domain or a name that is in use'
   const late = app('late', { db: { networks: ['home'], ports, aliases: ['WEB', 'localhost', 'bank.example'] } });
   expect(namesFrom(first, late)).toEqual(['db', 'first-db-1', 'late-db-1']);
 });
+
+test.each([
+  [{ ports: [{ host: 53, container: 53 }] }, 'peers.records', '192.0.2.7'],
+  [{ ports: [{ host: 53, container: 53 }] }, 'peers.virtual', '192.0.2.7'],
+  [{ network: 'host' }, 'peers.direct', '192.0.2.7'],
+  [{ ports }, 'peers.nft', 'dnat to 192.0.2.7'],
+  [{ ports }, 'peers.records', '198.19.'],
+])(
+  'a peer on this node is at its LAN address, which a possible DNS server also resolves: %j, %s',
+  (server, name, address) => {
+    const files = peerFiles(peersOf(app('hole', { server }), [{ host: 'wiki.internal' }], [], '192.0.2.7'));
+    expect(atob(files.find(({ path }) => path === name).content)).toContain(address);
+  },
+);

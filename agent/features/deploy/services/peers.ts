@@ -5,6 +5,8 @@ import { type ContainerSpec, isLoopback } from '#agent/platform/workloads/contai
 import type { Peer } from '#agent/platform/workloads/containers.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 
+const DNS_PORT = 53;
+
 export interface PlacedService {
   readonly name: string;
   readonly spec: ServiceSpec;
@@ -17,12 +19,20 @@ function networksOf(service: string, { network, networks = [`${service}_default`
   return network === undefined ? networks.map((name) => name.replaceAll('_', '-')) : [];
 }
 
-/** A service's own names win, then the published ones, then those of `others` in their order. */
+/**
+ * A service's own names win, then the published ones, then those of `others` in their order. A peer on this node is
+ * reached at `lanAddress`, because Podman takes port 53 of the gateway, and a port may be bound to that address alone.
+ */
 export function peersOf(
   { name: service, spec: { containers = {} } }: Pick<PlacedService, 'name' | 'spec'>,
   published: readonly { readonly host: string; readonly address: string | undefined }[],
   others: readonly PlacedService[],
+  lanAddress?: string,
 ): readonly Peer[] {
+  // A DNS server such as Pi-hole passes what it resolves on to the LAN.
+  const servesDns = Object.values(containers).some(({ ports = [] }) =>
+    ports.some((port) => port.container === DNS_PORT),
+  );
   const joined = new Set(Object.values(containers).flatMap((each) => networksOf(service, each)));
   const onSharedNetworks = others.flatMap(({ name: other, spec, address }) =>
     Object.entries(other === service ? {} : effectiveContainers(spec))
@@ -43,12 +53,12 @@ export function peersOf(
   ]);
   const taken = new Set(['localhost', ...own].map((name) => name.toLowerCase()));
   const candidates: readonly Peer[] = [
-    ...published.map(({ host, address }) => ({ names: [host], address })),
+    ...published.map(({ host, address }) => ({ names: [host], address, isDirect: servesDns })),
     ...onSharedNetworks,
   ];
   return candidates.flatMap((peer) => {
     const names = peer.names.filter((name) => !taken.has(name.toLowerCase()));
     for (const name of names) taken.add(name.toLowerCase());
-    return names.length === 0 ? [] : { ...peer, names };
+    return names.length === 0 ? [] : { ...peer, names, address: peer.address ?? lanAddress };
   });
 }

@@ -25,6 +25,10 @@ const RESTARTS: Readonly<Record<string, string>> = {
   false: 'no',
 };
 
+/** The range of Docker's networks, one of them, or its gateway. */
+const DOCKER_ADDRESS = /\b172\.(?:1[6-9]|2\d|3[01])\.0\.[01]\b/;
+const OWN_RANGE = /\b10\.(?:0\.0\.0\/8|89\.0\.0\/16)/;
+
 const textsOf = (field: Field): string[] => itemsOf(field).map(textOf);
 const positive = (field: Field): number | undefined => (Number(textOf(field)) > 0 ? numberOf(field) : undefined);
 
@@ -221,8 +225,17 @@ function securityOf(draft: Draft, service: Field): Partial<ContainerSpec> {
   };
 }
 
-/** Keys with which Podman allows more than Docker does. */
 function warnOfDifferences({ findings }: Draft, service: Field): void {
+  const values = [
+    ...entriesOf(child(service, 'environment')).map(([, value]) => value),
+    ...['command', 'extra_hosts'].flatMap((key) => itemsOf(child(service, key))),
+  ];
+  for (const value of values)
+    if (DOCKER_ADDRESS.test(textOf(value)) && !OWN_RANGE.test(textOf(value)))
+      findings.warn(
+        value.at,
+        "if this address means Docker's network, use 10.89.0.0/16 for containers, or host-gateway under extra_hosts for the node",
+      );
   const readOnly = child(service, 'read_only');
   if (readOnly?.value === true)
     findings.warn(readOnly.at, 'unlike in Docker, /tmp, /var/tmp and /run stay writable, in memory');
