@@ -39,15 +39,17 @@ test('two apps with port 80 share it, and a floating address keeps the address o
     { ports: ['53:53', '80:8080'], command: command('hole') },
     { publish: { address: FLOATING } },
   );
-  await up('wiki', { ports: ['80:8080'], command: command('wiki') });
+  // Both names hash to the same high port.
+  await up('front', { ports: ['80:8080'], command: command('front') });
   for (const [host, word] of [
-    ['wiki.local', 'wiki'],
+    ['front.local', 'front'],
     ['hole.local', 'hole'],
     [lan.host('a').address, 'hole'],
     [`${FLOATING}:53`, 'hole'],
   ])
     expect(await eventually(`curl -fsS -m 5 http://${host}`)).toBe(word);
   await eventually(`robonet app logs hole | grep ${lan.host('client').address}`, 'a');
+  expect(await eventually('robonet app exec front -- busybox timeout 5 wget -qO- hole.local:53', 'a')).toBe('hole');
   expect(said).toContain('port 80 is shared');
 });
 

@@ -13,6 +13,7 @@ import { Findings } from './parser/field.ts';
 import { loadProject, type Project } from './parser/project.ts';
 import { isWithin, SourceTree } from './source-tree.ts';
 import { type App, appName, appOf } from './translation/app.ts';
+import type { PortsInUse } from './translation/publish.ts';
 
 export interface Reading {
   readonly findings: Findings;
@@ -26,6 +27,7 @@ export function readSource(
   name: string,
   source: AppSource,
   volumes: readonly string[],
+  ports?: PortsInUse,
 ): Reading & { readonly tree: SourceTree } {
   const tree = new SourceTree(source);
   const findings = new Findings();
@@ -38,7 +40,7 @@ export function readSource(
     envFiles: source.envFiles ?? [],
   };
   const project = loadProject(tree, options, findings);
-  const app = project && appOf(project, tree, findings, volumes);
+  const app = project && appOf(project, tree, findings, volumes, ports);
   if (project !== undefined && app !== undefined) findings.errors.push(...sizeProblems(app, source, project.model.at));
   return { tree, findings, project, app: findings.errors.length === 0 ? app : undefined };
 }

@@ -2,6 +2,7 @@
 import { errors } from '#agent/lib/compose/errors.ts';
 import { locate, privateText, readSource, refusal } from '#agent/lib/compose/read-source.ts';
 import { pendingDigest } from '#agent/lib/compose/translation/mounts.ts';
+import { isWebPort } from '#agent/lib/ingress/publication.ts';
 import { PRIVATE_VALUES } from '#agent/lib/services/containers.ts';
 import type { AppSource } from '#agent/lib/services/source.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
@@ -14,6 +15,7 @@ import { planImages } from './deployment-images.ts';
 import { hostsFor, nodesFor } from './deployment-placement.ts';
 import { planPrivateValues } from './deployment-private-values.ts';
 import { planSource, type Translation } from './deployment-source.ts';
+import { occupiedBy, publicationFor } from './endpoints.ts';
 
 async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
   const { volumes } = await acting.api.call('volumes.inventory', {});
@@ -21,8 +23,11 @@ async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
   return { names, holder: (await acting.use('volumes')).holderOf(name)?.node };
 }
 
-function translate(name: string, source: AppSource, volumes: ExistingVolumes): Translation {
-  const { tree, project, app, findings } = readSource(name, source, volumes.names);
+function translate({ name, current, parts }: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
+  const own = current === undefined ? [] : publicationFor(name, current).ports.filter(isWebPort);
+  const others = parts.records.all().flatMap(({ key, value }) => (key === name ? [] : occupiedBy(key, value.spec)));
+  const ports = { own: own.map(({ target }) => target), others: others.map(({ port }) => port) };
+  const { tree, project, app, findings } = readSource(name, source, volumes.names, ports);
   if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
   return { source, tree, project, app };
 }
@@ -34,7 +39,7 @@ export async function checkSource(draft: Draft, source: AppSource): Promise<Outp
 
 /** Stores a source with a definition that was made from it earlier. */
 export async function attachSource(draft: Draft, source: AppSource, { on }: ServiceSpec): Promise<void> {
-  await planSource(draft, translate(draft.name, source, await volumesOf(draft)), hostsFor(draft, on));
+  await planSource(draft, translate(draft, source, await volumesOf(draft)), hostsFor(draft, on));
 }
 
 export async function composeSpec(draft: Draft, source: AppSource, pull: boolean): Promise<ServiceSpec> {
@@ -44,7 +49,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
       next: 'Choose another name with --name.',
     });
   const volumes = await volumesOf(draft);
-  const translation = translate(name, source, volumes);
+  const translation = translate(draft, source, volumes);
   const { app } = translation;
   draft.renamed = app.renamed;
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;

@@ -8,7 +8,7 @@ import { containerOf } from './container.ts';
 import { Draft } from './draft.ts';
 import { type LocalPath, Mounts } from './mounts.ts';
 import { checkNetworks } from './network.ts';
-import { publishApp } from './publish.ts';
+import { type PortsInUse, publishApp } from './publish.ts';
 import { numberOf, readSettings } from './settings.ts';
 import { reportUnused } from './unsupported.ts';
 
@@ -34,6 +34,7 @@ export function appOf(
   host: Host,
   findings: Findings,
   existing: readonly string[] = [],
+  ports?: PortsInUse,
 ): App | undefined {
   const { model } = project;
   const draft = new Draft(project, host, findings);
@@ -83,7 +84,7 @@ export function appOf(
   );
   const { on, needs, fields } = settings;
   const publish = child(settings.field, 'publish');
-  const published = publishApp(name, publish && toJson(publish), containers);
+  const published = publishApp(name, publish && toJson(publish), containers, ports);
   const given = {
     ...published,
     on,

@@ -34,3 +34,11 @@ test('an unpublished app and a loopback port stay as they are', () => {
 test("an app on the host's network gets a name", () => {
   expect(publishApp('home', undefined, { web: { network: 'host' } }).publish).toEqual({ http: false });
 });
+
+test('two names that point to the same high ports get different ones, and keep them', () => {
+  const portOf = (name, inUse?) => publishApp(name, true, { web: { ports } }, inUse).publish.http;
+  const taken = portOf('front');
+  expect(portOf('hole')).toBe(taken);
+  expect(portOf('hole', { own: [], others: [taken + 1] })).toBe(taken + 2);
+  expect(portOf('hole', { own: [taken + 2], others: [] })).toBe(taken + 2);
+});

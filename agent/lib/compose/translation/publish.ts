@@ -15,21 +15,35 @@ interface Published {
   readonly publish: unknown;
 }
 
+/** The ports to which the app's 80 and 443 have moved before, and all ports of other services. */
+export type PortsInUse = Readonly<Record<'own' | 'others', readonly number[]>>;
+const NO_PORTS: PortsInUse = { own: [], others: [] };
+
 /** An app that the LAN can reach gets its name, unless `given` is false. */
-export function publishApp(name: string, given: unknown, containers: Containers): Published {
+export function publishApp(name: string, given: unknown, containers: Containers, inUse = NO_PORTS): Published {
   if (given === false) return { containers, publish: undefined };
-  if (given !== undefined && given !== true) return behindProxy(name, { containers, publish: given });
+  if (given !== undefined && given !== true) return behindProxy(name, { containers, publish: given }, inUse);
   const reachable = reachablePorts(containers);
-  if (reachable.some(({ protocol }) => protocol === 'tcp')) return behindProxy(name, { containers, publish: {} });
+  if (reachable.some(({ protocol }) => protocol === 'tcp'))
+    return behindProxy(name, { containers, publish: {} }, inUse);
   const isReachable = reachable.length > 0 || Object.values(containers).some(({ network }) => network === 'host');
   return { containers, publish: isReachable || given === true ? { http: false } : undefined };
 }
 
-/** Moves the host ports 80 and 443 to high ones that depend only on the app's name, and lets the proxy lead there. */
-function behindProxy(name: string, app: Published): Published {
+/** The first port of the pair that the app has, or else of the first free one from where its name points. */
+function pairOf(name: string, { own, others }: PortsInUse): number {
+  const { first, pairs } = MOVED_PORTS;
+  const start = createHash('sha256').update(name).digest().readUInt32BE() % pairs;
+  const candidates = Array.from({ length: pairs }, (_, offset) => first + 2 * ((start + offset) % pairs));
+  const isIn = (ports: readonly number[], pair: number): boolean => ports.includes(pair) || ports.includes(pair + 1);
+  return candidates.find((pair) => isIn(own, pair)) ?? candidates.find((pair) => !isIn(others, pair)) ?? first;
+}
+
+/** Moves the host ports 80 and 443 to high ones, and lets the proxy lead there. */
+function behindProxy(name: string, app: Published, inUse: PortsInUse): Published {
   const spec = publishSpec.safeParse(app.publish).data;
   const ranges = Object.values(app.containers).flatMap(({ ports = [] }) => ports);
-  const first = MOVED_PORTS.first + 2 * (createHash('sha256').update(name).digest().readUInt32BE() % MOVED_PORTS.pairs);
+  const first = pairOf(name, inUse);
   const moves = [HTTP_PORT, HTTPS_PORT]
     .map((port, index) => ({ port, target: first + index }))
     .filter(({ port }) => ranges.some((range) => includes(range, port)));
