@@ -56,6 +56,14 @@ test('`app cp` copies files and folders both ways, and settles a conflict', asyn
   expect(await sh('! robonet app cp home web:/missing . 2>&1')).toContain('RN-APP-003');
 });
 
+test('a file that the owner removes is deleted, after a question', async () => {
+  await sh('echo x > config/extra; robonet app up; rm config/extra');
+  expect(await sh('! robonet app up 2>&1 </dev/null')).toContain('About to delete');
+  expect(await inApp('ls /config')).toBe('extra settings site');
+  expect(await sh('robonet app up --yes')).toContain('delete ./config/extra');
+  expect(await inApp('ls /config')).toBe('settings site');
+});
+
 test('a stopped app stays listed, and starts with its data', async () => {
   expect(await sh('robonet app stop; robonet app list')).toMatch(/home +stopped/);
   await sh('robonet app start');

@@ -1,6 +1,6 @@
 /** This computer's files as the parser's host. It keeps what is read, which becomes the app's source. */
 import { existsSync, lstatSync, opendirSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { IMAGE_LIMITS } from '#agent/lib/images/limits.ts';
 import type { SourceFile } from '#agent/lib/services/source.ts';
 import { fileTrouble, readTextFile, type TextFile } from '#core/node/read-text-file.ts';
@@ -72,7 +72,7 @@ export class LocalFiles implements Host {
   addOwnerFiles(root: string, bytesMax: number): void {
     const pending = [root];
     let bytesLeft = bytesMax;
-    let isPartial = false;
+    const unread: string[] = [];
     for (const path of pending) {
       try {
         const status = path === root ? statSync(path) : lstatSync(path);
@@ -80,19 +80,23 @@ export class LocalFiles implements Host {
         if (status.isDirectory()) {
           const names = readdirSync(path).filter((name) => name !== '.git');
           const listed = names.sort().slice(0, LIMITS.ownerFilesMax - pending.length);
-          isPartial ||= listed.length < names.length;
+          if (listed.length < names.length) unread.push(path);
           pending.push(...listed.map((name) => join(path, name)));
           this.files.set(path, { mode, content: null });
         } else if (status.isFile() && status.size <= Math.min(bytesLeft, LIMITS.fileBytesMax)) {
           bytesLeft -= status.size;
           this.files.set(path, { mode, content: readFileSync(path, 'base64') });
-        } else isPartial = true;
+        } else unread.push(path);
       } catch {
         // The plan says that the folder is partial.
-        isPartial = true;
+        unread.push(path);
       }
     }
-    this.files.set(root, { content: null, isPartial: isPartial || pending.length === 1 });
+    this.files.set(root, {
+      content: null,
+      isPartial: unread.length > 0 || pending.length === 1,
+      ...(unread.length > 0 && { unread: unread.map((path) => relative(root, path)) }),
+    });
   }
 
   /** The real paths of what was read outside these files and folders. A partial folder stands for its contents. */

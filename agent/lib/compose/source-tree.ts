@@ -26,13 +26,16 @@ function bundled(path: string, file: SourceFile): BundledFile {
 export class SourceTree implements Host {
   readonly home: string;
   readonly directory: string;
+  /** The computer and folder that the files come from. */
+  readonly origin: string;
   /** By absolute path. Every folder above an entry has an entry too, and is in `#parents`. */
   readonly #files = new Map<string, SourceFile>();
   readonly #parents = new Set<string>();
 
-  constructor({ files, home = '/root', directory = '/app' }: AppSource) {
+  constructor({ files, host = '', home = '/root', directory = '/app' }: AppSource) {
     this.home = home;
     this.directory = resolve(directory);
+    this.origin = `${host}:${this.directory}`;
     this.#files.set(this.directory, FOLDER);
     for (const [path, file] of Object.entries(files)) this.#files.set(this.absolute(path), file);
     for (const path of this.#files.keys()) {
@@ -72,6 +75,12 @@ export class SourceTree implements Host {
   isPartial(path: string): boolean {
     const file = this.#files.get(this.absolute(path));
     return typeof file === 'object' && file.isPartial === true;
+  }
+
+  /** Where a folder may hold files that the source lacks. The empty path is the folder itself. */
+  unreadIn(path: string): readonly string[] {
+    const file = this.#files.get(this.absolute(path));
+    return typeof file === 'object' && file.isPartial === true ? (file.unread ?? ['']) : [];
   }
 
   /** A file, or a folder with everything in it, in the order of their paths. */

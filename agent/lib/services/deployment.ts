@@ -65,6 +65,7 @@ const effect = z.object({
   kind: z.enum([
     'author',
     'data-stays',
+    'file-deleted',
     'file-kept',
     'file-sent',
     'grant',

@@ -12,6 +12,11 @@ export const sourceFile = z.union([
     content: z.base64().nullable().describe('null for a folder'),
     mode: z.int().min(0).max(0o777).optional(),
     isPartial: z.boolean().optional().describe('the folder holds more than the source lists'),
+    unread: z
+      .array(text)
+      .readonly()
+      .optional()
+      .describe('the paths in a partial folder that are left out; default: any'),
   }),
 ]);
 export type SourceFile = Readonly<z.infer<typeof sourceFile>>;

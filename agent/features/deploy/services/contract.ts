@@ -167,6 +167,12 @@ export const nodeNeeds = z.object({
 export type NodeNeeds = z.infer<typeof nodeNeeds>;
 
 const deploymentQuery = { name: serviceName, id: z.string().max(100).optional().describe('default: the latest') };
+const folderListing = z.object({
+  hashes: z.array(z.tuple([text, z.string().length(64)])),
+  origin: text.describe('the computer and folder that were read'),
+  unread: z.array(text).readonly(),
+});
+export type FolderListing = z.infer<typeof folderListing>;
 const fileComparison = z.object({
   hasManifest: z.boolean(),
   /** Whether the owner has changed a file since the last delivery. */
@@ -174,7 +180,9 @@ const fileComparison = z.object({
   sent: z.array(z.string()),
   /** With the start of the app's version, for the first few. */
   conflicts: z.array(z.object({ path: z.string(), text: z.string().optional() })),
+  /** The owner has removed these, and the app's copies stay. */
   removed: z.array(z.string()),
+  deleted: z.array(z.string()),
 });
 export type FileComparison = z.infer<typeof fileComparison>;
 const drillRequest = named.extend({ bytes: z.int().min(0).describe('of the archives') });
@@ -497,7 +505,7 @@ export const contract = {
         "Compare the hashes of the owner's files with a volume on this node. With `adopt`, they become its first manifest.",
       access: 'work',
       input: z.object({ name: serviceName, volume: z.string().max(64), adopt: z.boolean() }),
-      upload: z.array(z.tuple([text, z.string().length(64)])),
+      upload: folderListing,
       output: fileComparison,
     },
     'services.exec-here': {

@@ -2,19 +2,19 @@
 import { SourceTree } from '#agent/lib/compose/source-tree.ts';
 import { ownerFilesOf } from '#agent/lib/services/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { FileComparison } from './contract.ts';
-import { compareFiles, type Hashes, mergeFiles, readManifest, writeManifest } from './owner-files.ts';
+import type { FileComparison, FolderListing } from './contract.ts';
+import { adoptFiles, compareFiles, mergeFiles, readManifest } from './owner-files.ts';
 import type { Assignment, Records } from './records.ts';
 import { loadSource, privatePart, publicSource, unsealHere } from './stored-source.ts';
 
 export async function compareHere(
   platform: Platform,
   { name, volume, adopt }: { readonly name: string; readonly volume: string; readonly adopt: boolean },
-  hashes: Hashes,
+  listing: FolderListing,
 ): Promise<FileComparison> {
   const path = await (await platform.use('volumes')).folderOf(name, volume);
-  if (adopt && (await readManifest(path)) === undefined) await writeManifest(path, '', hashes);
-  return compareFiles(path, hashes);
+  if (adopt && (await readManifest(path)) === undefined) await adoptFiles(path, listing);
+  return compareFiles(path, listing);
 }
 
 /** `paths` are those of the attached volumes. */
@@ -47,7 +47,7 @@ export async function deliverFiles(
       ...source,
       files: { ...source.files, ...privatePart.parse(JSON.parse(text)).files },
     });
-    const kept = await mergeFiles(path, digest, tree.bundle(folder));
+    const kept = await mergeFiles(path, digest, tree, folder);
     if (kept.length > 0) warn(`the app has also changed ${kept.slice(0, 5).join(', ')}`);
   }
 }

@@ -4,8 +4,8 @@ import { ownerFilesOf } from '#agent/lib/services/containers.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { FileComparison } from './contract.ts';
-import { type Hashes, hashesOf } from './owner-files.ts';
+import type { FileComparison, FolderListing } from './contract.ts';
+import { listingOf } from './owner-files.ts';
 import type { Draft } from './deployment-draft.ts';
 import { slowHash } from './slow-hash.ts';
 import type { Translation } from './deployment-source.ts';
@@ -22,7 +22,7 @@ interface Folder {
   readonly volume: string;
   /** Such as ./config. */
   readonly path: string;
-  readonly hashes: Hashes;
+  readonly listing: FolderListing;
 }
 
 /** Returns `ownerFiles` by volume. A volume whose folder is now missing or empty keeps its value. */
@@ -37,12 +37,13 @@ export async function planFolders(
   const digests = new Map(current && ownerFilesOf(current));
   for (const [volume, seed] of app.seeds) {
     const path = tree.relative(seed.path).replace(/^(?!\.\.?(?:\/|$))/, './');
-    const hashes = hashesOf(tree.bundle(path));
+    const listing = listingOf(tree, path);
+    const { hashes } = listing;
     const isPartial = tree.isPartial(path);
     const exists = holder !== undefined && names.includes(volume);
     if (!exists) {
       await acting.api.call('volumes.import', { volume: `${name}/${volume}`, dryRun: true });
-      draft.imports.push({ volume, path, isRequired: isPartial || (!canSend && hashes.size > 0) });
+      draft.imports.push({ volume, path, isRequired: isPartial || (!canSend && hashes.length > 0) });
       effects.push({
         kind: 'volume-filled',
         level: 'change',
@@ -53,14 +54,19 @@ export async function planFolders(
       const text = `Only the small, readable files at the top of ${path} are compared. Send others with \`robonet app cp\`, or replace all with \`robonet volume import ${name}/${volume} ${path}\`.`;
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
     }
-    if (!canSend || hashes.size === 0) continue;
+    if (!canSend || hashes.length === 0) continue;
 
-    const digest = await slowHash(JSON.stringify([...hashes]), `${name}/${volume}`);
+    const digest = await slowHash(JSON.stringify(hashes), `${name}/${volume}`);
     const isOpen = !parts.permissions.isClosedTo(name, by);
     const isCompared = exists && isOpen && digest !== digests.get(volume);
-    const isEdited = isCompared ? await planEdits(draft, translation, { volume, path, hashes }, holder) : true;
+    const isEdited = isCompared ? await planEdits(draft, translation, { volume, path, listing }, holder) : true;
     // A running app is not restarted for a folder that brings nothing new.
     if (isEdited || current?.volumes?.[volume] === undefined) digests.set(volume, digest);
+  }
+  for (const volume of digests.keys()) {
+    if (app.seeds.has(volume) || app.spec.volumes?.[volume] === undefined) continue;
+    const text = `The volume ${volume} keeps its files: an empty or missing folder deletes nothing.`;
+    effects.push({ kind: 'file-kept', level: 'notice', subject: volume, text });
   }
   return digests;
 }
@@ -68,10 +74,10 @@ export async function planFolders(
 /** Returns whether the owner has changed a file. */
 async function planEdits(draft: Draft, translation: Translation, folder: Folder, holder: string): Promise<boolean> {
   const { name, acting, effects, parts } = draft;
-  const { volume, path, hashes } = folder;
-  const compare = async (files: Hashes, adopt: boolean, signal: AbortSignal): Promise<FileComparison> => {
+  const { volume, path, listing } = folder;
+  const compare = async (files: FolderListing, adopt: boolean, signal: AbortSignal): Promise<FileComparison> => {
     const [result] = await Array.fromAsync(
-      acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [[...files]] }),
+      acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [files] }),
     );
     assert(result !== undefined, 'each upload is answered');
     return result;
@@ -80,13 +86,13 @@ async function planEdits(draft: Draft, translation: Translation, folder: Folder,
     if (files.length > 0)
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text: `In ${path}, ${listOf(files)}: ${why}` });
   };
-  const { hasManifest, isEdited, sent, conflicts, removed } = await compare(hashes, false, draft.signal);
+  const { hasManifest, isEdited, sent, conflicts, removed, deleted } = await compare(listing, false, draft.signal);
 
   const isBaseUnknown = !hasManifest && parts.records.deploymentsOf(name).sources.length === 0;
   if (!hasManifest) {
-    const base = new Map([...hashes].filter(([file]) => isBaseUnknown || !sent.includes(file)));
+    const hashes = listing.hashes.filter(([file]) => isBaseUnknown || !sent.includes(file));
     draft.steps.push(async ({ signal }) => {
-      await compare(base, true, signal);
+      await compare({ ...listing, hashes }, true, signal);
     });
   }
   if (isBaseUnknown) {
@@ -99,8 +105,14 @@ async function planEdits(draft: Draft, translation: Translation, folder: Folder,
   if (conflicts.length > 0) throw conflictFault(name, translation, folder, conflicts);
   for (const file of sent)
     effects.push({ kind: 'file-sent', level: 'change', subject: `${path}/${file}`, text: `send ${path}/${file}` });
-  notice(removed, "removed here, but the app's copy is not deleted. Delete it with `robonet app exec`.");
-  return isEdited;
+  for (const subject of deleted.map((file) => `${path}/${file}`))
+    effects.push({ kind: 'file-deleted', level: 'change', subject, text: `delete ${subject}` });
+  if (deleted.length > 0) {
+    const text = `About to delete from ${name} what you removed from ${path}: ${listOf(deleted)}.`;
+    effects.push({ kind: 'file-deleted', level: 'confirm', subject: path, text });
+  }
+  notice(removed, 'missing here, but kept in the app, which may need it. Delete it with `robonet app exec`.');
+  return isEdited || deleted.length > 0;
 }
 
 function conflictFault(

@@ -169,7 +169,9 @@ test('private files are stored encrypted, and a member without a key gets them i
   ).rejects.toThrow('only an admin');
   const query = { name, volume: 'dir.config', adopt: false };
   await expect(
-    Array.fromAsync(platform.streams.open('a', 'services.compare-files', query, { upload: [[]] })),
+    Array.fromAsync(
+      platform.streams.open('a', 'services.compare-files', query, { upload: [{ hashes: [], origin: '', unread: [] }] }),
+    ),
   ).rejects.toThrow('is protected');
 
   const { spec } = await viewOf(name);

@@ -6,13 +6,21 @@ import { hash } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import * as z from 'zod';
+import type { SourceTree } from '#agent/lib/compose/source-tree.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
-import type { FileComparison } from './contract.ts';
+import type { FileComparison, FolderListing } from './contract.ts';
 
-const manifest = z.object({ digest: z.string(), hashes: z.array(z.tuple([z.string(), z.string()])) });
-export type Hashes = ReadonlyMap<string, string>;
+const manifest = z.object({
+  digest: z.string(),
+  hashes: z.array(z.tuple([z.string(), z.string()])),
+  /** Another copy of the project, such as a new clone, may lack files that nobody has deleted. */
+  origin: z.string().optional(),
+  /** The files that came from the owner and were still in the folder. No other is ever deleted. */
+  owned: z.array(z.string()).default([]),
+});
+type Manifest = z.infer<typeof manifest>;
 
 const PATHS_PER_SCRIPT = 100;
 const CONFLICTS_SHOWN = 5;
@@ -49,21 +57,32 @@ while [ $# -gt 0 ]; do
   mv -T .robonet-new "$name"; sync .; shift 3
 done`;
 
+const DELETE = 'for path; do if enter "$path"; then rm -f "$name"; sync .; fi; done';
+
 const contentOf = ({ content }: BundledFile): Buffer => Buffer.from(content ?? '', 'base64');
 
-export const hashesOf = (files: readonly BundledFile[]): Hashes =>
-  new Map(files.filter(({ content }) => content !== null).map((file) => [file.path, hash('sha256', contentOf(file))]));
+export function listingOf(tree: SourceTree, folder: string): FolderListing {
+  const files = tree.bundle(folder).filter(({ content }) => content !== null);
+  return {
+    hashes: files.map((file) => [file.path, hash('sha256', contentOf(file))]),
+    origin: tree.origin,
+    unread: tree.unreadIn(folder),
+  };
+}
+
+const isUnread = ({ unread }: FolderListing, path: string): boolean =>
+  unread.some((each) => each === '' || `${path}/`.startsWith(`${each}/`));
 
 /** No volume's name starts with a dot. */
 const manifestPath = (volume: string): string => join(dirname(volume), `.${basename(volume)}.delivered`);
 
-export async function readManifest(volume: string): Promise<z.infer<typeof manifest> | undefined> {
+export async function readManifest(volume: string): Promise<Manifest | undefined> {
   const text = await runAsRoot({ script: '[ ! -f "$1" ] || cat "$1"', words: [manifestPath(volume)] });
   return text === '' ? undefined : manifest.parse(JSON.parse(text));
 }
 
-export async function writeManifest(volume: string, digest: string, hashes: Hashes): Promise<void> {
-  const bytes = Buffer.from(JSON.stringify({ digest, hashes: [...hashes] }));
+async function writeManifest(volume: string, content: Manifest): Promise<void> {
+  const bytes = Buffer.from(JSON.stringify(content));
   await runAsRoot({
     script:
       'umask 077; rm -f "$1.new"; dd of="$1.new" conv=excl,fsync status=none; [ "$(stat -c %s "$1.new")" = "$2" ]; mv -T "$1.new" "$1"',
@@ -72,26 +91,42 @@ export async function writeManifest(volume: string, digest: string, hashes: Hash
   });
 }
 
-export async function compareFiles(volume: string, wanted: Hashes): Promise<FileComparison> {
+/** Records the files as delivered, without writing them. */
+export function adoptFiles(volume: string, { hashes, origin }: FolderListing): Promise<void> {
+  return writeManifest(volume, { digest: '', hashes, origin, owned: hashes.map(([path]) => path) });
+}
+
+export async function compareFiles(volume: string, listing: FolderListing): Promise<FileComparison> {
+  const wanted = new Map(listing.hashes);
   const delivered = await readManifest(volume);
   const base = new Map(delivered?.hashes);
   const edited = [...wanted.keys()].filter((path) => wanted.get(path) !== base.get(path));
-  const dropped = [...base.keys()].filter((path) => !wanted.has(path));
+  const dropped = [...base.keys()].filter((path) => !wanted.has(path) && !isUnread(listing, path));
+  const changedByApp = new Set<string>();
   const result: FileComparison = {
     hasManifest: delivered !== undefined,
     isEdited: edited.length > 0,
     sent: [],
     conflicts: [],
     removed: [],
+    deleted: [],
   };
   for (const paths of batchesOf([...edited, ...dropped], PATHS_PER_SCRIPT)) {
     const actual = (await runAsRoot({ script: FUNCTIONS + HASH, words: [volume, ...paths] })).split('\n');
     for (const [index, path] of paths.entries()) {
       if (!wanted.has(path)) {
         if (actual[index] !== MISSING) result.removed.push(path);
+        if (actual[index] !== base.get(path)) changedByApp.add(path);
       } else if (actual[index] === (base.get(path) ?? MISSING)) result.sent.push(path);
       else if (actual[index] !== wanted.get(path)) result.conflicts.push({ path });
     }
+  }
+  const owned = new Set(delivered?.origin === listing.origin ? delivered.owned : []);
+  const deletable = result.removed.filter((path) => owned.has(path));
+  // Otherwise the owner has cleared out an old copy of the app's data, of which no part may go.
+  if (!deletable.some((path) => changedByApp.has(path))) {
+    result.deleted = deletable;
+    result.removed = result.removed.filter((path) => !owned.has(path));
   }
   for (const conflict of result.conflicts.slice(0, CONFLICTS_SHOWN)) {
     const script = `${FUNCTIONS}if enter "$1" && [ -f "$name" ] && [ ! -L "$name" ]; then show 1; fi`;
@@ -101,16 +136,18 @@ export async function compareFiles(volume: string, wanted: Hashes): Promise<File
 }
 
 /** Can be repeated after a power cut. Returns the files that stay, because the app has changed them too. */
-export async function mergeFiles(volume: string, digest: string, files: readonly BundledFile[]): Promise<string[]> {
-  const hashes = new Map(hashesOf(files));
+export async function mergeFiles(volume: string, digest: string, tree: SourceTree, folder: string): Promise<string[]> {
+  const listing = listingOf(tree, folder);
   if ((await readManifest(volume)) === undefined) {
     // Such data comes from a backup or an import. A file that it lacks, such as an old journal, was deleted by the app.
     const hasData = (await runAsRoot({ script: 'ls -A "$1" | head -n 1', words: [volume] })) !== '';
-    await writeManifest(volume, '', hasData ? hashes : new Map());
+    await adoptFiles(volume, hasData ? listing : { ...listing, hashes: [] });
   }
-  const { sent, conflicts } = await compareFiles(volume, hashes);
+  const { sent, conflicts, deleted, removed } = await compareFiles(volume, listing);
+  for (const paths of batchesOf(deleted, PATHS_PER_SCRIPT))
+    await runAsRoot({ script: FUNCTIONS + DELETE, words: [volume, ...paths], confinedTo: volume });
   for (const batch of batchesOf(
-    files.filter(({ path }) => sent.includes(path)),
+    tree.bundle(folder).filter(({ path }) => sent.includes(path)),
     PATHS_PER_SCRIPT,
   ))
     await runAsRoot({
@@ -119,8 +156,18 @@ export async function mergeFiles(volume: string, digest: string, files: readonly
       input: Readable.from(batch.map(contentOf)),
       confinedTo: volume,
     });
-  // A file that the owner removed stays in the volume, and so keeps its base. So does a conflict, for the next plan.
-  for (const { path } of conflicts) hashes.delete(path);
-  await writeManifest(volume, digest, new Map([...((await readManifest(volume))?.hashes ?? []), ...hashes]));
-  return conflicts.map(({ path }) => path);
+
+  const before = await readManifest(volume);
+  const base = new Map(before?.hashes);
+  const wanted = new Map(listing.hashes);
+  const isInFolder = (path: string): boolean => wanted.has(path) || isUnread(listing, path);
+  const kept = conflicts.map(({ path }) => path);
+  // A removed file that stays in the volume keeps its base. So does a conflict, for the next plan.
+  const hashes = new Map([
+    ...[...base].filter(([path]) => isInFolder(path) || removed.includes(path)),
+    ...listing.hashes.filter(([path]) => !kept.includes(path)),
+  ]);
+  const owned = [...(before?.owned ?? []).filter(isInFolder), ...sent.filter((path) => !base.has(path))];
+  await writeManifest(volume, { digest, hashes: [...hashes], origin: listing.origin, owned });
+  return kept;
 }

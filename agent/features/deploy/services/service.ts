@@ -183,7 +183,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         sendPrivatePart(platform, name, digest, principal),
       async *'services.compare-files'(query, { principal, upload }) {
         checkRights(query.name, principal, 'read its volumes');
-        for await (const hashes of upload) yield await compareHere(platform, query, new Map(hashes));
+        for await (const listing of upload) yield await compareHere(platform, query, listing);
       },
       'services.exec-here': (command, { principal, upload, signal }) =>
         execInContainer(parts, command, principal, upload, signal),
