@@ -12,10 +12,21 @@ test('a grant shows the command and every right, without its token', () => {
       command: 'id -u',
       digest: DIGEST,
     }),
-  ).toBe('run "id -u" on attic (grant: user=pi write=/srv,/mnt)');
+  ).toBe('run "id -u" on attic (grant: user=pi write=/srv,/mnt); not shown: any input and files');
   expect(feature('tasks.grant-skill', { skill: 'snap', grant: {}, secrets: { PW: 'db' } })).toBe(
     'grant rights to the skill snap on attic (secrets: PW=db)',
   );
+});
+
+test.each([
+  ['tasks.grant-run', 'command', 300],
+  ['pools.grant', 'command', 300],
+  ['apply.provide', 'what', 400],
+  ['workflows.grant', 'steps', 600],
+  ['plugins.run-script', 'start', 200],
+])('%s is flagged if its %s may have been cut', (name, field, length) => {
+  expect(feature(name, { [field]: 'id'.padEnd(length) })).toMatch(/^do more than this node CAN SHOW/);
+  expect(feature(name, { [field]: 'id'.padEnd(length - 1) })).not.toContain('CAN SHOW');
 });
 
 test('unexpected input is shown, and user text cannot pass for other fields', () => {
@@ -23,7 +34,7 @@ test('unexpected input is shown, and user text cannot pass for other fields', ()
     'run the drill split on attic (more: 1)',
   );
   expect(feature('tasks.grant-run', { command: 'id on shed (grant: {digest}', grant: { user: 'root' } })).toBe(
-    'run "id on shed (grant: {digest}" on attic (grant: user=root)',
+    'run "id on shed (grant: {digest}" on attic (grant: user=root); not shown: any input and files',
   );
   expect(feature('tasks.grant-run', ['x'])).toBe('run tasks.grant-run ["x"] on attic, which this node CANNOT EXPLAIN');
   expect(featureText({ name: 'tasks.grant-run', input: '{' }, '')).toBe(

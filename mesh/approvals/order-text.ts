@@ -3,22 +3,39 @@ import type { FeatureArgs } from './feature-args.ts';
 
 const DIGEST_SHOWN = 12;
 
-/** `{field}` takes a field of the input. `omitted` fields only link the request to the call that follows it. */
-const FEATURE_OPERATIONS: ReadonlyMap<string, { readonly text: string; readonly omitted?: readonly string[] }> =
-  new Map([
-    ['tasks.grant-run', { text: 'run {command}', omitted: ['digest'] }],
-    ['tasks.grant-skill', { text: 'grant rights to the skill {skill}' }],
-    ['tasks.revoke-skill', { text: 'revoke the rights of the skill {skill}' }],
-    ['plugins.run-script', { text: 'run the script {digest}' }],
-    ['terminal.grant-shell', { text: 'open a shell as {user}', omitted: ['digest'] }],
-    ['pools.grant', { text: "grant rights to a pool's workers" }],
-    ['workflows.grant', { text: "grant rights to a workflow's steps" }],
-    ['apply.provide', { text: 'install packages and write files as root', omitted: ['manifest'] }],
-    ['services.prepare-node', { text: 'give {name} what services need', omitted: ['node'] }],
-    ['images.setup', { text: 'install Podman and btrfs-progs' }],
-    ['objects.free-unreferenced', { text: 'delete the stored data that no known file uses' }],
-    ['drills.inject', { text: 'run the drill {fault}', omitted: ['id', 'observer'] }],
-  ]);
+/** A requester cuts these fields to so many characters. The node that acts compares them with what it is given. */
+export const SHOWN_CHARACTERS = { command: 300, what: 400, steps: 600, start: 200 } as const;
+
+interface Wording {
+  /** `{field}` takes a field of the input. */
+  readonly text: string;
+  /** Fields that only link the request to the call that follows it. */
+  readonly omitted?: readonly string[];
+  /** What the approval also covers, although it is not in the request. */
+  readonly unseen?: string;
+}
+
+const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
+  ['tasks.grant-run', { text: 'run {command}', omitted: ['digest'], unseen: 'any input and files' }],
+  ['tasks.grant-skill', { text: 'grant rights to the skill {skill}' }],
+  ['tasks.revoke-skill', { text: 'revoke the rights of the skill {skill}' }],
+  ['plugins.run-script', { text: 'run the script {digest}' }],
+  ['terminal.grant-shell', { text: 'open a shell as {user}', omitted: ['digest'] }],
+  ['pools.grant', { text: "grant rights to a pool's workers", unseen: 'their variables, files and jobs' }],
+  ['workflows.grant', { text: "grant rights to a workflow's steps", unseen: 'their commands' }],
+  [
+    'apply.provide',
+    {
+      text: 'install packages and write files as root',
+      omitted: ['manifest'],
+      unseen: "the files' contents, owners and modes",
+    },
+  ],
+  ['services.prepare-node', { text: 'give {name} what services need', omitted: ['node'] }],
+  ['images.setup', { text: 'install Podman and btrfs-progs' }],
+  ['objects.free-unreferenced', { text: 'delete the stored data that no known file uses' }],
+  ['drills.inject', { text: 'run the drill {fault}', omitted: ['id', 'observer'] }],
+]);
 
 const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^\S+ config\/approved\/.*$/, 'change the configuration'],
@@ -63,7 +80,14 @@ export function featureText({ name, input }: FeatureArgs, targets: string): stri
     .filter(([field]) => !known.text.includes(`{${field}}`) && known.omitted?.includes(field) !== true)
     .map(([field, value]) => `${field}: ${valueText(value)}`)
     .filter((pair) => !pair.endsWith(': '));
-  return `${text}${on}${rest.length === 0 ? '' : ` (${rest.join('; ')})`}`;
+  const isCut = Object.entries(SHOWN_CHARACTERS).some(([field, max]) => {
+    const value = fields[field];
+    return typeof value === 'string' && value.length >= max;
+  });
+  const warning = isCut ? 'do more than this node CAN SHOW, beginning with: ' : '';
+  const details = rest.length === 0 ? '' : ` (${rest.join('; ')})`;
+  const unseen = known.unseen === undefined ? '' : `; not shown: ${known.unseen}`;
+  return `${warning}${text}${on}${details}${unseen}`;
 }
 
 function fieldsOf(json: string): Readonly<Record<string, unknown>> | undefined {

@@ -103,11 +103,8 @@ test('a member without a key reaches neither the values nor the data, and cannot
   // `a` is the only voter, and so its own quorum.
   expect(await sh('HOME=/tmp/nobody robonet app exec shop db -- cat /www/old')).toBe('kept');
 
-  await onBox('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'replaced' }));
-  expect(await sh('! robonet app update --yes 2>&1')).toContain(
-    "box pushed the image localhost/tiny:1 without an admin's key",
-  );
-  await sh('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'from the image' }));
+  const replacement = await tinyImage({ name: 'localhost/tiny:1', text: 'replaced' });
+  expect(await onBox('robonet image push -', replacement)).toMatch(/shop is protected[^]*exit 77/);
 });
 
 test('the data outlives the app, and an apply file brings it back', async () => {

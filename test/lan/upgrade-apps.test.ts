@@ -125,6 +125,16 @@ test('with the holder or the standby upgraded first, no container restarts and n
   expect(refusal).toContain(`the agent on ${holder} is too old`);
 });
 
+async function expectDatabaseClosedToTasks() {
+  const format = '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}';
+  const address = await sh(`podman inspect robonet-feeds.db --format '${format}'`, holder);
+  const connect = `bash -c ': </dev/tcp/${address}/5432'`;
+  await sh(connect, holder);
+  expect(await sh(`! robonet run --on ${holder} -- ${connect} 2>&1`)).toContain('Connection refused');
+}
+
+test('a task cannot reach an unpublished port of the app that 0.2 started', LONG, expectDatabaseClosedToTasks);
+
 test('the history has the version of 0.2, and an unchanged file restarts nothing', LONG, async () => {
   const history = async () => JSON.parse(await sh('robonet app history feeds --json')).versions;
   const [{ version }] = JSON.parse(await sh('robonet app list --json')).apps;
@@ -152,6 +162,7 @@ test('the first change restarts all containers, as its plan says', LONG, async (
   expect(await sh('robonet app exec feeds web -- miniflux -config-dump')).toContain('BATCH_SIZE=7');
   expect((await instances()).db).not.toBe(original.db);
   expect(output).toContain('All containers restart');
+  await expectDatabaseClosedToTasks();
 });
 
 test('a rollback to the version of 0.2 restarts only the changed container', LONG, async () => {

@@ -50,6 +50,7 @@ function explain(write: Write, writes: readonly Write[], { rules, stored, nameOf
     .toSorted((a, b) => b.prefix.length - a.prefix.length);
   const context: WriteContext = {
     current: (other) => decoded(stored(`${feature}/${other}`)),
+    ofAnyFeature: (other) => decoded(stored(other)),
     after: (other) => decoded(valueAfter(`${feature}/${other}`, writes, stored)),
     names: (prefix) => namesUnder(`${feature}/${prefix}`, writes),
     nameOf,

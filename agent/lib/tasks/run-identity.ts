@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import type { TaskOrder } from './task.ts';
 
 export interface RunIdentity {
@@ -30,7 +31,7 @@ export function identifyRun({
     ...fromStore.map(({ name }) => name),
   ];
   return {
-    command: [...command, ...variables].join(' ').slice(0, 300),
+    command: [...command, ...variables].join(' ').slice(0, SHOWN_CHARACTERS.command),
     digest: createHash('sha256').update(JSON.stringify(covered)).digest('hex'),
   };
 }

@@ -14,6 +14,8 @@ export interface Effect {
 export interface WriteContext {
   /** The value in the approver's copy of the store. */
   current(this: void, key: string): unknown;
+  /** The same for a key that begins with a feature's name. */
+  ofAnyFeature(this: void, key: string): unknown;
   /** The value that the transaction would leave. */
   after(this: void, key: string): unknown;
   /** The rest of each key under this prefix that the transaction writes or deletes. */

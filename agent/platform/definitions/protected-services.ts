@@ -17,8 +17,8 @@ export function isProtected({ store }: Pick<Platform, 'store'>, service: string)
   return store.raw.local.get(keyOf(service)) !== undefined;
 }
 
-export function hasProtectedService({ store }: Pick<Platform, 'store'>): boolean {
-  return store.raw.local.list(keyOf(''), { limit: 1 }).entries.length > 0;
+export function protectedServices({ store }: Pick<Platform, 'store'>): readonly string[] {
+  return store.raw.local.list(keyOf('')).entries.map(({ key }) => key.slice(keyOf('').length));
 }
 
 export async function protect(platform: Pick<Platform, 'store'>, service: string): Promise<void> {

@@ -10,7 +10,7 @@ import { podmanName } from './container-arguments.ts';
 import { removeService, serviceFiles } from './container-files.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { ContainerMonitor } from './container-monitor.ts';
-import { isNetworkDamaged, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
+import { addSandboxChain, isNetworkDamaged, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
 import { peerFiles } from './container-peers.ts';
 import { hostPortsOf, isKept, keepsVolumes, ONE_OFF_HOSTS, type Plan, planOf, portLabel } from './container-plan.ts';
 import {
@@ -163,6 +163,12 @@ export class ContainerDriver
       this.#removals.set(service, removal);
       await removal.finally(() => this.#removals.delete(service));
     }
+  }
+
+  async upgradeFirewalls(): Promise<void> {
+    for (const service of existsSync(this.#root) ? readdirSync(this.#root) : [])
+      if (existsSync(join(NETWORKS_FOLDER, `robonet-${service}.json`)))
+        await runAsRoot('update of a firewall', ['/bin/sh', '-c', addSandboxChain(service)]);
   }
 
   /** In the container that starts last. */

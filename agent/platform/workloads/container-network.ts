@@ -1,4 +1,5 @@
 /** The shell commands that create and remove a service's network. They run in the service's folder, and may call `fail`. Pure. */
+import { DYNAMIC_UIDS } from '../sandbox/accounts.ts';
 
 /**
  * Podman's DNS server takes port 53 on each bridge, so that Pi-hole or dnsmasq could not run on the node. With this setting, the firewall redirects
@@ -20,6 +21,20 @@ export const RELOAD_DNS = `server=$(cat ${DNS_FOLDER}/aardvark.pid 2>/dev/null) 
   if grep -qs aardvark "/proc/$server/comm"; then kill -HUP "$server"; fi`;
 
 const tableOf = (service: string): string => `inet robonet_${service.replaceAll('-', '_')}`;
+
+/** Tasks, shells, workers and services without containers have dynamic users. They reach only published ports. */
+const SANDBOX_CHAIN =
+  'chain sandboxes { type filter hook output priority -1; oifname $bridge ' +
+  `meta skuid ${String(DYNAMIC_UIDS.first)}-${String(DYNAMIC_UIDS.last)} ct state new ct status & dnat == 0 reject; }`;
+
+/** For a service that release 0.2 started, and that still runs. */
+export function addSandboxChain(service: string): string {
+  const table = tableOf(service);
+  return `nft list table ${table} || exit 0
+nft list chain ${table} sandboxes && exit 0
+bridge=$(podman network inspect --format='{{.NetworkInterface}}' robonet-${service}) || exit 0
+nft "table ${table} { ${SANDBOX_CHAIN}; }"`;
+}
 
 /** The service that a file in `NETWORKS_FOLDER` belongs to. */
 export const serviceOfNetwork = (file: string): string | undefined =>
@@ -60,7 +75,7 @@ set -- $(podman network inspect --format='{{(index .Subnets 0).Gateway}} {{.Netw
 [ $# = 2 ] || fail 'network not found'
 bridge=$2
 if [ $isolate = false ]; then
-  error=$(nft "table ${table}; delete table ${table}; table ${table} { ${isolation}; ${loopback}; }" 2>&1) ||
+  error=$(nft "table ${table}; delete table ${table}; table ${table} { ${isolation}; ${loopback}; ${SANDBOX_CHAIN}; }" 2>&1) ||
     fail "its network cannot be isolated: $error"
   error=$({ ${allow.join(' && ')}; } 2>&1) || ! iptables -w -S FORWARD | grep -e '-P FORWARD DROP' ||
     fail "the firewall blocks its network: $error"

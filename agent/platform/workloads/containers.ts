@@ -107,6 +107,8 @@ export interface ContainerEngine {
   restart(service: string, container: string | undefined): Promise<void>;
   /** Applies them to the running containers. It costs nothing if they are unchanged. */
   setPeers(service: string, peers: readonly Peer[]): Promise<void>;
+  /** Closes to sandboxes the unpublished ports of services that release 0.2 started. */
+  upgradeFirewalls(): Promise<void>;
   /** Removes the containers that a reboot has kept, except those of `services`. */
   removeLeftovers(services: readonly string[]): Promise<void>;
 }

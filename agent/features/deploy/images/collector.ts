@@ -4,13 +4,13 @@ import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Entry } from '#mesh/store/types.ts';
-import type { ImageView } from './contract.ts';
+import type { ImageUse, ImageView } from './contract.ts';
 import { errors } from './errors.ts';
-import { type ImageRecord, type Library, objectOf } from './library.ts';
+import { type Library, objectOf } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 import { variantsOf } from './manifests.ts';
-
-type Use = { readonly digest: string; readonly user: string };
+import type { ImageRecord } from './records.ts';
+import { usesOf } from './uses.ts';
 
 /** A pushed image may exist nowhere else. */
 const isReplaceable = ({ value }: Entry<ImageRecord>): boolean => !value.isPushed || value.tags.length === 0;
@@ -25,7 +25,7 @@ export class Collector {
   }
 
   async list(): Promise<ImageView[]> {
-    const uses = await this.#uses();
+    const uses = await usesOf(this.#platform);
     return viewsOf(this.#library.records.local.list('').entries, uses);
   }
 
@@ -71,20 +71,8 @@ export class Collector {
 
   async #unused(): Promise<readonly Entry<ImageRecord>[]> {
     const { entries } = await this.#library.records.list('');
-    const uses = await this.#uses();
+    const uses = await usesOf(this.#platform);
     return entries.filter(({ key }) => !uses.some(({ digest }) => digest === key));
-  }
-
-  async #uses(): Promise<readonly Use[]> {
-    const { features, api } = this.#platform;
-    const lists = features
-      .filter(({ requires }) => requires.includes('images'))
-      .map(async ({ name, contract }) =>
-        (await contract?.())?.contract.api?.[`${name}.images`] === undefined
-          ? []
-          : (api.call as (method: string, input: object) => Promise<Use[]>)(`${name}.images`, {}),
-      );
-    return (await Promise.all(lists)).flat();
   }
 
   /** Purges only what a removed image names and no remaining one does. The store keeps purged data for its grace period. */
@@ -119,7 +107,7 @@ export class Collector {
   }
 }
 
-function viewsOf(entries: readonly Entry<ImageRecord>[], uses: readonly Use[]): ImageView[] {
+function viewsOf(entries: readonly Entry<ImageRecord>[], uses: readonly ImageUse[]): ImageView[] {
   return entries
     .filter(({ value }) => value.name !== '')
     .map(({ key: digest, value: { usedAt: _usedAt, pushers: _pushers, ...image } }) => ({

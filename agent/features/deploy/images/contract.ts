@@ -7,6 +7,8 @@ import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/pl
 import { errors } from './errors.ts';
 import { parseMirrors } from './mirrors.ts';
 
+export { doubtAbout } from './records.ts';
+
 export const bundle = z
   .array(
     z.strictObject({
@@ -45,13 +47,20 @@ const query = z.strictObject({
 const progress = z.object({ text: z.string(), pin: imagePin.optional().describe('in the last item') });
 export type PullProgress = z.infer<typeof progress>;
 
+const imageUse = z.object({
+  digest: digestSchema,
+  user: z.string(),
+  protectedNames: z.array(z.string()).optional().describe('under which a protected service uses it'),
+});
+export type ImageUse = z.infer<typeof imageUse>;
+
 /** A feature that refers to images by digest declares it as `FEATURE.images`. It must fail rather than answer from an old copy of the store. */
 export const imagesInUseMethod = {
   summary: 'The images and files that are needed now or for a rollback.',
   role: 'viewer',
   risk: 'read',
   input: nothing,
-  output: z.array(z.object({ digest: digestSchema, user: z.string() })),
+  output: z.array(imageUse),
 } as const satisfies ApiMethodSpec;
 
 export const settings = z.object({

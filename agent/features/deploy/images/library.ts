@@ -1,8 +1,8 @@
 /** The mesh's images: their content in the object store, by digest, and one record each in the replicated store. */
-import * as z from 'zod';
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import { systemName } from '#agent/lib/objects/store-types.ts';
 import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
@@ -24,21 +24,9 @@ import {
   variantsOf,
   verified,
 } from './manifests.ts';
-import { parseReference, type Reference } from './reference.ts';
-
-const record = z.object({
-  /** Empty for a bundle of files. */
-  name: z.string(),
-  tags: z.array(z.string()),
-  architectures: z.array(z.string()),
-  bytes: z.number(),
-  isPushed: z.boolean(),
-  /** By tag, who pushed it without an admin's key. */
-  pushers: z.record(z.string(), z.string()).optional(),
-  /** Accurate to a day. */
-  usedAt: z.number(),
-});
-export type ImageRecord = z.infer<typeof record>;
+import { IMAGE_KEYS, imageRecord, type ImageRecord } from './records.ts';
+import { isOnLoopback, parseReference, type Reference, tagsFor, tagsHiddenBy } from './reference.ts';
+import { usesOf } from './uses.ts';
 
 export const objectOf = (digest: string): string => systemName(`images/${hexOf(digest)}`);
 const layersOf = (variants: readonly Variant[]): readonly Descriptor[] => [
@@ -54,6 +42,7 @@ interface Freshness {
 const isEnough = ({ isPushed }: ImageRecord, { refresh = false, replace = false }: Freshness): boolean =>
   !replace && (!refresh || isPushed);
 
+/** In its methods, `nonAdmin` names a caller who does not act as an admin. */
 export class Library {
   /** By digest. */
   readonly records: FeatureStore<ImageRecord>;
@@ -63,7 +52,7 @@ export class Library {
   constructor(platform: Platform) {
     this.#platform = platform;
     this.downloads = new Downloads(platform);
-    this.records = platform.store.at('trusted/images/', record);
+    this.records = platform.store.at(IMAGE_KEYS, imageRecord);
   }
 
   async objects(): Promise<ObjectStore> {
@@ -72,18 +61,46 @@ export class Library {
 
   /** A pushed image may be named without the `localhost/` that Podman gave it. */
   find(image: string): { readonly key: string; readonly value: ImageRecord; readonly revision: number } | undefined {
-    const { name, target } = parseReference(image);
+    const { target } = parseReference(image);
+    const [name, localName] = tagsFor(image);
     const { entries } = this.records.local.list('');
     return (
       entries.find(({ key, value }) => key === target || value.tags.includes(name)) ??
-      entries.find(({ value }) => value.tags.includes(localName(image)))
+      entries.find(({ value }) => value.tags.includes(localName))
     );
   }
 
   pusherOf(image: string, digest: string): string | undefined {
-    const { name, target } = parseReference(image);
+    const { target } = parseReference(image);
+    const [name, localName] = tagsFor(image);
     const { pushers = {} } = this.records.local.get(digest)?.value ?? {};
-    return target === digest ? undefined : (pushers[name] ?? pushers[localName(image)]);
+    return target === digest ? undefined : (pushers[name] ?? pushers[localName]);
+  }
+
+  /** Throws if a protected service would take its next image from one of these tags, and no member has set that tag. */
+  async requireUnprotected(tags: readonly string[], nonAdmin: string): Promise<void> {
+    const use = await this.#protectedUse(tags);
+    if (use === undefined) return;
+    const text = `${use.user} is protected, so only an admin may change its image ${use.image}; ${nonAdmin} is none`;
+    throw new Fault('RN-MESH-131', text, { next: `Use another tag. Or: ${USE_ADMIN_KEY}` });
+  }
+
+  async #protectedUse(tags: readonly string[]): Promise<{ user: string; image: string } | undefined> {
+    const uses = await usesOf(this.#platform);
+    return uses
+      .flatMap(({ user, protectedNames = [] }) => protectedNames.map((image) => ({ user, image })))
+      .filter(({ image }) => tagsFor(image).some((tag) => tags.includes(tag)))
+      .find(({ image }) => this.pusherOf(image, this.find(image)?.key ?? '') === undefined);
+  }
+
+  /** Whether the caller, and not a registry, would decide what an existing name stands for. Any task can listen on loopback. */
+  #isLikePush(reference: Reference, digest: string): boolean {
+    const hidden = tagsHiddenBy(reference.name);
+    const { entries } = this.records.local.list('');
+    const [replaced] = hidden.flatMap((tag) => entries.filter(({ value }) => value.tags.includes(tag)));
+    if (replaced === undefined) return false;
+    const { isPushed, pushers = {} } = replaced.value;
+    return isPushed || (isOnLoopback(reference) && (replaced.key !== digest || reference.name in pushers));
   }
 
   async resolve(image: string, freshness: Freshness, signal: AbortSignal): Promise<ImagePin> {
@@ -110,7 +127,12 @@ export class Library {
     return { ...this.#pinOf(digest, variants), createdAt: variants[0]?.createdAt ?? null };
   }
 
-  async *pull(image: string, freshness: Freshness, signal: AbortSignal): AsyncGenerator<PullProgress, void, void> {
+  async *pull(
+    image: string,
+    freshness: Freshness,
+    signal: AbortSignal,
+    nonAdmin: string | undefined,
+  ): AsyncGenerator<PullProgress, void, void> {
     const known = this.find(image);
     if (known !== undefined && isEnough(known.value, freshness)) {
       // A task can use a stored image without a quorum.
@@ -127,6 +149,8 @@ export class Library {
     const reference = parseReference(image);
     const client = new ImageSource(this.#platform, reference, signal);
     const digest = await client.resolve(known?.key);
+    const pusher = this.#isLikePush(reference, digest) ? nonAdmin : undefined;
+    if (pusher !== undefined) await this.requireUnprotected([reference.name], pusher);
     const objects = await this.objects();
     const documents = new Map<string, Uint8Array>();
     const variants = await this.#variantsFor(image, digest, async (each, kind) => {
@@ -144,17 +168,22 @@ export class Library {
     for await (const text of progress) yield { text: `${reference.name}: ${text}` };
     if (missing.length > 0) yield { text: `${reference.name}: checking its layers` };
     for (const [each, bytes] of documents) if (!objects.has(objectOf(each))) await objects.put(objectOf(each), [bytes]);
-    const pin = await this.#name(reference, digest, variants, false);
+    const pin = await this.#name(reference, digest, variants, false, pusher);
     yield { text: `${reference.name} is in the mesh`, pin };
   }
 
   async tag(image: string, digest: string, pusher: string | undefined, isPushed = true): Promise<ImagePin> {
+    const reference = parseReference(image);
+    if (pusher !== undefined) await this.requireUnprotected([reference.name], pusher);
     const objects = await this.objects();
     const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
     const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
     if (missing !== undefined)
       throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
-    return this.#name(parseReference(image), digest, variants, isPushed, pusher);
+    // No registry is asked about a pushed image, so a second tag could end the updates of a protected service.
+    const { tags = [] } = this.records.local.get(digest)?.value ?? {};
+    const staysAsItIs = pusher !== undefined && (await this.#protectedUse(tags)) !== undefined;
+    return this.#name(reference, digest, variants, isPushed && !staysAsItIs, pusher);
   }
 
   async putBlob(digest: string, content: AsyncIterable<Uint8Array>, bytesMax = Infinity): Promise<void> {
@@ -278,8 +307,4 @@ export class Library {
       if (succeeded) return;
     }
   }
-}
-
-function localName(image: string): string {
-  return `localhost/${image}${/:[^/]*$/.test(image) ? '' : ':latest'}`;
 }

@@ -40,3 +40,17 @@ export function parseReference(text: string): Reference {
 export function secretOf({ registry }: Reference): string {
   return `registry.${registry.replace(/[^\w.-]/g, '-')}`.slice(0, 63);
 }
+
+/** The tags that a name can stand for, in the order of preference. Podman puts `localhost/` before what it builds. */
+export function tagsFor(image: string): readonly [exact: string, local: string] {
+  return [parseReference(image).name, `localhost/${image}${/:[^/]*$/.test(image) ? '' : ':latest'}`];
+}
+
+/** The tag, and those to which `tagsFor` prefers it. */
+export function tagsHiddenBy(tag: string): readonly string[] {
+  const spellings = [tag, tag.replace(/^docker\.io\//, ''), tag.replace(/^docker\.io\/library\//, '')];
+  return [tag, ...spellings.map((each) => `localhost/${each}`)];
+}
+
+export const isOnLoopback = ({ registry }: Pick<Reference, 'registry'>): boolean =>
+  /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/.test(registry);

@@ -10,7 +10,7 @@ import { Backoff, type Timer } from './backoff.ts';
 import { errors } from './errors.ts';
 import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 import { type Descriptor, digestOf, MANIFEST_TYPES, parseDocument, readAll, verified } from './manifests.ts';
-import { DOCKER_HUB, type Reference, secretOf } from './reference.ts';
+import { DOCKER_HUB, isOnLoopback, type Reference, secretOf } from './reference.ts';
 import { retryAfterMsOf } from './retry-after.ts';
 
 const REDIRECTS = [301, 302, 303, 307, 308];
@@ -20,7 +20,6 @@ const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504, 520, 521, 522, 523, 52
 const RANGE_STATUSES = [206, 416];
 /** Codes for a server without TLS, and for a certificate that is not trusted. */
 const TLS_REFUSAL = /^EPROTO$|CERT|^UNABLE_TO_/;
-const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/;
 const tokenResponse = z.object({ token: z.string().optional(), access_token: z.string().optional() });
 
 interface Options {
@@ -60,7 +59,7 @@ export class RegistryClient {
     const { registry } = reference;
     this.#reference = reference;
     this.#options = options;
-    const scheme = LOOPBACK.test(registry) || options.insecure.includes(registry) ? 'http' : 'https';
+    const scheme = isOnLoopback(reference) || options.insecure.includes(registry) ? 'http' : 'https';
     this.#origin = new URL(`${scheme}://${registry === DOCKER_HUB ? 'registry-1.docker.io' : registry}`).origin;
   }
 

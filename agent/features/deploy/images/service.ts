@@ -2,7 +2,7 @@
 import { missingSupport } from '#agent/lib/volumes/support.ts';
 import { CONTAINERS_SKILL, containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { describePrincipal } from '#agent/platform/contract/principal.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { assert } from '#core/errors/assert.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -31,12 +31,16 @@ export function start(platform: Platform): Service<'images'> {
     collector.round().then(unload, ignoreLostQuorum),
   );
   platform.loop('removing partly fetched layers', { every: LIMITS.collectMs }, () => library.downloads.collect());
+  /** The role `user` may pull, and is no admin on the only voter either. */
+  const nonAdminOf = (principal: Principal): string | undefined =>
+    principal.role !== 'user' && authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal);
   return {
     api: {
       'images.inspect': ({ image, ...freshness }, { signal }) => library.inspect(image, freshness, signal),
       'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),
-      'images.pull': ({ image, ...freshness }, { signal }) => library.pull(image, freshness, signal),
       'images.newest': ({ images }) => Object.fromEntries(images.map((image) => [image, tags.check(image)])),
+      'images.pull': ({ image, ...freshness }, { principal, signal }) =>
+        library.pull(image, freshness, signal, nonAdminOf(principal)),
       'images.list': () => collector.list(),
       'images.missing': async ({ digests }) => {
         const objects = await library.objects();
@@ -44,12 +48,7 @@ export function start(platform: Platform): Service<'images'> {
       },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
       'images.tag': async ({ image, digest, isPulled }, { principal }) => {
-        const pin = await library.tag(
-          image,
-          digest,
-          authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal),
-          !isPulled,
-        );
+        const pin = await library.tag(image, digest, nonAdminOf(principal), !isPulled);
         authority.record(principal, {
           code: 'IMAGE_CHANGED',
           severity: 'info',
@@ -65,6 +64,9 @@ export function start(platform: Platform): Service<'images'> {
         ),
       }),
       'images.prune': async ({ image, dryRun }, { principal }) => {
+        const nonAdmin = nonAdminOf(principal);
+        if (nonAdmin !== undefined && image !== undefined)
+          await library.requireUnprotected(library.find(image)?.value.tags ?? [], nonAdmin);
         const removed = await collector.prune(image, dryRun);
         for (const { name, digest } of dryRun ? [] : removed)
           authority.record(principal, {
@@ -80,7 +82,7 @@ export function start(platform: Platform): Service<'images'> {
       setUp: () => setUp(platform),
       pin: async (image, dryRun) => {
         if (dryRun) return library.resolve(image, {}, platform.signal);
-        const pin = (await Array.fromAsync(library.pull(image, {}, platform.signal))).at(-1)?.pin;
+        const pin = (await Array.fromAsync(library.pull(image, {}, platform.signal, 'a workload'))).at(-1)?.pin;
         assert(pin !== undefined, 'a pull ends with its pin');
         return pin;
       },

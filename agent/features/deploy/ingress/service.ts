@@ -1,7 +1,7 @@
 /** The ingress feature inside the running agent. */
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
-import { hasProtectedService, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { protectedServices, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -135,7 +135,8 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {
         await checkOwner(name, principal);
         // A process or a container on the host's network can listen on ports that its definition does not list.
-        if (hasProtectedService(platform)) requireAdmin(principal, 'a name could open a port of a protected service');
+        if (protectedServices(platform).length > 0)
+          requireAdmin(principal, 'a name could open a port of a protected service');
         const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
         const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);
         await checkPublication(platform, directory, {

@@ -47,16 +47,16 @@ export async function withPins(
 }
 
 /**
- * Any member can push an image under any tag. An admin's signature must not hand such an image the secrets and data of a protected service
- * unseen. For anybody else's request, returns the start of what the approver reads.
+ * Any member can push an image under a new tag. An admin's signature must not hand such an image the secrets and data of a protected service
+ * unseen. For anybody else's request, returns whether it has one.
  */
 export async function checkPushers(
   { platform, records, permissions }: Parts,
   name: string,
   spec: ServiceSpec,
   by: Principal,
-): Promise<string> {
-  if (spec.containers === undefined || !permissions.protects(name, spec, by)) return '';
+): Promise<boolean> {
+  if (spec.containers === undefined || !permissions.protects(name, spec, by)) return false;
   const current = records.definitions.local.get(name)?.value.spec;
   const deployed = [
     current,
@@ -76,12 +76,12 @@ export async function checkPushers(
     const pusher = pin === undefined || accepted.includes(pin.digest) ? undefined : images.pusherOf(image, pin.digest);
     if (pusher === undefined) continue;
     const text = `${pusher} pushed the image ${image} without an admin's key`;
-    if (!platform.authority.actsAsAdmin(by)) return `${text}; `;
+    if (!platform.authority.actsAsAdmin(by)) return true;
     throw new Fault(errors['RN-SERVICE-002'], `${name} is protected, and ${text}`, {
       next: `Push it yourself, or fetch it with \`robonet image pull ${image}\`. To trust that image, name it as ${image}@${pin?.digest ?? ''}.`,
     });
   }
-  return '';
+  return false;
 }
 
 /** Where it runs now; otherwise this node if it can, since that is where the paths were typed. */

@@ -18,6 +18,7 @@ import { bundlesOf, effectiveContainers, imagesOf } from '#agent/lib/services/co
 import type { ExecOutput } from './contract.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { errors } from '#agent/lib/services/errors.ts';
+import type { ImageUse } from '#agent/features/deploy/images/contract.ts';
 import type { Parts } from './parts.ts';
 import { peersOf, type PlacedService } from './peers.ts';
 import type { Assignment } from './records.ts';
@@ -109,16 +110,22 @@ export async function preloadImages({ platform, records, nodes }: Parts): Promis
 }
 
 /** For the images feature: what the definitions, the replicas and the histories refer to. */
-export async function imagesInUse({ records }: Parts): Promise<{ digest: string; user: string }[]> {
+export async function imagesInUse({ records, permissions }: Parts): Promise<ImageUse[]> {
   const [definitions, placements, histories] = await Promise.all([
     records.definitions.list(''),
     records.placements.list(''),
     records.histories.list(''),
   ]);
-  const uses = (user: string, specs: readonly (ServiceSpec | null | undefined)[]): { digest: string; user: string }[] =>
+  const uses = (name: string, specs: readonly (ServiceSpec | null | undefined)[], user = name): ImageUse[] =>
     specs
-      .flatMap((spec) => (spec == null ? [] : [...imagesOf(spec), ...bundlesOf(spec)]))
-      .map((digest) => ({ digest, user }));
+      .filter((spec) => spec != null)
+      .flatMap((spec) => {
+        const containers = permissions.isProtected(name) ? Object.values(spec.containers ?? {}) : [];
+        return [...imagesOf(spec), ...bundlesOf(spec)].map((digest) => {
+          const protectedNames = containers.filter(({ pin }) => pin?.digest === digest).map(({ image }) => image);
+          return { digest, user, ...(protectedNames.length > 0 && { protectedNames }) };
+        });
+      });
   return [
     ...definitions.entries.flatMap((entry) =>
       uses(entry.key, [entry.value.spec, entry.value.previous, records.rollbackOf(entry)]),
@@ -128,7 +135,7 @@ export async function imagesInUse({ records }: Parts): Promise<{ digest: string;
       .entries.flatMap(({ key: user, value }) => value.sources.map(({ digest }) => ({ digest, user }))),
     ...placements.entries.flatMap(({ key, value }) => uses(key, Object.values(value.versions))),
     ...histories.entries.flatMap(({ key, value }) =>
-      value.at(-1)?.spec === null ? uses(`${key} (stopped)`, [value.at(-2)?.spec]) : [],
+      value.at(-1)?.spec === null ? uses(key, [value.at(-2)?.spec], `${key} (stopped)`) : [],
     ),
   ];
 }

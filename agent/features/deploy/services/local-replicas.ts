@@ -63,6 +63,7 @@ export class LocalReplicas {
       await engine.removeLeftovers(
         this.report().replicas.flatMap(({ name, state }) => (state === 'stopping' ? [] : name)),
       );
+      await engine.upgradeFirewalls();
     }
   }
 

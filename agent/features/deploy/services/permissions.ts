@@ -4,7 +4,7 @@ import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { deviceRoleOf, isProtected, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
+import { deviceRoleOf, isProtected, protect, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
@@ -82,6 +82,11 @@ export class Permissions {
   /** An older agent marks no service as protected. */
   isProtected(name: string): boolean {
     return isProtected(this.#platform, name) || this.#versionsInUse(name).some(isPrivileged);
+  }
+
+  /** Other features read only the mark. An older agent wrote none, and a modified one can delete it. */
+  async addMissingMarks(): Promise<void> {
+    for (const { key, value } of this.#records.all()) if (isPrivileged(value.spec)) await protect(this.#platform, key);
   }
 
   /** Whether it is protected, and the principal is no admin. */

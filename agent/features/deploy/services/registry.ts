@@ -134,8 +134,8 @@ export class Registry {
     this.#parts.publisher.checkRights(name, spec, by);
     await this.#parts.publisher.check(name, spec);
     await checkAgents(this.#parts, name, spec);
-    const pushed = await checkPushers(this.#parts, name, spec, by);
-    if (delegated !== undefined && pushed !== '')
+    const hasUntrustedImage = await checkPushers(this.#parts, name, spec, by);
+    if (delegated !== undefined && hasUntrustedImage)
       throw refused(`an image of ${name} was pushed without an admin's key`, 'Push it again as an admin.');
     if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, withoutSecret(spec, pendingSecret));
     if (delegated !== undefined && !dryRun) await confirmUpdate(this.#parts, name, spec);
@@ -170,7 +170,7 @@ export class Registry {
     } as const;
     if (needsApproval && !dryRun) {
       const where = `${String(spec.replicas)} of ${nodes.withNames(spec).on.join(', ') || 'all nodes'}`;
-      const summary = `${pushed}on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`;
+      const summary = `on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`;
       const transaction = {
         checks,
         writes: [
@@ -306,9 +306,11 @@ export class Registry {
       null,
       platform.authority.sign(by, subjectOf(name, null)),
     );
+    // Counted apart, so that a member cannot push out the source, images and names of a protected service.
     const stopped = records.histories.local
       .list('')
-      .entries.filter(({ key }) => records.definitions.local.get(key) === undefined);
+      .entries.filter(({ key }) => records.definitions.local.get(key) === undefined)
+      .filter(({ key }) => permissions.isProtected(key) === permissions.isProtected(name));
     const expired = stopped.sort((a, b) => b.revision - a.revision).slice(LIMITS.stoppedMax - 1);
     const keys = [
       KEYS.definitions + name,

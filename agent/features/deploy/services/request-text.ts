@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { doubtAbout } from '#agent/features/deploy/images/contract.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
 import { describeField, fieldDiffs } from '#agent/lib/services/difference.ts';
@@ -76,7 +77,7 @@ function describeSetting(field: Parameters<typeof describeField>[0]): string {
 function explainDefinition(
   name: string,
   { spec, restore }: Definition,
-  { current, nameOf }: WriteContext,
+  { current, ofAnyFeature, nameOf }: WriteContext,
 ): Explanation {
   const stored = specIn(current(KEYS.definitions + name));
   // A member can store a definition without approval, so only an approved one may shorten the text.
@@ -86,9 +87,16 @@ function explainDefinition(
   const fields = fieldDiffs(isApproved ? stored : undefined, spec).filter(
     ({ field }) => field !== 'on' && field !== 'replicas',
   );
+  // The requester chose both the name of an image and its digest.
+  const doubts = Object.entries(spec.containers ?? {}).flatMap(([container, { image, pin }]) => {
+    const isKept = isApproved && stored.containers?.[container]?.pin?.digest === pin?.digest;
+    const doubt = pin === undefined || isKept ? undefined : doubtAbout(image, pin.digest, ofAnyFeature);
+    return doubt === undefined ? [] : access(`use as ${image} an image that ${doubt}`);
+  });
   const danger = isPrivileged(spec) ? access : change;
   return [
     danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
+    ...doubts,
     ...(spec.replicas === 0 ? [loss(`stop the service ${name} and keep its definition`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to the snapshot ${restore}`)]),
     ...fields.map((field) => change(describeSetting(field))),

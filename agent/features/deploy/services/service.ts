@@ -71,6 +71,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const ending = platform.loop('ending deployments', { every: LIMITS.scheduleMs, leaderOnly: true }, () =>
     recordOutcomes(parts, registry).catch(ignoreLostQuorum),
   );
+  platform.loop('marking protected services', { every: LIMITS.scheduleMs, leaderOnly: true }, () =>
+    parts.permissions.addMissingMarks().catch(ignoreLostQuorum),
+  );
   const onChange = (): void => {
     scheduling.wake();
     ending.wake();
@@ -152,7 +155,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         unconfirmed: await registry.awaitStop(name, hosts, signal),
       }),
       'services.node-needs': ({ node, appsOnly }) => preparation.needsOf(members.find(node), appsOnly),
-      'services.dismiss': async ({ name, node, dryRun }) => ({ path: await dismiss(parts, name, node, dryRun) }),
+      'services.dismiss': async ({ name, node, dryRun }, { principal }) => {
+        checkRights(name, principal, 'dismiss the warning about its data');
+        return { path: await dismiss(parts, name, node, dryRun) };
+      },
       'services.revert-node': (input, { principal }) => changes.revert(input, principal),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
       'services.list': ({ name }) => listServices(parts, name),

@@ -108,7 +108,7 @@ export function start(platform: Platform): Service<'volumes'> {
         return { service, retention: retentionOf(parts, service, record.id) };
       },
       'volumes.usage': ({ volume, timeoutMs }) => measureSnapshots(parts, find(parts, volume), timeoutMs),
-      'volumes.dismiss': (input, context) => new Requests(parts, context).dismiss(input),
+      'volumes.dismiss': (input, context) => permitted('dismiss a loss in', input.volume, context).dismiss(input),
     },
     rpc: {
       'volumes.sizes-here': ({ service }) => sizes.of(local.get(service).set),

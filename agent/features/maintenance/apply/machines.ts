@@ -22,6 +22,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import type { MachineSections, Selection } from './machine-sections.ts';
 import type { Manifest } from './machine-state.ts';
+import { linesOf, summaryOf } from './manifest-text.ts';
 import type { MeshFile } from './mesh-file.ts';
 
 const SKILLS: Readonly<Record<string, string>> = { podman: CONTAINERS_SKILL, 'btrfs-progs': REPLICATION_SKILL };
@@ -39,9 +40,6 @@ export interface MachinePlans {
   /** Nodes that could not be compared, with the reason. */
   readonly unchecked: readonly string[];
 }
-
-const verbOf = (exists: boolean | undefined): string =>
-  exists === undefined ? 'write' : exists ? 'replace' : 'create';
 
 /** `folder` is that of the apply file. Changes nothing. */
 export async function planMachines(
@@ -90,11 +88,7 @@ export async function planMachines(
       throw invalid(printable(`${node.name}: ${difference.obstacles.join('; ')}`), 'Correct the path under `files`.');
     const missing = wanted.packages.filter((name) => difference.missing.includes(name));
     const changed = wanted.files.filter(({ path }) => difference.files.some((each) => each.path === path));
-    const lines = [
-      ...(missing.length === 0 ? [] : [`install ${missing.join(', ')}`]),
-      ...changed.map(({ path }) => `${verbOf(difference.files.find((each) => each.path === path)?.exists)} ${path}`),
-      ...new Set(changed.flatMap(({ restart }) => restart.map((unit) => `restart ${unit}`))),
-    ];
+    const lines = linesOf({ packages: missing, files: changed }, difference.files);
     return lines.length === 0 ? [] : [{ node, packages: missing, files: changed, lines }];
   };
   const plans = (await Promise.all(nodes.map(plan))).flat();
@@ -122,7 +116,7 @@ export async function provideMachines(
       { node: node.aid, digest, size: bytes.length, offset: 0 },
       { signal, body: Readable.from([bytes]) },
     );
-    const input = { what: lines.join('; ').replace(/(?<=^.{400}).+/s, '…'), manifest: digest };
+    const input = { what: summaryOf(lines), manifest: digest };
     const { request } = await client.call('approvals.request', {
       name: 'apply.provide',
       input,

@@ -15,6 +15,7 @@ import {
   manifestSchema,
   type WantedFile,
 } from './machine-state.ts';
+import { isSummaryOf } from './manifest-text.ts';
 
 const MEMORY_BYTES = 1024 * 1024 * 1024;
 
@@ -143,7 +144,7 @@ export function start(platform: Platform): Service<'apply'> {
     },
     rpc: { 'apply.compare': (wanted, { principal }) => compare(wanted, authority.actsAsAdmin(principal)) },
     operations: {
-      'apply.provide': async ({ manifest }, { from }) => {
+      'apply.provide': async ({ what, manifest }, { from }) => {
         const { staging } = await platform.use('files');
         const path = staging.pathOf(manifest, from);
         try {
@@ -151,6 +152,8 @@ export function start(platform: Platform): Service<'apply'> {
           if (bytes === undefined || hash('sha256', bytes) !== manifest)
             throw new Fault('RN-ACT-003', 'the upload is not the one that was approved');
           const wanted = manifestSchema.parse(JSON.parse(bytes.toString()));
+          if (!isSummaryOf(what, wanted))
+            throw new Fault('RN-ACT-003', 'the upload is not what the approvers were shown');
           await provide(wanted);
           return `installed ${String(wanted.packages.length)} packages and wrote ${String(wanted.files.length)} files`;
         } finally {

@@ -9,6 +9,7 @@ import { restoreApp } from './app-restore.ts';
 import type { Bucket } from './generations.ts';
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
+import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
 import { Scheduler } from './scheduler.ts';
 import { appBackupOf, coverageOf, drillProblem } from './coverage.ts';
 import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/exporter.ts';
@@ -90,13 +91,20 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         const isReader = secrets.readers(secretOf(path)).includes(members.self().aid);
         return isReader ? secrets.read(secretOf(path), 'backups') : null;
       },
-      'backups.lock': ({ path }, { signal }) => holdLock(platform, path, signal),
-      'backups.record-drill': ({ name, ...result }) =>
-        registry.recordDrill(name, result, serviceKeys()).then(() => null),
+      'backups.lock': ({ path }, { principal, signal }) => {
+        for (const backup of registry.list())
+          if (secretOf(backup.path) === secretOf(path)) checkBackup(platform, backup, principal, 'write to');
+        return holdLock(platform, path, signal);
+      },
+      'backups.record-drill': ({ name, ...result }, { principal }) => {
+        checkApps(platform, [name], principal, 'record its drill');
+        return registry.recordDrill(name, result, serviceKeys()).then(() => null);
+      },
       'backups.find': (place) => registry.find(locationOf(place)) ?? null,
-      'backups.record': async ({ outcome, ...place }) => {
+      'backups.record': async ({ outcome, ...place }, { principal }) => {
         const where = locationOf(place);
-        await registry.record(where, outcome, scheduler.isUnattended(where));
+        const accepted = outcome && acceptedOutcome(platform, registry.find(where), outcome, principal);
+        await registry.record(where, accepted, scheduler.isUnattended(where));
         if (outcome !== undefined) scheduler.reported(where);
         return null;
       },
@@ -134,6 +142,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.run': ({ node, ...input }, { principal, signal }) => {
         const schedule = registry.schedules().find(({ path }) => path === input.path);
+        // Each run can delete the oldest generation. Clients follow a run through dry runs.
+        if (!input.dryRun) checkBackup(platform, schedule && registry.find(schedule), principal, 'start');
         const isChosen = node !== undefined && schedule?.host !== ANY_NODE;
         const runner = isChosen ? node : schedule && scheduler.runnerOf(schedule);
         if (runner === undefined)
@@ -145,13 +155,16 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.restore-app': ({ name, dryRun }, { principal }) =>
         restoreApp({ platform, registry, scheduler }, name, dryRun, principal),
-      'backups.forget': async ({ node, dryRun, ...place }) => {
+      'backups.forget': async ({ node, dryRun, ...place }, { principal }) => {
         const where =
           node === undefined || isRemoteAddress(place.path, true)
             ? locationOf(place)
             : registry.named(node, place.path);
-        if (registry.find(where) === undefined)
+        const backup = registry.find(where);
+        if (backup === undefined)
           throw new Fault(errors['RN-BACKUP-004'], `no backup to ${where.path} on ${where.hostName} is known`);
+        // Ending a schedule waits for approval.
+        if (backup.schedule === null) checkBackup(platform, backup, principal, 'forget');
         return { request: dryRun ? null : await registry.forget(where) };
       },
     },

@@ -12,6 +12,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { checkTemplate } from './arguments.ts';
 import { CALL_MS_MAX as timeoutMs, deploymentOf } from './command-input.ts';
 import type { Deployment } from './contract.ts';
@@ -68,7 +69,7 @@ async function withGrant(
 ): Promise<Deployment> {
   const { nodes } = await clientFor(invocation).call('pools.place', plain, { signal: context.signal, timeoutMs });
   const workers = { ...plain, on: nodes, grantToken: randomBytes(16).toString('hex') };
-  const command = plain.command.join(' ').slice(0, 300);
+  const command = plain.command.join(' ').slice(0, SHOWN_CHARACTERS.command);
   const input = {
     pool,
     command,

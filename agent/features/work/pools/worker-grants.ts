@@ -6,6 +6,7 @@ import { findAccount } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { type Deployment, type WorkerGrant, workerGrant } from './contract.ts';
 import { digestOf } from './records.ts';
 
@@ -52,7 +53,7 @@ export class WorkerGrants {
   async accessFor(pool: string, deployment: Deployment): Promise<Pick<SandboxCommand, 'grant' | 'secrets'>> {
     if (deployment.grantToken === undefined) return {};
     const granted = this.#list().find((one) => one.pool === pool && one.digest === digestOf(pool, deployment));
-    if (granted === undefined || granted.command !== deployment.command.join(' ').slice(0, 300))
+    if (granted === undefined || granted.command !== deployment.command.join(' ').slice(0, SHOWN_CHARACTERS.command))
       throw new Error('this node has no approved grant for it');
     const secrets: Record<string, string> = {};
     for (const [variable, name] of Object.entries(granted.secrets))

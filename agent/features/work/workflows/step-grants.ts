@@ -21,12 +21,12 @@ import {
 } from './contract.ts';
 import { activityOf, isGranted, listOf, type Workflow } from '#agent/lib/workflows/definition.ts';
 import { renderActivity, withoutScript } from '#agent/lib/workflows/render.ts';
+import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { type Repository, versionOf } from './repository.ts';
 import { commandOf } from './run-task.ts';
 
 /** A run may wait for a person before its first step with a grant. */
 const UNUSED_MS_MAX = 7 * DAY;
-const SUMMARY_CHARACTERS_MAX = 600;
 
 /** `usedBy` is the run that took it, or the workflow's name once this node has seen it saved. */
 const held = workflowGrant.extend({ at: z.number(), usedBy: z.string().optional() });
@@ -38,6 +38,15 @@ function digestOf(workflow: Workflow, inputs: Inputs): string {
   return createHash('sha256')
     .update(JSON.stringify([workflow, values]))
     .digest('hex');
+}
+
+/** What the approvers read. Stored grants are compared with it, so its wording must not change. */
+function describeSteps(workflow: Workflow): string {
+  return activitiesOf(workflow)
+    .filter(([, activity]) => isGranted(activity))
+    .map(([path, { grant, secrets }]) => `${path.slice(1).join('.')} with ${describeGrant(grant, secrets)}`)
+    .join('; ')
+    .slice(0, SHOWN_CHARACTERS.steps);
 }
 
 export class StepGrants {
@@ -65,9 +74,6 @@ export class StepGrants {
         ? members.online().flatMap(({ name, access }) => (access?.rights.host === false ? [] : name))
         : listOf(renderActivity({ on }, { inputs, rules: 2 }).on).map((name) => members.find(name).name),
     );
-    const steps = granted
-      .map(([path, { grant, secrets }]) => `${path.slice(1).join('.')} with ${describeGrant(grant, secrets)}`)
-      .join('; ');
     // An admin's run of a saved workflow can have the origin of that workflow.
     const origins = [
       ...new Set([members.self().aid, ...(isSaved ? [] : listOf(this.#repository.saved.get(workflow.name)?.origin))]),
@@ -75,7 +81,7 @@ export class StepGrants {
     const identity = { workflow: workflow.name, version: versionOf(workflow), digest: digestOf(workflow, inputs) };
     return {
       nodes: [...new Set(nodes)],
-      input: { ...identity, steps: steps.slice(0, SUMMARY_CHARACTERS_MAX), origins, isSaved },
+      input: { ...identity, steps: describeSteps(workflow), origins, isSaved },
     };
   }
 
@@ -136,7 +142,9 @@ export class StepGrants {
       isGranted(written) && ([2, 1] as const).some((rules) => isAsWritten(written, activity, { inputs, rules }));
     if (!isAsApproved || files.some(({ name }) => !Object.hasOwn(written.download ?? {}, name))) return null;
     const all = this.#list();
-    const matching = all.filter((grant) => grant.digest === digest && grant.origins.includes(from));
+    const matching = all
+      .filter((grant) => grant.digest === digest && grant.origins.includes(from))
+      .filter((grant) => grant.workflow === workflow.name && grant.steps === describeSteps(workflow));
     const unused = matching.find(({ isSaved, usedBy }) => !isSaved && usedBy === undefined);
     if (!matching.some(({ isSaved, usedBy }) => !isSaved && usedBy === run) && unused !== undefined)
       this.#file.writeJson(all.map((grant) => (grant === unused ? { ...grant, usedBy: run } : grant)));

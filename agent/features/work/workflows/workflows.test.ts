@@ -380,8 +380,17 @@ steps:
     expect(await claim({ inputs: { n: '2' } })).toBeNull();
     expect(await claim({ files: [{ name: '.profile', bytes: 1, isExecutable: false }] })).toBeNull();
     expect(await claim({}, 1), 'another origin').toBeNull();
+    const grants = readFileSync(join(mesh.agents[1].platform('workflows').directory, 'step-grants.json'), 'utf8');
+    const held = JSON.parse(grants).find(({ isSaved }) => isSaved);
     await workflow('remove', 'granted');
     await eventually(async () => expect(await claim()).toBeNull());
+
+    const { approvals } = mesh.agents[0].platform('workflows');
+    const input = { ...held, steps: 'a with nothing' };
+    const { phase } = await approvals.settled(
+      await approvals.request({ name: 'workflows.grant', input, nodes: ['shed'] }),
+    );
+    expect([phase, await claim()], 'the approvers read other rights').toEqual(['done', null]);
   });
 
   it('previews the times of a trigger', async () => {

@@ -12,13 +12,14 @@ import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import { sha256 } from '../package/package.ts';
 import { SCRIPT_SKILL } from '../model/tiers.ts';
 
 /** An operation's input is limited to 2 KB. */
-const EXCERPT_CHARACTERS = 200;
+const NAMES_CHARACTERS_MAX = 400;
 
 export async function runScript(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { signal } = context;
@@ -29,8 +30,8 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
   const ids = nodes.map(({ aid }) => aid);
   const script = {
     digest: sha256(text),
-    nodes: names.slice(0, 2 * EXCERPT_CHARACTERS),
-    start: text.slice(0, EXCERPT_CHARACTERS),
+    nodes: names.slice(0, NAMES_CHARACTERS_MAX),
+    start: text.slice(0, SHOWN_CHARACTERS.start),
   };
   const what = `run script ${script.digest.slice(0, 12)} on ${names}`;
   if (nodes.length > 1) {

@@ -7,6 +7,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
+import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { type ScriptApproval, settings } from '../model/schemas.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
@@ -17,8 +18,8 @@ import { asExecution, attach, describeExit, KILLED, outputLimit, type SkillCall 
 export class Scripts {
   readonly #platform: Platform;
   readonly #launcher: Launcher;
-  /** Deadlines by the digest of the script. */
-  readonly #allowed = new Map<string, number>();
+  /** By the digest of the script. The approvers have read `start`. */
+  readonly #allowed = new Map<string, { readonly deadline: number; readonly start: string }>();
 
   constructor(platform: Platform, launcher: Launcher) {
     this.#platform = platform;
@@ -36,8 +37,8 @@ export class Scripts {
         next: 'Set `plugins.scripts` for it.',
       });
     this.#launcher.check();
-    for (const [each, deadline] of this.#allowed) if (deadline < systemClock.mono()) this.#allowed.delete(each);
-    this.#allowed.set(digest, systemClock.mono() + LIMITS.scriptApprovalMs);
+    for (const [each, { deadline }] of this.#allowed) if (deadline < systemClock.mono()) this.#allowed.delete(each);
+    this.#allowed.set(digest, { deadline: systemClock.mono() + LIMITS.scriptApprovalMs, start });
     const text = printable(
       `${members.find(from).name} runs script ${digest.slice(0, 12)} on ${nodes}: ${JSON.stringify(start)}`,
     );
@@ -46,9 +47,10 @@ export class Scripts {
 
   start(text: string): Execution {
     const digest = sha256(text);
-    const deadline = this.#allowed.get(digest) ?? 0;
+    const { deadline = 0, start = '' } = this.#allowed.get(digest) ?? {};
+    const isAsShown = start.toWellFormed() === text.slice(0, SHOWN_CHARACTERS.start).toWellFormed();
     this.#allowed.delete(digest);
-    if (!this.isEnabled || deadline < systemClock.mono())
+    if (!this.isEnabled || !isAsShown || deadline < systemClock.mono())
       throw new Fault(errors['RN-PLUGIN-003'], 'this script is not allowed to run here', {
         next: 'Use `robonet plugin script`.',
       });

@@ -1,0 +1,14 @@
+/** Asks the features which images they need. */
+import type { Platform } from '#agent/platform/feature.ts';
+import type { ImageUse } from './contract.ts';
+
+export async function usesOf({ features, api }: Platform): Promise<readonly ImageUse[]> {
+  const lists = features
+    .filter(({ requires }) => requires.includes('images'))
+    .map(async ({ name, contract }) =>
+      (await contract?.())?.contract.api?.[`${name}.images`] === undefined
+        ? []
+        : (api.call as (method: string, input: object) => Promise<ImageUse[]>)(`${name}.images`, {}),
+    );
+  return (await Promise.all(lists)).flat();
+}
