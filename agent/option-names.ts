@@ -19,6 +19,7 @@ declare module '#core/node/command-line/invocation.ts' {
     delete: true;
     deleted: true;
     detach: true;
+    dismiss: true;
     door: true;
     downgrade: true;
     drill: true;

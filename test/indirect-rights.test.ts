@@ -169,6 +169,7 @@ const ROUTES = {
 const WITHOUT_ROUTE = {
   'autoupdate.run-app': "it calls services.deploy with its caller's rights",
   'autoupdate.run-nodes': 'each node checks the approved schedule',
+  'backups.record-restore': 'it changes only a warning, and no backup',
   'backups.restore-bucket': 'no app depends on a bucket',
   'images.put-files': 'a bundle is named by its content',
   'ingress.remove': 'it removes no name of a service',

@@ -82,6 +82,8 @@ export interface Feature {
    * store that the owner must set up again. A test requires one of the three.
    */
   readonly backup?: string | { readonly omits: string } | (() => Promise<{ readonly kinds: readonly StateKind[] }>);
+  /** The secrets that a node needs to take over its work. `node prepare` shares them with a new node. */
+  readonly failoverSecrets?: (platform: Platform) => readonly string[];
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */

@@ -1,4 +1,4 @@
-/** `inside.ts MEBIBYTES INTERRUPTIONS`, in the lab. Both programs run on the node, and read the same random data. */
+/** `inside.ts MEBIBYTES INTERRUPTIONS PART…`, in the lab. Both programs run on the node, and read the same random data. */
 import { once } from 'node:events';
 import { watch } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,10 +14,11 @@ import {
   siteHosts,
   startS3,
 } from '#test/lan/stage/backup-site.ts';
-import type { Cost, Figures } from './run.ts';
+import { type Comparison, type Cost, type Figures, linesOf } from './figures.ts';
 
 const mebibytes = Number(process.argv[2]);
 const interruptions = Number(process.argv[3]);
+const parts = process.argv.slice(4);
 const FILE_MEBIBYTES = 100;
 
 const lab = await Lab.up();
@@ -27,6 +28,7 @@ if (laptop === undefined || nas === undefined || node === undefined) throw new E
 const costOf = async (script: string): Promise<Cost> => {
   const received = async (): Promise<number> =>
     Number(await sh(nas, `awk '/:/ && !/ lo:/ { sum += $2 } END { printf "%.0f", sum }' /proc/net/dev`));
+  await sh(node, 'sync');
   const before = await received();
   const startedAt = performance.now();
   await sh(node, script);
@@ -34,17 +36,17 @@ const costOf = async (script: string): Promise<Cost> => {
 };
 
 /** The change is 1 MiB in each file of 100 MiB, at an offset that no chunk or block is aligned with. */
-const compareWithRestic = async (): Promise<Pick<Figures, 'first' | 'second'>> => {
+const compareWithRestic = async (): Promise<Figures> => {
   const eachFile = `for n in $(seq ${mebibytes / FILE_MEBIBYTES}); do`;
   await sh(
     node,
     `mkdir data; ${eachFile} head -c ${FILE_MEBIBYTES}M /dev/urandom >data/random-$n; done
 robonet volume import bench/data data; rm -r data`,
   );
-  const folder = await sh(node, `find /var/lib/robonet* -name random-1 -writable -printf '%h\\n' -quit`);
+  const folder = await sh(node, 'ls -d /run/robonet-volumes/pool/bench.*/live-*/data');
   const restic = `. ./s3.env; RESTIC_PASSWORD=bench restic -r s3:$AWS_ENDPOINT_URL/bucket/restic`;
   await sh(node, `${restic} init`);
-  const both = async (): Promise<Figures['first']> => ({
+  const both = async (): Promise<Comparison> => ({
     ours: await costOf('robonet store backup s3://bucket/speed --credentials s3.env'),
     restic: await costOf(`${restic} backup ${folder}`),
   });
@@ -54,13 +56,14 @@ robonet volume import bench/data data; rm -r data`,
     `${eachFile} dd if=/dev/urandom of=${folder}/random-$n bs=1M count=1 iflag=fullblock oflag=seek_bytes seek=$((n * 4444441)) conv=notrunc; done`,
   );
   const second = await both();
+  if (second.ours.bytes < (mebibytes / FILE_MEBIBYTES) * 2 ** 20) throw new Error('the backup missed the change');
   await sh(laptop, 'robonet volume remove bench --yes');
   await sh(nas, 'rm -r /srv/s3/bucket/*');
   return { first, second };
 };
 
 /** SFTP leaves partial files. Each run is killed with its rclone, at a random time after its first write. */
-const interrupt = async (): Promise<Figures['interrupted']> => {
+const interrupt = async (): Promise<Figures> => {
   const target = `admin@${nas.address}:cut`;
   const change =
     'head -c 1M /dev/urandom | tee small/file | robonet store put - file >/dev/null; robonet volume import small/data small >/dev/null';
@@ -77,7 +80,7 @@ const interrupt = async (): Promise<Figures['interrupted']> => {
   while (runs < interruptions) {
     // Every fifth run starts anew, and the others resume.
     if (runs % 5 === 0) await sh(laptop, change);
-    const watcher = watch(nas.path('/home/admin/cut'));
+    const watcher = watch(nas.path('/home/admin/cut/expected'));
     const running = sh(
       laptop,
       `setsid ${backup} --keep 1000 --bandwidth 4M >log 2>&1 & echo $! >pid; wait $! 2>/dev/null && echo 0 || echo $?`,
@@ -94,16 +97,19 @@ const interrupt = async (): Promise<Figures['interrupted']> => {
   let failed = 0;
   for (const { at, hash } of kept) {
     const restore = `robonet store restore --from ${target} --as-of ${at}`;
-    const script = `{ ${restore}; ${restore} --volume small; } >/dev/null 2>&1
+    const script = `{ ${restore} && ${restore} --volume small; } >log 2>&1 || cat log
 robonet store get file - | sha256sum; robonet volume export small/data - 2>/dev/null | tar -xO ./file | sha256sum`;
-    if ((await sh(laptop, script).catch(String)) !== `${hash}\n${hash}`) failed += 1;
+    const output = await sh(laptop, script).catch(String);
+    if (output === `${hash}\n${hash}`) continue;
+    process.stderr.write(`${output}\n`);
+    failed += 1;
   }
   await sh(laptop, 'robonet volume remove small --yes; robonet store rm file');
-  return { runs, generations: kept.length, failed };
+  return { interrupted: { runs, generations: kept.length, failed } };
 };
 
 /** From the start of provisioning. The machine has Podman, and the registry is off. */
-const restoreExample = async (): Promise<number> => {
+const restoreExample = async (): Promise<Figures> => {
   await deployExample(laptop, nas);
   await sh(
     laptop,
@@ -116,17 +122,24 @@ robonet store backup s3://bucket/home --credentials s3.env --include images`,
   await provision(laptop, 'second', [blank]);
   await sh(laptop, 'robonet store restore --from s3://bucket/home --key-file recovery.key --yes');
   await eventually(nas, `${CATEGORIES} | grep 'Before the fire'`);
-  return (performance.now() - startedAt) / 1_000;
+  return { restoreSeconds: (performance.now() - startedAt) / 1_000 };
 };
 
 try {
   await Promise.all([provision(laptop, 'home', [node]), startS3(nas, [laptop, node])]);
   await sh(laptop, 'robonet store recovery-key');
-  const figures: Figures = {
-    ...(await compareWithRestic()),
-    interrupted: await interrupt(),
-    restoreSeconds: await restoreExample(),
-  };
+  const figures: Figures = {};
+  for (const [part, measure] of Object.entries({
+    speed: compareWithRestic,
+    interruptions: interrupt,
+    restore: restoreExample,
+  })) {
+    if (!parts.includes(part)) continue;
+    const measured = await measure();
+    for (const line of linesOf(measured, mebibytes))
+      process.stderr.write(`[${process.uptime().toFixed(0)} s] ${line}\n`);
+    Object.assign(figures, measured);
+  }
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } finally {
   await lab.down();

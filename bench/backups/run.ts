@@ -3,33 +3,22 @@ import { measuredInLab } from '#bench/in-lab.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 import { debianImages } from '#test/lan/lab/debian-images.ts';
 import { s3Server } from '#test/lan/stage/backup-site.ts';
+import { type Figures, linesOf } from './figures.ts';
 
-export interface Cost {
-  readonly seconds: number;
-  /** What the target's network card received. */
-  readonly bytes: number;
-}
+/** `--files` chooses among them. */
+const PARTS = ['speed', 'interruptions', 'restore'];
 
-export interface Figures {
-  readonly first: { readonly ours: Cost; readonly restic: Cost };
-  readonly second: Figures['first'];
-  readonly interrupted: { readonly runs: number; readonly generations: number; readonly failed: number };
-  readonly restoreSeconds: number;
-}
-
-export async function run({ brief }: SuiteOptions): Promise<SuiteResult> {
+export async function run({ brief, files }: SuiteOptions): Promise<SuiteResult> {
   const mebibytes = brief ? 200 : 2_000;
+  const parts = files.length === 0 ? PARTS : files;
+  if (!parts.every((part) => PARTS.includes(part))) throw new Error(`--files takes ${PARTS.join(', ')}`);
   s3Server();
-  await debianImages();
-  const figures = (await measuredInLab('bench/backups/inside.ts', String(mebibytes), brief ? '5' : '50')) as Figures;
-  const { first, second, interrupted, restoreSeconds } = figures;
-  const compare = (ours: number, restic: number, unit: string): string =>
-    `roboNet ${ours.toFixed(1)}, restic ${restic.toFixed(1)} ${unit}; ratio ${(ours / restic).toFixed(2)}`;
-  const lines = [
-    `after ${interrupted.runs} interrupted uploads: ${interrupted.failed} of ${interrupted.generations} generations fail to restore`,
-    `first backup of ${mebibytes} MiB to S3: ${compare(first.ours.seconds, first.restic.seconds, 's')}`,
-    `sent after 1 % changed: ${compare(second.ours.bytes / 1e6, second.restic.bytes / 1e6, 'MB')}`,
-    `blank machine until the example app with ${mebibytes / 2} MiB answers: ${restoreSeconds.toFixed(0)} s`,
-  ];
-  return { figures, table: lines.join('\n') };
+  if (parts.includes('restore')) await debianImages();
+  const figures = (await measuredInLab(
+    'bench/backups/inside.ts',
+    String(mebibytes),
+    brief ? '5' : '50',
+    ...parts,
+  )) as Figures;
+  return { figures, table: linesOf(figures, mebibytes).join('\n') };
 }

@@ -44,6 +44,11 @@ async function listings() {
     'plugin list': ['name', 'digest'],
     'operator list': ['name', 'role'],
     schedule: ['sentence'],
+    'store s3-key list': ['accessKeyId', 'buckets'],
+    'volume retention notes': ['retention'],
+    'auto-update list': ['schedule', 'minAgeMs'],
+    'ui devices': ['url'],
+    'store backups': ['everyMs', 'drillEveryMs'],
     'https status': ['fingerprint'],
   };
   const found = {};
@@ -77,12 +82,14 @@ test(
     await laptop(`robonet app up notes --yes
 robonet app exec notes web -- sh -c 'echo remembered >/data/index.html'
 robonet kv put colour green; echo text | robonet store put - note.txt; robonet name add printer --port 631 --on a
-printf 'name: tidy\\nsteps:\\n  one:\\n    run: echo hello\\n' >tidy.yaml; robonet workflow apply tidy.yaml
+printf 'name: tidy\\nsteps:\\n  one:\\n    on: a\\n    run: echo hello\\n' >tidy.yaml; robonet workflow apply tidy.yaml
 echo 'repeat: 2h' >alerts.yaml; robonet alerts apply alerts.yaml
 robonet do --yes 'every night tell me if any node is hot'
 robonet operator add kim "$(HOME=/tmp/kim robonet operator key 2>/dev/null)" --role user
 robonet plugin new greeter; robonet plugin install ./greeter --sign --on a --yes
-robonet https local`);
+robonet store s3-key add frame --bucket photos; robonet volume retention notes --daily 9 --yes
+robonet auto-update app feeds --cron '0 4 29 2 *' --min-age 3d --yes
+robonet https local; robonet ui enable`);
     expect(await laptop('robonet status')).toContain('feeds has data and no backup');
   },
   TIMEOUT_MS,
@@ -151,6 +158,8 @@ test(
     expect(await sh(node, 'stat -c %u /srv/media /srv/media/film')).toBe('1234\n1234');
     expect(await laptop('robonet app export feeds feeds; cat feeds/.env')).toContain('DB_PASSWORD=hunter11');
     expect(await listings()).toEqual(before);
+    expect(await laptop('robonet store backup s3://bucket/home')).toContain('apps and services: feeds, notes');
+    expect(await laptop('robonet status || true')).not.toContain('the restore from');
   },
   TIMEOUT_MS,
 );
@@ -164,6 +173,23 @@ test(
     expect(
       await eventually(lan.host('nas'), `${CATEGORIES.replace('feeds', 'copy')} -kL --location-trusted`),
     ).toContain('Before the fire');
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'nodes that are added later take over the schedule',
+  async () => {
+    await laptop('robonet app down copy --yes; robonet app down feeds --yes');
+    const added = await lan.lab.addHosts(['b', 'c'].map(blankNode));
+    await laptop(`provision ${added.map(({ address }) => `admin@${address}`).join(' ')} --accept-new --yes`);
+    await eventually(lan.host('laptop'), `robonet voters | grep '3 voters'`);
+    await lan.host('new').powerCut();
+    await eventually(lan.host('laptop'), 'echo later | robonet store put - later.txt');
+    await eventually(
+      lan.host('laptop'),
+      `robonet store backup s3://bucket/home || true; robonet store restore later.txt --from s3://bucket/home --dry-run`,
+    );
   },
   TIMEOUT_MS,
 );

@@ -6,7 +6,7 @@ const KEY_FILE_BYTES_MAX = 65_536;
 
 /** Accepts the key with or without its dashes, in either case, on one line or several. */
 export function readKey(path: string): string {
-  return parseKey(readText(path).replaceAll(/^\s*#.*$/gmu, ''), path);
+  return parseKey(readText(path), path);
 }
 
 export function readText(path: string): string {
@@ -16,7 +16,10 @@ export function readText(path: string): string {
 }
 
 export function parseKey(text: string, path: string): string {
-  const secret = text.replaceAll(/[\s\p{Pd}]/gu, '').toLowerCase();
+  const secret = text
+    .replaceAll(/^\s*#.*$/gmu, '')
+    .replaceAll(/[\s\p{Pd}]/gu, '')
+    .toLowerCase();
   if (!/^[0-9a-f]{64}$/.test(secret))
     throw new Fault(errors['RN-OBJECT-008'], `${path} does not hold a recovery key, which has 64 hexadecimal digits`);
   return secret;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { asInvokingUser, type Environment } from '#mesh/driver/operator/user-folder.ts';
 import { errors } from './errors.ts';
-import { parseKey, readKey, readText } from './read-key.ts';
+import { parseKey, readText } from './read-key.ts';
 import { StoreKey } from './store-key.ts';
 
 export interface RecoveryFile {
@@ -16,7 +16,11 @@ export interface RecoveryFile {
   readonly secretsKeys: readonly string[];
   /** By address, the credentials of a remote target as JSON. */
   readonly targets: Readonly<Record<string, string>>;
+  /** It was read from a file that a backup saved, and not from the output of `store key`. */
+  readonly hasHeading?: boolean;
 }
+
+const HEADING = '# The recovery key of a roboNet mesh.';
 
 export function grouped(secret: string): string {
   return secret.replaceAll(/.{8}(?!$)/g, '$&-');
@@ -26,7 +30,8 @@ export function readRecoveryFile(path: string): RecoveryFile {
   const text = readText(path);
   const targets = [...text.matchAll(/^\s*#\s*target (.+?): (\{.*)$/gmu)];
   return {
-    storeKey: readKey(path),
+    storeKey: parseKey(text, path),
+    hasHeading: text.includes(HEADING),
     secretsKeys: Array.from(text.matchAll(/^\s*#\s*secrets key:(.*)$/gimu), ([, key = '']) => parseKey(key, path)),
     targets: Object.fromEntries(targets.map(([, address = '', credentials = '']) => [address, credentials])),
   };
@@ -54,7 +59,7 @@ export function ownRecoveryFile(storeKey: string, env: Environment): RecoveryFil
 /** Returns the path. */
 export function saveRecoveryFile(file: RecoveryFile, env: Environment): string {
   const lines = [
-    '# The recovery key of a roboNet mesh. Keep every line, in a safe place away from the nodes.',
+    `${HEADING} Keep every line, in a safe place away from the nodes.`,
     '# To restore: robonet store restore --from TARGET --key-file THIS_FILE',
     ...recoveryLines(file),
   ];

@@ -35,7 +35,9 @@ export interface StateItem<Value = unknown> {
 export interface Restore {
   readonly api: ApiCaller;
   /** The online nodes that can host work. */
-  readonly nodes: readonly { readonly name: string; readonly architecture: string }[];
+  readonly nodes: readonly { readonly aid: string; readonly name: string; readonly architecture: string }[];
+  /** By name, the backup's nodes that are no members of this mesh, with the nodes that take their places. */
+  readonly replacedNodes: ReadonlyMap<string, string>;
   /** Set if one app is restored under another name. */
   readonly copy: { readonly from: string; readonly to: string } | undefined;
   /** The node of this name, or else the one that takes its place. */
@@ -59,6 +61,9 @@ export interface RestoreStep {
   verify?(): Promise<void>;
 }
 
+/** A string says why the item does not apply to this mesh. Undefined if the mesh has it under another name. */
+type ItemPlan = RestoreStep | string | undefined;
+
 /** `Host` is the platform of the feature. */
 export interface StateKindOn<Host, Value> {
   /** A singular noun. It is stored in backups, so it never changes. */
@@ -67,11 +72,13 @@ export interface StateKindOn<Host, Value> {
   readonly schema: z.ZodType<Value>;
   /** Other kinds depend on it. The rest are restored in the order of the features. */
   readonly isFirst?: boolean;
+  /** It is restored once the volumes are back and the apps have started. */
+  readonly isLast?: boolean;
   list(platform: Host, parts: readonly OptionalPart[]): Promise<StateItem<Value>[]> | StateItem<Value>[];
   /** Any member may ask for any id, so only a kind with `blobAccess` may return something confidential. */
   readBlob?(platform: Host, id: string): AsyncIterable<Uint8Array>;
   /** `private` text is sealed to the recovery key before it leaves its node. `host` files are read in every run. */
   blobAccess?(id: string): 'private' | 'host' | undefined;
-  /** For an item that the mesh lacks. It changes nothing. A string says why the item does not apply to this mesh. */
-  plan(item: StateItem<Value>, restore: Restore): Promise<RestoreStep | string> | RestoreStep | string;
+  /** For an item that the mesh lacks. It changes nothing. */
+  plan(item: StateItem<Value>, restore: Restore): Promise<ItemPlan> | ItemPlan;
 }

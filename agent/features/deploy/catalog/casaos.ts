@@ -110,6 +110,18 @@ export function readEntry(folder: string, source: string): Entry | string {
   };
 }
 
+/** A file from which `readEntry` reads the same entry. */
+export function fileOf({ services, volumes, sections, notes, web, ...listing }: Entry): string {
+  const about = {
+    ...listing,
+    port_map: web.port,
+    scheme: web.scheme,
+    index: web.path,
+    tips: { before_install: notes },
+  };
+  return JSON.stringify({ services, volumes, ...sections, 'x-casaos': about });
+}
+
 /** Drops the Markdown marks that would be noise in plain text. */
 function plain(markdown: string, lengthMax: number): string {
   const stripped = markdown

@@ -10,5 +10,5 @@ export const catalog: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
-  backup: { omits: 'the catalogues of apps' },
+  backup: () => import('./backup.ts'),
 };

@@ -68,6 +68,12 @@ export class Library {
     return [...all.values()];
   }
 
+  async entriesOf(name: string): Promise<readonly Entry[]> {
+    const stored = this.#records.local.get(name)?.value;
+    if (stored === undefined) throw new Fault(errors['RN-CATALOG-002'], `there is no catalogue ${name}`);
+    return this.#load(stored);
+  }
+
   async put(view: CatalogView, entries: readonly Entry[]): Promise<void> {
     const bytes = Buffer.from(JSON.stringify(entries));
     const stored = { ...view, digest: digestOf(bytes) };

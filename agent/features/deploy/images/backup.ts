@@ -47,10 +47,15 @@ const images: StateKind<z.infer<typeof saved>> = {
     const pinned = `${name.replace(/@.*/, '')}@${digest}`;
     const present = [...new Set(nodes.map(({ architecture }) => architecture))];
     const fits = present.some((each) => architectures.includes(each));
-    if (isPushed && !fits)
-      throw new Error(
-        `it was built for ${architectures.join(', ')}, and the nodes are ${present.join(', ')}; push it again`,
+    if (isPushed && !fits) {
+      const isReplaced = (await api.call('images.list', {})).some(
+        (image) => image.isPushed && image.tags.includes(name),
       );
+      if (isReplaced) return 'the image that was pushed under that name takes its place';
+      throw new Error(
+        `it was built for ${architectures.join(', ')}; push it for ${present.join(', ')} under the same name, and restore again`,
+      );
+    }
     const contents = new Map(fits ? blobs.map(({ id }) => [id, read(id)]) : []);
     const needsRegistry = contents.size === 0 || (!isPushed && present.some((each) => !architectures.includes(each)));
     // A setting or a secret that is restored first may be all that the registry lacks.

@@ -38,7 +38,10 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
   await requirePaths(spec, [...archives.keys()], node, restore);
   notes.push(...[...archives.keys()].map((path) => `${path} is filled unless it holds files`));
   // The source of a copy would bring back the original's ports and names.
-  const source = copy === undefined ? await readSource(sources[0]?.id, restore, notes) : undefined;
+  const original = copy === undefined ? await readSource(sources[0]?.id, restore, notes) : undefined;
+  // As with `app up --on`, so that the next update does not look for the nodes in the Compose file.
+  const hasMoved = saved.on.some((each) => !on.includes(each));
+  const source = original !== undefined && hasMoved ? { ...original, on } : original;
 
   let started: DeploymentView | undefined;
   return {
@@ -99,13 +102,16 @@ function withoutOwnerFiles(spec: ServiceSpec): ServiceSpec {
   }));
 }
 
-/** The same digests, with the architectures that this mesh has of them. */
+/** The same digests, with the architectures that this mesh has of them, or else the image that was pushed instead. */
 async function withCurrentPins(spec: ServiceSpec, { api }: Restore): Promise<ServiceSpec> {
-  const images = spec.containers === undefined ? [] : await api.call('images.list', {});
-  return mapContainers(spec, (each) => {
-    const image = images.find(({ digest }) => digest === each.pin?.digest);
-    return image === undefined ? each : { ...each, pin: { digest: image.digest, architectures: image.architectures } };
+  if (spec.containers === undefined) return spec;
+  const images = await api.call('images.list', {});
+  const containers = await Array.fromAsync(Object.entries(spec.containers), async ([name, each]) => {
+    const same = images.find((image) => image.digest === each.pin?.digest);
+    const { digest, architectures } = same ?? (await api.call('images.resolve', { image: each.image }));
+    return [name, { ...each, pin: { digest, architectures } }] as const;
   });
+  return { ...spec, containers: Object.fromEntries(containers) };
 }
 
 /** A node writes only a path that is approved, so the service first exists without a replica. */

@@ -308,6 +308,13 @@ export const contract = {
       input: z.strictObject({ name: serviceName }),
       output: z.array(versionView),
     },
+    'services.delegated': {
+      summary: 'The services whose unattended updates are approved.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.array(z.string()),
+    },
     'services.delegate-updates': {
       summary: "Let this node deploy newer images under a service's tags without further approvals.",
       role: 'admin',

@@ -24,9 +24,11 @@ export class Preparation {
 
   /** `appsOnly` leaves out packages, and the secrets whose readers a person has chosen. */
   needsOf(node: NodeView, appsOnly: boolean): NodeNeeds {
-    const { records, nodes } = this.#parts;
+    const { platform, records, nodes } = this.#parts;
     const skills = node.capabilities?.skills ?? [];
-    const wanted = new Set<string>();
+    const wanted = new Set(
+      platform.features.flatMap((each) => each.failoverSecrets?.(platform.platformOf(each)) ?? []),
+    );
     let packages = false;
     for (const {
       key: name,
@@ -90,7 +92,7 @@ export class Preparation {
       this.#parts.platform.settings.tasks;
     const names = isMeantToHost ? this.needsOf(self, true).secrets.map(({ name }) => name) : [];
     if (names.length === 0) return [];
-    const text = `it cannot take over every app, because it cannot read ${names.join(', ')}`;
+    const text = `it cannot take over every app and backup, because it cannot read ${names.join(', ')}`;
     return [{ code: 'NODE_UNPREPARED', severity: 'notice', text, next: `robonet node prepare ${self.name}` }];
   }
 }

@@ -163,6 +163,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.dependants': (holder) => parts.permissions.dependants(holder),
       'services.list': ({ name }) => listServices(parts, name),
       'services.versions': ({ name }) => listVersions(parts, name),
+      'services.delegated': () =>
+        parts.records
+          .all()
+          .map(({ key }) => key)
+          .filter((name) => parts.permissions.delegations.activeOf(name) !== undefined),
       'services.delegate-updates': (input) => delegateUpdates(parts, input),
       'services.history': ({ name }) => listHistory(parts, changes, name),
       async *'services.logs'(query, { principal, signal }) {

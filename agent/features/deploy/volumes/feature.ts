@@ -42,5 +42,5 @@ export const volumes: Feature = {
     check();
     return store.onChange(SETS, check);
   },
-  backup: 'volumes have generations of their own',
+  backup: () => import('./backup.ts'),
 };

@@ -35,5 +35,5 @@ export const ui: Feature = {
     check();
     return store.onChange('approved/page', check);
   },
-  backup: { omits: 'the web page and its paired devices' },
+  backup: () => import('./backup.ts'),
 };

@@ -18,5 +18,5 @@ export const autoupdate: Feature = {
     check();
     return store.onChange('', check);
   },
-  backup: { omits: 'the approvals of unattended updates' },
+  backup: () => import('./backup.ts'),
 };

@@ -20,6 +20,7 @@ export type NodePolicy = z.infer<typeof nodePolicy>;
 /** For display and as defaults. The app's workflow holds the schedule that counts. */
 const appRecord = appUpdates.extend({
   cron: cron.optional(),
+  timezone: timezone.optional(),
   failed: z.array(z.string()),
   /** The last update, which the mesh still undoes if it fails during its probation. */
   installed: z.object({ version: z.string(), digests: z.array(z.string()), images: z.string() }).optional(),

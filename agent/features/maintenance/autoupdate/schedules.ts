@@ -48,7 +48,7 @@ export class Schedules {
       { name: workflow, description, triggers: [{ cron, timezone }], steps: { update } },
       dryRun,
     );
-    if (!dryRun) await this.#records.apps.put(name, { ...before, cron, minAgeMs });
+    if (!dryRun) await this.#records.apps.put(name, { ...before, cron, timezone, minAgeMs });
     const { request, warnings } = await delegate();
     const self = members.self();
     const sleeps = `${self.name} runs the updates, and it sleeps. Run this command on a node that stays on.`;

@@ -2,7 +2,6 @@
 import { mkdir } from 'node:fs/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
-import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { patient } from '#agent/lib/objects/transfer.ts';
 import { counted } from '#agent/lib/objects/wording.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -14,7 +13,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { BackupFolder } from './backup-folder.ts';
+import type { BackupFolder } from './backup-folder.ts';
 import type { Destination, Outcome, Place } from './contract.ts';
 import { diskFault, locate, lockFolder, readFstab, whyUnmounted } from './disk.ts';
 import { errors } from './storage/errors.ts';
@@ -22,6 +21,7 @@ import { addressOf } from './storage/address.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
 import { partsOf } from './parts-option.ts';
 import { handOverKey, recoveryFileOfMesh } from './recovery-key.ts';
+import { isSuccessor } from './restore-record.ts';
 import { omissionsOf, StateBackup, stateOfMesh } from './state-backup.ts';
 import { openTarget, placeOf, type Target } from './target.ts';
 import { withLock } from './target-lock.ts';
@@ -51,12 +51,12 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
     const keys = invocation.flag('scheduled')
       ? { storeKey: await client.call('objects.key', {}, patient(running)), secretsKeys: [], targets: {} }
       : await recoveryFileOfMesh(client, running);
-    const { storage, toKeep } = await openTarget(typed, keys, invocation, running);
-    const folder = new BackupFolder(storage, new StoreKey(Buffer.from(keys.storeKey, 'hex')));
+    // A run may read back what an interrupted one has uploaded, which must not take as long again.
+    const target = await openTarget(typed, keys, invocation, running, invocation.flag('drill') ? 'both' : 'uploads');
     try {
-      return await backUpTo({ place, folder, toKeep, record }, invocation, running);
+      return await backUpTo({ ...target, place, record }, invocation, running);
     } finally {
-      await storage.close();
+      await target.folder.storage.close();
     }
   };
   const needsLease = addressOf(typed) !== undefined && !invocation.flag('dryRun');
@@ -77,9 +77,8 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
   }
 }
 
-interface Job extends Pick<Target, 'toKeep'> {
+interface Job extends Target {
   readonly place: Place;
-  readonly folder: BackupFolder;
   /** Returns whether `status` has the outcome. */
   readonly record: (outcome: Outcome) => Promise<boolean>;
 }
@@ -110,7 +109,7 @@ async function backUpTo(job: Job, invocation: Invocation, context: VerbContext):
     const code = await reportRun({ ...job, ...result, known, mountPoint }, invocation, context);
     // A failed drill is reported by itself, and must not make the schedule repeat the run.
     if (invocation.flag('drill') && code === EXIT.ok)
-      await (await import('./drill-command.ts')).drillBackup(folder, place.path, invocation, context);
+      await (await import('./drill-command.ts')).drillBackup(folder, [], place.path, invocation, context);
     return code;
   } finally {
     unlock?.();
@@ -118,8 +117,11 @@ async function backUpTo(job: Job, invocation: Invocation, context: VerbContext):
 }
 
 /** Throws unless this store may write there. Returns the mount point of the disk. */
-async function checkTarget({ place, folder }: Job, known: Destination | null, invocation: Invocation): Promise<string> {
-  const found = await folder.identify();
+async function checkTarget(
+  { place, folder, found, isNested }: Job,
+  known: Destination | null,
+  invocation: Invocation,
+): Promise<string> {
   const disk = folder.storage.isRemote ? undefined : await locate(place.path);
   if (disk !== undefined && !invocation.flag('systemDisk')) {
     const expected = {
@@ -131,9 +133,10 @@ async function checkTarget({ place, folder }: Job, known: Destination | null, in
     const why = whyUnmounted(disk, expected);
     if (why !== undefined) throw new Fault(errors['RN-BACKUP-001'], why);
   }
-  if (found === 'other-key' || found === 'other-files') {
+  const isForeign = isNested && found === 'empty' && !(await isSuccessor(clientFor(invocation)));
+  if (found === 'other-key' || found === 'other-files' || isForeign) {
     const why = found === 'other-files' ? 'is not empty' : 'holds the backup of another store';
-    throw new Fault(objectErrors['RN-OBJECT-008'], `${folder.path} ${why}`, { next: 'Choose a new folder.' });
+    throw new Fault(objectErrors['RN-OBJECT-008'], `${place.path} ${why}`, { next: 'Choose a new folder.' });
   }
   return disk?.mountPoint ?? '/';
 }
@@ -177,5 +180,5 @@ async function copyAll(
   const series = { ...options, keep, time };
   const volumes = await new VolumeBackup(client, context, folder).run(series);
   const stateBackup = await StateBackup.open(client, context, folder, series);
-  return { result, volumes, state: await stateBackup.run(partsOf(invocation), volumes?.generation) };
+  return { result, volumes, state: await stateBackup.run(partsOf(invocation), volumes) };
 }

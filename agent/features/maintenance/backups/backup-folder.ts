@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
 import type { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { DataFiles, NONCE_BYTES } from './data-files.ts';
 import {
   dueForVerification,
   type Entry,
@@ -15,12 +16,9 @@ import {
   totalBytes,
 } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import type { Content, Storage } from './storage/storage.ts';
+import type { Storage } from './storage/storage.ts';
 
 const FORMAT = 2;
-const BLOCK_BYTES = 1024 * 1024;
-const NONCE_BYTES = 12;
-const OVERHEAD_BYTES = NONCE_BYTES + 16;
 /** Each file that is read back from a remote target is a request. */
 const REMOTE_READS_MAX = 16;
 const COPIES = ['a', 'b'];
@@ -40,6 +38,7 @@ const unusable = (text: string, next?: string): Fault =>
 
 export class BackupFolder {
   readonly storage: Storage;
+  readonly data: DataFiles;
   /** For messages. */
   readonly path: string;
   readonly #key: StoreKey;
@@ -53,6 +52,7 @@ export class BackupFolder {
     this.path = subfolder === '' ? storage.name : `${storage.name}/${subfolder}`;
     this.#key = key;
     this.#subfolder = subfolder;
+    this.data = new DataFiles(storage, key, this.#at('data'));
   }
 
   /** The backup of volumes within this one. */
@@ -68,11 +68,6 @@ export class BackupFolder {
   /** A version that equal content shares. It is keyed, so the names of files reveal nothing. */
   versionOf(content: Uint8Array): string {
     return createHmac('sha256', this.#key.derive('backup chunk')).update(content).digest().toString('hex', 0, 16);
-  }
-
-  /** All that have a file, listed or not. */
-  async versions(): Promise<string[]> {
-    return (await this.#names('data')).filter((name) => /^[0-9a-f]{32}$/.test(name));
   }
 
   /** Without an intact marker, a backup is recognised by a generation that the key opens. */
@@ -195,55 +190,12 @@ export class BackupFolder {
       await this.storage.rename(this.#at(path), `${prefix}.damaged-${index + 1}`);
   }
 
-  /** The versions whose file has the right length. */
-  async present(entries: Iterable<Entry>): Promise<Set<string>> {
-    const versions = new Set<string>();
-    for (const { version, size } of entries)
-      if ((await this.storage.size(this.#pathOf(version))) === sealedSize(size)) versions.add(version);
-    return versions;
-  }
-
-  async write({ version, size }: Entry, content: Content): Promise<void> {
-    const blocks = this.#sealBlocks(version, content);
-    const sealed = Array.isArray(content) ? await Array.fromAsync(blocks) : blocks;
-    await this.storage.put(this.#pathOf(version), sealedSize(size), sealed);
-    await this.storage.delete(`${this.#pathOf(version)}.damaged`);
-  }
-
-  /** Yields only verified bytes. */
-  async *read({ version, size }: Entry): AsyncGenerator<Uint8Array> {
-    const content = await this.storage.get(this.#pathOf(version));
-    if (content === undefined) throw unusable('missing from the backup');
-    let position = 0;
-    try {
-      for await (const block of blocksOf(content, BLOCK_BYTES + OVERHEAD_BYTES)) {
-        if (position === size) break;
-        const plain = this.#key.open(
-          `backup ${version} ${position}`,
-          block.subarray(0, size - position + OVERHEAD_BYTES),
-        );
-        if (plain === undefined) break;
-        position += plain.length;
-        yield plain;
-      }
-    } catch (error) {
-      throw (error as NodeJS.ErrnoException).code === 'EIO' ? unusable('unreadable in the backup') : error;
-    }
-    if (position < size) throw unusable('damaged in the backup');
-  }
-
-  /** From then on the version counts as missing, so every run tries to copy it again. */
-  async setAside(version: string): Promise<void> {
-    await this.storage.rename(this.#pathOf(version), `${this.#pathOf(version)}.damaged`);
-  }
-
-  async remove(version: string): Promise<void> {
-    for (const suffix of ['', '.damaged']) await this.storage.delete(this.#pathOf(version) + suffix);
-  }
-
   /** This run's share of the files to read back. */
   async dueForVerification(files: readonly Entry[], verifiesAll: boolean): Promise<Entry[]> {
-    const cursor = (await this.#get('verified'))?.toString() ?? '';
+    // A remote target may refuse to overwrite a cursor, so its sample is random.
+    const cursor = this.storage.isRemote
+      ? randomBytes(16).toString('hex')
+      : ((await this.#get('verified'))?.toString() ?? '');
     if (verifiesAll) return dueForVerification(files, cursor, Infinity);
     if (!this.storage.isRemote)
       return dueForVerification(files, cursor, Math.max(LIMITS.verifyBytesMin, totalBytes(files) / LIMITS.verifyRuns));
@@ -252,8 +204,8 @@ export class BackupFolder {
   }
 
   /** The last version that was read back. */
-  writeCursor(version: string): Promise<void> {
-    return this.#put('verified', Buffer.from(version));
+  async writeCursor(version: string): Promise<void> {
+    if (!this.storage.isRemote) await this.#put('verified', Buffer.from(version));
   }
 
   /** From a remote target, the second copy is downloaded only if there is a doubt. */
@@ -264,14 +216,6 @@ export class BackupFolder {
     const isIntact = copy !== undefined && this.#key.open(`backup generation ${number}`, copy) !== undefined;
     const isEnough = isIntact && copy.length === (await this.storage.size(this.#at(second)));
     return [copy, isEnough ? copy : await this.#get(second)].map((value) => ({ status: 'fulfilled', value }));
-  }
-
-  async *#sealBlocks(version: string, content: Content): AsyncGenerator<Uint8Array> {
-    let position = 0;
-    for await (const block of blocksOf(content, BLOCK_BYTES)) {
-      yield this.#seal(`backup ${version} ${position}`, block);
-      position += block.length;
-    }
   }
 
   async #expected(): Promise<string[]> {
@@ -328,14 +272,6 @@ export class BackupFolder {
   #seal(label: string, plain: Uint8Array): Uint8Array {
     return this.#key.seal(label, plain, randomBytes(NONCE_BYTES));
   }
-
-  #pathOf(version: string): string {
-    return this.#at(`data/${version}`);
-  }
-}
-
-function sealedSize(size: number): number {
-  return size + OVERHEAD_BYTES * Math.ceil(size / BLOCK_BYTES);
 }
 
 function parseJson(text = ''): unknown {
@@ -344,19 +280,4 @@ function parseJson(text = ''): unknown {
   } catch {
     return undefined;
   }
-}
-
-/** The last block may be shorter. Each is valid until the next is requested. */
-async function* blocksOf(content: Content, blockBytes: number): AsyncGenerator<Uint8Array> {
-  const block = Buffer.allocUnsafe(blockBytes);
-  let length = 0;
-  for await (const piece of content)
-    for (let at = 0; at < piece.length;) {
-      const part = piece.subarray(at, at + blockBytes - length);
-      block.set(part, length);
-      at += part.length;
-      length = (length + part.length) % blockBytes;
-      if (length === 0) yield block;
-    }
-  if (length > 0) yield block.subarray(0, length);
 }

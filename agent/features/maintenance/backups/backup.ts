@@ -1,22 +1,42 @@
-/** A new mesh has another key, so a restore names the schedules and leaves their targets as they are. */
 import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
-import { ANY_NODE } from './contract.ts';
+import { scheduleSettings } from './contract.ts';
+import { ANY_NODE, secretOf } from './keys.ts';
 import { Registry } from './registry.ts';
+import { BACKUP_SCHEDULE } from './state/manifest.ts';
+import { isRemoteAddress } from './storage/address.ts';
 
-const saved = z.object({ node: z.string(), everyMs: z.number() });
+const saved = scheduleSettings.extend({ node: z.string().optional() });
 
 const schedules: StateKind<z.infer<typeof saved>> = {
-  kind: 'backup schedule',
+  kind: BACKUP_SCHEDULE,
   schema: saved,
-  list: (platform) =>
-    new Registry(platform)
-      .schedules()
-      .map(({ path, hostName: node, everyMs }) => ({ name: `${path} on ${node}`, value: { node, everyMs } })),
-  plan: ({ value: { node, everyMs } }, { nodeFor }) => {
-    const on = node === ANY_NODE ? '' : ` --on ${nodeFor(node)}`;
-    return `a new mesh needs a new folder; run \`robonet store backup TARGET${on} --every ${formatLimit(everyMs)}\``;
+  // It runs at once, and must find the mesh complete.
+  isLast: true,
+  list: (platform) => {
+    const registry = new Registry(platform);
+    const active = registry.schedules().filter((each) => registry.whyEnded(each) === null);
+    return active.map((schedule) => {
+      const { host, hostName, path } = schedule;
+      const node = host === ANY_NODE ? undefined : (platform.members.get(host)?.name ?? hostName);
+      const value = saved.parse({ ...schedule, node });
+      return isRemoteAddress(path, true)
+        ? { name: path, value, needs: [`secret ${secretOf(path)}`] }
+        : { name: `${path} on ${node ?? ''}`, value };
+    });
+  },
+  plan: async ({ value }, { api, approve, nodeFor }) => {
+    const node = value.node && nodeFor(value.node);
+    const known = (await api.call('backups.list', {})).find(({ host, path }) => host === node && path === value.path);
+    if (known?.schedule != null) return undefined;
+    const what = value.parts?.includes('host-paths') === true ? "the mesh and its apps' host paths" : 'the mesh';
+    return {
+      grants: [
+        `a copy of ${what} to ${value.path} every ${formatLimit(value.everyMs)}, as root on ${node ?? ANY_NODE}`,
+      ],
+      apply: () => api.call('backups.schedule', { ...value, node }).then(approve),
+    };
   },
 };
 

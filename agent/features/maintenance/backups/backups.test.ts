@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from
 import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { startAgents } from '#test/kit/agents.ts';
 import { BackupFolder } from './backup-folder.ts';
+import { DataFiles } from './data-files.ts';
 import { lockFolder } from './disk.ts';
 
 let mesh, a, key;
@@ -147,8 +148,9 @@ test('a run that fails at any write leaves every object restorable, and the next
     cpSync(start, folder, { recursive: true });
     let left = allowed;
     for (const method of ['write', 'writeGeneration', 'remove', 'removeGeneration']) {
-      const real = BackupFolder.prototype[method];
-      vi.spyOn(BackupFolder.prototype, method).mockImplementation(function (...values) {
+      const { prototype } = method.endsWith('Generation') ? BackupFolder : DataFiles;
+      const real = prototype[method];
+      vi.spyOn(prototype, method).mockImplementation(function (...values) {
         left -= 1;
         return left < 0
           ? Promise.reject(Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' }))
@@ -174,9 +176,9 @@ test('a run that fails at any write leaves every object restorable, and the next
 
 test('a first run is listed before it has finished', async () => {
   await put('doc', 'x');
-  const { write } = BackupFolder.prototype;
+  const { write } = DataFiles.prototype;
   let during;
-  vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(async function (...values) {
+  vi.spyOn(DataFiles.prototype, 'write').mockImplementation(async function (...values) {
     during = (await store('backups')).out;
     return write.apply(this, values);
   });
@@ -230,8 +232,8 @@ test('--as-of does not trust a generation that is dated before an earlier one', 
 
 test('an object that is too large for the disk does not keep the others out', async () => {
   for (const name of ['film', 'photo']) await put(name, name);
-  const { write } = BackupFolder.prototype;
-  vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(function (entry, content) {
+  const { write } = DataFiles.prototype;
+  vi.spyOn(DataFiles.prototype, 'write').mockImplementation(function (entry, content) {
     return entry.name === 'f/film'
       ? Promise.reject(Object.assign(new Error('EFBIG'), { code: 'EFBIG', syscall: 'write' }))
       : write.call(this, entry, content);
@@ -256,8 +258,8 @@ test('an object that is too large for the disk does not keep the others out', as
 
 test('an object that is purged during a run is no failure', async () => {
   await put('temporary', 'x');
-  const { write } = BackupFolder.prototype;
-  vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(async function (...values) {
+  const { write } = DataFiles.prototype;
+  vi.spyOn(DataFiles.prototype, 'write').mockImplementation(async function (...values) {
     await store('rm', '--purge', 'f/temporary');
     return write.apply(this, values);
   });
@@ -315,8 +317,8 @@ test('--verify reads what it has just written, and a plain run reads the files t
   rmSync(join(folder, 'generations'), { recursive: true });
   expect((await store('restore', '--from', folder)).err).toContain('are missing');
   expect((await json('backup', folder)).backup).toMatchObject({ generation: 2, repaired: ['f/doc'], vanished: 1 });
-  const { write } = BackupFolder.prototype;
-  vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(function (entry, content) {
+  const { write } = DataFiles.prototype;
+  vi.spyOn(DataFiles.prototype, 'write').mockImplementation(function (entry, content) {
     return write.call(this, entry, content).then(() => flipByte(join(folder, 'data', entry.version)));
   });
   await put('doc', 'changed');
@@ -348,7 +350,7 @@ test('a vanished generation and a blank disk are warnings, and the return of a r
   expect((await a.robonet(['do', 'are my photos safe?'])).out).toContain('1 generation had vanished');
 
   renameSync(folder, path('shelf'));
-  vi.spyOn(BackupFolder.prototype, 'write').mockRejectedValueOnce(
+  vi.spyOn(DataFiles.prototype, 'write').mockRejectedValueOnce(
     Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' }),
   );
   expect((await store('backup', folder)).code).toBe(1);

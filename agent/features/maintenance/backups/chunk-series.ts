@@ -34,7 +34,7 @@ function queued<Value>(promise: Promise<Value>): Promise<Value> {
 export async function* contentOf(folder: BackupFolder, entries: readonly Entry[]): AsyncGenerator<Uint8Array> {
   const reading: Promise<Uint8Array[]>[] = [];
   for (const entry of entries) {
-    reading.push(queued(Array.fromAsync(folder.read(entry))));
+    reading.push(queued(Array.fromAsync(folder.data.read(entry))));
     if (reading.length === CHUNKS_AT_ONCE) yield* (await reading.shift()) ?? [];
   }
   for (const chunk of reading) yield* await chunk;
@@ -42,7 +42,7 @@ export async function* contentOf(folder: BackupFolder, entries: readonly Entry[]
 
 /** Throws if a chunk is damaged or missing. */
 export async function verifyContent(folder: BackupFolder, entries: readonly Entry[]): Promise<void> {
-  for (const entry of entries) await Array.fromAsync(folder.read(entry));
+  for (const entry of entries) await Array.fromAsync(folder.data.read(entry));
 }
 
 /** One run's changes to a series. */
@@ -124,7 +124,8 @@ export class ChunkSeries {
     const mayNeedUnlisted =
       lostGenerations + (await folder.vanished()).length > 0 || (hasFailures && folder.storage.isRemote);
     if (!mayNeedUnlisted)
-      for (const version of await folder.versions()) if (!listed.has(version)) await folder.remove(version);
+      for (const version of await folder.data.versions())
+        if (!listed.has(version)) await folder.data.remove({ version, size: 0 });
     return {
       generation: inventory.newest?.number,
       copiedBytes: this.#copiedBytes,
@@ -138,7 +139,7 @@ export class ChunkSeries {
   async setDamagedAside(entries: readonly Entry[]): Promise<void> {
     for (const entry of entries) {
       if (await this.#isIntact(entry)) continue;
-      await this.#folder.setAside(entry.version);
+      await this.#folder.data.setAside(entry);
       this.#present.delete(entry.version);
     }
   }
@@ -147,11 +148,11 @@ export class ChunkSeries {
   async #store(entry: Entry, chunk: Uint8Array): Promise<void> {
     const folder = this.#folder;
     const { verifiesAll } = this.#options;
-    const isThere = (await folder.present([entry])).size > 0;
+    const isThere = (await folder.data.present([entry])).size > 0;
     const isTrusted = folder.storage.hasAtomicUploads && !verifiesAll;
     const isReusable = isThere && (isTrusted || (await this.#isIntact(entry)));
     if (!isReusable) {
-      await folder.write(entry, [chunk]);
+      await folder.data.write(entry, () => [chunk]);
       this.#copiedBytes += chunk.length;
       if (verifiesAll && !(await this.#isIntact(entry)))
         throw new Fault(errors['RN-BACKUP-002'], 'the disk damaged a file as it was written');
@@ -161,7 +162,7 @@ export class ChunkSeries {
 
   async #verify(files: readonly Entry[]): Promise<void> {
     const folder = this.#folder;
-    this.#present = await folder.present(files);
+    this.#present = await folder.data.present(files);
     const stored = files.filter(({ version }) => this.#present.has(version));
     const due = await folder.dueForVerification(stored, this.#options.verifiesAll);
     await this.setDamagedAside(due);

@@ -116,7 +116,13 @@ const drill: VerbSpec = {
   description:
     'It starts a copy of each app with the data from the backup, without network, published ports or host paths, checks its health, and removes it. The apps keep running.',
   arguments: [{ form: '[target]', text: 'default: have a node run its scheduled backup, and then the drill' }],
-  options: [{ flags: '--app <name>', text: 'with a target: only this app' }, credentials, bandwidth, dryRunOption],
+  options: [
+    { flags: '--app <name>', text: 'with a target: only this app' },
+    { ...keyFile, text: 'with a target: prove this copy of the recovery key too' },
+    credentials,
+    bandwidth,
+    dryRunOption,
+  ],
   examples: [
     ['robonet store drill', 'check all apps'],
     ['robonet store drill /mnt/usb/backup --app notes', 'check one, from a disk on this computer'],
@@ -183,6 +189,7 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
     credentials,
     bandwidth,
     { flags: '--yes', text: 'with --from: accept the plan and its grants' },
+    { flags: '--dismiss', text: 'stop reporting what the last restore of a backup has left out', conflicts: ['from'] },
     acceptRisk,
     dryRunOption,
   ],
@@ -198,6 +205,7 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
   ],
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (invocation, context) => {
+    if (invocation.flag('dismiss')) return (await import('./restore-record.ts')).dismiss(invocation, context);
     if (invocation.text('as') !== undefined && invocation.text('app') === undefined)
       throw new Fault('RN-CLI-001', '--as needs --app NAME');
     if (invocation.text('volume') !== undefined)

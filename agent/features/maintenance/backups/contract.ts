@@ -11,8 +11,6 @@ import { exported, optionalParts, savedBlob } from './state/manifest.ts';
 import { isRemoteAddress, parseAddress } from './storage/address.ts';
 
 export const VERSIONS_PER_CALL = 1_000;
-/** The host of a remote target that no node was chosen for. No node can have this name. */
-export const ANY_NODE = 'any node';
 
 const isAddress = (text: string): boolean => parseAddress(text)?.text === text;
 const count = z.int().min(0);
@@ -87,6 +85,15 @@ export const scheduleSettings = z.object({
 export const drill = z.object({ at: time, ok: z.boolean(), text: z.string(), target: z.string() });
 export type Drill = z.infer<typeof drill>;
 
+export const lastRestore = z.object({
+  from: path,
+  isSuccessor: z.boolean().describe('this mesh was restored from another, so it may back up to the same targets'),
+  isFinished: z.boolean(),
+  missing: z.array(z.string().max(100)).max(LIMITS.missingNamesMax).describe('the first items that did not return'),
+  more: count.describe('the number of the others'),
+});
+export type LastRestore = z.infer<typeof lastRestore>;
+
 const appBackup = z.strictObject({
   name: z.string(),
   hasData: z.boolean().describe('it has volumes or host paths'),
@@ -131,6 +138,7 @@ export const contract = {
     BACKUP_INCOMPLETE: 'A backup holds no secrets, because the mesh has no recovery key.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
+    RESTORE_INCOMPLETE: 'The restore of a whole backup has not finished, or has left out apps, data or settings.',
     BACKUP_OVERDUE:
       'A scheduled backup has had no good run for twice its interval, for example because its node is off.',
   },
@@ -229,6 +237,22 @@ export const contract = {
       safeguard: 'undo',
       timeline: 'record a drill of {name}',
       input: z.strictObject({ name: z.string().max(40), ok: z.boolean(), text: z.string(), target: path }),
+      output: z.null(),
+    },
+    'backups.last-restore': {
+      summary: 'The result of the last restore of a whole backup.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: lastRestore.nullable(),
+    },
+    'backups.record-restore': {
+      summary: 'Record that such a restore has begun, or what it has left out.',
+      role: 'admin',
+      risk: 'write',
+      safeguard: { none: 'see what is missing with `robonet store restore --from TARGET --dry-run`' },
+      timeline: 'record a restore from {from}',
+      input: z.strictObject(lastRestore.shape),
       output: z.null(),
     },
     'backups.find': {

@@ -1,9 +1,12 @@
-/** When each app was last backed up and last restored in a drill. Pure. */
+/** When each app was last backed up and last restored in a drill, and what a restore has left out. Pure. */
 import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { AppBackup, Destination, Drill } from './contract.ts';
+import type { AppBackup, Destination, Drill, LastRestore } from './contract.ts';
 import { ageOf, shellWord } from './report.ts';
+import { SERVICE } from './state/manifest.ts';
+
+const NAMES_SHOWN = 5;
 
 /** No backup holds these, whatever features are in use. */
 export const ALWAYS_OMITTED = 'logs, metrics, histories, node identities, approval policies and links to other meshes';
@@ -56,6 +59,26 @@ export function drillProblem(name: string, { ok, text, target }: Drill): Problem
       subject: name,
       text: `${name} did not start from its backup in ${target}: ${text}`,
       next: `Back up again, then run \`robonet store drill ${shellWord(target)} --app ${name}\`.`,
+    },
+  ];
+}
+
+/** A service that was deployed since is no longer missing. */
+export function restoreProblem(
+  { from, isFinished, missing, more }: LastRestore,
+  services: readonly string[],
+): Problem[] {
+  const names = missing.filter((title) => !services.some((name) => title === `${SERVICE} ${name}`));
+  if (isFinished && names.length + more === 0) return [];
+  const hidden = names.slice(NAMES_SHOWN).length + more;
+  const list = [...names.slice(0, NAMES_SHOWN), ...(hidden > 0 ? [`${hidden} more`] : [])].join(', ');
+  return [
+    {
+      code: 'RESTORE_INCOMPLETE',
+      severity: 'warning',
+      scope: 'mesh',
+      text: `the restore from ${from} ${isFinished ? `left out ${list}` : 'has not finished'}`,
+      next: 'Run it again, in a terminal or with --yes. To do without the rest, run `robonet store restore --dismiss`.',
     },
   ];
 }

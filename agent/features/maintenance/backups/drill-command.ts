@@ -15,10 +15,12 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { BackupFolder } from './backup-folder.ts';
-import { ANY_NODE } from './contract.ts';
+import { ANY_NODE } from './keys.ts';
 import { errors, isTargetFault } from './storage/errors.ts';
 import { withBackup } from './open-backup.ts';
-import { SERVICE, titleOf, withNeeds } from './state/manifest.ts';
+import { checkNeeds } from './drill-needs.ts';
+import { stateOfMesh } from './state-backup.ts';
+import { SERVICE } from './state/manifest.ts';
 import { findApp } from './restore-plan.ts';
 import { SavedState } from './saved-state.ts';
 import { placeOf } from './target.ts';
@@ -37,7 +39,9 @@ export async function drill(invocation: Invocation, context: VerbContext): Promi
   const typed = invocation.argument(0);
   const drillHere = async (target: string): Promise<Result[]> => {
     const { path } = await placeOf(clientFor(invocation), target);
-    return withBackup(target, invocation, context, ({ folder }) => drillBackup(folder, path, invocation, context));
+    return withBackup(target, invocation, context, ({ folder, keys }) =>
+      drillBackup(folder, keys.secretsKeys, path, invocation, context),
+    );
   };
   const apps = await (typed === undefined ? drillScheduled(invocation, context) : drillHere(typed));
   if (invocation.flag('dryRun')) return undefined;
@@ -50,6 +54,7 @@ export async function drill(invocation: Invocation, context: VerbContext): Promi
 /** Records each result for `status`. */
 export async function drillBackup(
   folder: BackupFolder,
+  secretsKeys: readonly string[],
   target: string,
   invocation: Invocation,
   context: VerbContext,
@@ -75,27 +80,35 @@ export async function drillBackup(
   const volumes = new VolumeRestore(folder, invocation, context, damage);
   await volumes.choose(saved.manifest.volumes, undefined);
 
+  const current = (await stateOfMesh(client, [], context))?.items ?? [];
+  const { key: recoveryKey } = await client.call('backups.recovery-key', {});
+  const opensSecrets = secretsKeys.length > 0 || invocation.text('keyFile') !== undefined;
+  const proof = { saved, current, recoveryKey, secretsKeys: opensSecrets ? secretsKeys : undefined };
+
   const start = async (app: (typeof apps)[number]): Promise<Omit<Result, 'name'>> => {
     if (damage[0] !== undefined) return { ok: false, text: `${damage[0].name}: ${damage[0].error}` };
-    for (const item of withNeeds(app, items))
-      await saved.verify(item).catch((error: unknown) => {
-        throw isFault(error, 'RN-OBJECT-008') ? new Error(`${titleOf(item)}: ${messageOf(error)}`) : error;
-      });
+    const caveats = await checkNeeds(app, proof);
     const { spec } = savedApp.parse(app.value);
     const names = Object.keys(spec.volumes ?? {}).map((volume) => `${app.name}/${volume}`);
     const body = joinParts([[Buffer.from(JSON.stringify(spec))], ...names.map((name) => volumes.read(name))]);
-    return client.call(
+    const { ok, text } = await client.call(
       'services.drill',
       { name: app.name, bytes: volumes.bytesOf(names) },
       { ...patient(context), body },
     );
+    return { ok, text: [text, ...(ok ? caveats : [])].join('; ') };
   };
   return Array.fromAsync(apps, async (app) => {
     context.output.note(printable(`starting a copy of ${app.name} from the backup`));
     const outcome = await start(app).catch((error: unknown) => {
       context.signal.throwIfAborted();
-      // Neither says anything about the backup.
-      if (isTargetFault(error) || (isFault(error) && error.exit === EXIT.notPermitted)) throw error;
+      // None of these says anything about the backup.
+      if (
+        isTargetFault(error) ||
+        isFault(error, 'RN-BACKUP-009') ||
+        (isFault(error) && error.exit === EXIT.notPermitted)
+      )
+        throw error;
       return { ok: false, text: messageOf(error) };
     });
     await client.call('backups.record-drill', { name: app.name, ...outcome, target });
@@ -107,7 +120,8 @@ export async function drillBackup(
 async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<Result[]> {
   const client = clientFor(invocation);
   const { signal } = context;
-  if (invocation.text('app') !== undefined) throw new Fault('RN-CLI-001', '--app needs a target');
+  if ((invocation.text('app') ?? invocation.text('keyFile')) !== undefined)
+    throw new Fault('RN-CLI-001', '--app and --key-file need a target');
   const scheduled = (await client.call('backups.list', {})).filter(({ schedule }) => schedule?.ended === null);
   const backup = scheduled.find(({ host }) => host !== ANY_NODE) ?? scheduled[0];
   if (backup === undefined)

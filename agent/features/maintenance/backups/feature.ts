@@ -1,13 +1,18 @@
 /** Encrypted backups of the whole mesh to a disk or a remote target, by hand or on a schedule. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commandsFor } from './commands.ts';
-import { SERVICE_DEFINITIONS } from './service-keys.ts';
+import { ANY_NODE, SCHEDULES, secretOf, SERVICE_DEFINITIONS } from './keys.ts';
 
 export const backups: Feature = {
   name: 'backups',
   requires: ['approvals', 'objects', 's3', 'secrets', 'services', 'status', 'volumes', 'workflows'],
   commands: (features) => commandsFor(() => Promise.resolve(features)),
   backup: () => import('./backup.ts'),
+  failoverSecrets: ({ store }) =>
+    store.local.list(SCHEDULES).entries.flatMap(({ value }) => {
+      const { host, path } = value as { readonly host: string; readonly path: string };
+      return host === ANY_NODE ? [secretOf(path)] : [];
+    }),
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -67,9 +67,9 @@ export class Inventory {
     const numbers = this.expired(keep);
     if (numbers.length > 0 && !(await this.#folder.storage.canDelete())) return [];
     for (const number of numbers) this.#heads.delete(number);
-    for (const [version, { generation }] of this.#files) {
+    for (const [version, { entry, generation }] of this.#files) {
       if (this.#heads.has(generation) || this.isPromised(version)) continue;
-      await this.#folder.remove(version);
+      await this.#folder.data.remove(entry);
       this.#files.delete(version);
       onRemove?.(version);
     }

@@ -12,6 +12,8 @@ export const BACKUP_LIMITS = {
   verifyRuns: 30,
   /** From a remote target, a run reads back about this much each of objects, volumes and the mesh's state. */
   verifyBytesRemote: 8 * 1024 ** 2,
+  /** Names that the mesh remembers of what a restore has left out. The others are counted. */
+  missingNamesMax: 30,
   /** The shortest interval of a schedule. */
   everyMsMin: MINUTE,
   /** A failed scheduled run is repeated after a minute, and then at doubling intervals up to this one. */

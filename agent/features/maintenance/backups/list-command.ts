@@ -92,7 +92,7 @@ async function generationsOf(
   for (const number of [...(await folder.numbers()), ...(await folder.vanished())].sort((a, b) => a - b)) {
     const { generation } = await folder.readGeneration(number);
     const entries = generation?.entries ?? [];
-    for (const version of await folder.present(entries.filter((entry) => !present.has(entry.version))))
+    for (const version of await folder.data.present(entries.filter((entry) => !present.has(entry.version))))
       present.add(version);
     const missing = entries.filter(({ version }) => !present.has(version)).length;
     const state = generation === undefined ? 'damaged' : missing > 0 ? 'incomplete' : 'complete';

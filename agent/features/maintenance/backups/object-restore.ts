@@ -26,7 +26,7 @@ export async function restoreObjects(
   const client = clientFor(invocation);
   const options = patient(context);
   const only = invocation.argument(0) ?? '';
-  const present = await folder
+  const present = await folder.data
     .present(generation.fallbacks.length === 0 && generation.isFinished ? [] : generation.entries)
     .catch(rethrowLocal);
   const entries = resolve(generation, ({ version }) => present.has(version)).filter(
@@ -70,7 +70,7 @@ export async function restoreObjects(
     // A restore that is resumed must not download everything again.
     if (isCurrent && folder.storage.isRemote && !isDryRun) return undefined;
     if (isCurrent || isDryRun) {
-      for await (const piece of folder.read(entry)) advance(piece.length);
+      for await (const piece of folder.data.read(entry)) advance(piece.length);
       if (!isCurrent) would.push(`restore ${name}`);
       return undefined;
     }
@@ -79,7 +79,7 @@ export async function restoreObjects(
     return client.call(
       'objects.put',
       { name, metadata, attributes, acceptRisk: invocation.flag('acceptRisk') },
-      { ...options, body: counting(folder.read(entry), advance) },
+      { ...options, body: counting(folder.data.read(entry), advance) },
     );
   });
   const verified = [

@@ -1,7 +1,6 @@
 /** Opens a backup for reading, with this mesh's key or a recovery key. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors } from '#agent/lib/objects/errors.ts';
-import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { isInFuture } from '#agent/lib/objects/history.ts';
 import { readRecoveryFile, type RecoveryFile } from '#agent/lib/objects/recovery-file.ts';
 import { rethrowLocal } from '#agent/lib/objects/transfer.ts';
@@ -9,10 +8,10 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { BackupFolder } from './backup-folder.ts';
+import type { BackupFolder } from './backup-folder.ts';
 import type { Generation } from './generations.ts';
 import { recoveryFileOfMesh } from './recovery-key.ts';
-import { openTarget } from './target.ts';
+import { openTarget, type Target } from './target.ts';
 
 export interface OpenBackup {
   readonly folder: BackupFolder;
@@ -28,19 +27,18 @@ export async function withBackup<Result>(
   const keyFile = invocation.text('keyFile');
   const keys =
     keyFile === undefined ? await recoveryFileOfMesh(clientFor(invocation), context) : readRecoveryFile(keyFile);
-  const { storage } = await openTarget(typed, keys, invocation, context);
+  const target = await openTarget(typed, keys, invocation, context).catch(rethrowLocal);
+  const { folder, toKeep } = target;
   try {
-    const folder = new BackupFolder(storage, new StoreKey(Buffer.from(keys.storeKey, 'hex')));
-    await requireBackup(folder, keyFile);
-    return await work({ folder, keys });
+    requireBackup(target, typed, keyFile);
+    return await work({ folder, keys: { ...keys, targets: { ...keys.targets, ...toKeep } } });
   } finally {
-    await storage.close();
+    await folder.storage.close();
   }
 }
 
-async function requireBackup(folder: BackupFolder, keyFile: string | undefined): Promise<void> {
-  const found = await folder.identify().catch(rethrowLocal);
-  if (found === 'other-key')
+function requireBackup({ found, isNested }: Target, typed: string, keyFile: string | undefined): void {
+  if (found === 'other-key' || (found === 'empty' && isNested))
     throw new Fault(
       errors['RN-OBJECT-008'],
       keyFile === undefined ? 'the backup is from another mesh' : `${keyFile} is not the key of this backup`,
@@ -49,7 +47,7 @@ async function requireBackup(folder: BackupFolder, keyFile: string | undefined):
       },
     );
   if (found !== 'ours')
-    throw new Fault(errors['RN-OBJECT-008'], `${folder.path} holds no backup`, {
+    throw new Fault(errors['RN-OBJECT-008'], `${typed} holds no backup`, {
       next: 'Check the path, and that its disk is mounted.',
     });
 }
@@ -83,8 +81,8 @@ export async function chooseGeneration(
     else if (isInFuture(generation.time ?? 0, systemClock.wall())) skipped.push({ number, why: 'dated in the future' });
     else skipped.length = 0; // those after this one are too late as well
   }
-  // A run writes its generation before any content.
-  if (numbers.length === 0 && (vanished.length > 0 || (await folder.versions()).length > 0))
+  // A run writes its generation before any content, unless the target refuses deletes.
+  if (numbers.length === 0 && (vanished.length > 0 || (await folder.data.versions()).length > 0))
     throw new Fault(
       errors['RN-OBJECT-008'],
       `the generations of ${folder.path} are missing, and its data cannot be restored without them`,

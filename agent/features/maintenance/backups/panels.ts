@@ -1,6 +1,7 @@
 /** Backups on the web page. */
 import type { Action, Cell, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
-import { ANY_NODE, type AppBackup, type Destination } from './contract.ts';
+import type { AppBackup, Destination } from './contract.ts';
+import { ANY_NODE } from './keys.ts';
 
 const NEVER: Cell = { text: 'never', tone: 'warning' };
 

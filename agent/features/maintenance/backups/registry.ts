@@ -8,21 +8,22 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import {
-  ANY_NODE,
   type Destination,
   drill,
   type Drill,
   failure,
   good,
+  lastRestore,
+  type LastRestore,
   type Outcome,
   scheduleOptions,
   scheduleSettings,
 } from './contract.ts';
+import { ANY_NODE, SCHEDULES } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { isRemoteAddress } from './storage/address.ts';
 
-export const SCHEDULES = 'approved/schedules/';
 export const RECOVERY_KEY = 'approved/recovery-key';
 export const RESULTS = 'trusted/results/';
 const TEXT_CHARACTERS_MAX = 500;
@@ -49,6 +50,8 @@ const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): str
 export class Registry {
   /** By app. */
   readonly drills: FeatureStore<Drill>;
+  /** Under the empty key. */
+  readonly restore: FeatureStore<LastRestore>;
   readonly #platform: Platform;
   readonly #schedules: FeatureStore<Schedule>;
   readonly #results: FeatureStore<z.infer<typeof result>>;
@@ -56,6 +59,7 @@ export class Registry {
   constructor(platform: Platform) {
     this.#platform = platform;
     this.drills = platform.store.at('trusted/drills/', drill);
+    this.restore = platform.store.at('trusted/restore', lastRestore);
     this.#schedules = platform.store.at(SCHEDULES, schedule);
     this.#results = platform.store.at(RESULTS, result);
   }

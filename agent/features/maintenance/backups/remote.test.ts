@@ -1,6 +1,15 @@
 /** Real rclone, with another mesh's S3 endpoint and with a folder behind an alias. */
 import { randomBytes } from 'node:crypto';
-import { cpSync, mkdirSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
@@ -34,11 +43,17 @@ test("the address and the recovery key are enough to restore from another mesh's
   const other = await startAgents(['friend']);
   onTestFinished(() => other.stop());
   const [friend] = other.agents;
-  writeFileSync(path('s3.env'), (await friend.robonet(['store', 's3', '--listen', '127.0.0.1:19452', '--env'])).out);
+  writeFileSync(
+    path('s3.env'),
+    (await friend.robonet(['store', 's3', '--listen', '127.0.0.1:19452', '--tls', '--env'])).out,
+  );
   const content = randomBytes(2_500_000);
   await put(content);
-  writeFileSync(path('wrong.env'), 'AWS_ACCESS_KEY_ID=wrong\nAWS_SECRET_ACCESS_KEY=wrong');
-  const refused = await store('backup', 's3:http://127.0.0.1:19452/bucket/home', '--credentials', path('wrong.env'));
+  expect((await store('backup', 's3://bucket/home', '--credentials', path('s3.env'))).err).toContain('--print-cert');
+  const certificate = (await friend.robonet(['store', 's3', '--print-cert'])).out;
+  appendFileSync(path('s3.env'), certificate);
+  writeFileSync(path('wrong.env'), `${certificate}AWS_ACCESS_KEY_ID=wrong\nAWS_SECRET_ACCESS_KEY=wrong`);
+  const refused = await store('backup', 's3:https://127.0.0.1:19452/bucket/home', '--credentials', path('wrong.env'));
   expect(refused.err).toContain('refuses these credentials');
   const first = await store('backup', 's3://bucket/home', '--credentials', path('s3.env'));
   expect(first).toMatchObject({ code: 0, err: expect.stringContaining('Your recovery key is in') });
@@ -48,16 +63,17 @@ test("the address and the recovery key are enough to restore from another mesh's
   expect((await buffer(friend.client.stream('objects.get', { name: 'doc' }))).equals(content)).toBe(true);
 });
 
-test('a target that refuses deletes keeps every generation, in the layout of a folder', async () => {
-  intercept((method) => method === 'DELETE' && 'fail');
+test('a target that refuses deletes and overwrites keeps every generation, in the layout of a folder', async () => {
+  intercept((method, file) => method !== 'GET' && existsSync(path(`disk/locked/${file}`)) && 'fail');
   await put('first');
   await backup('locked', '--keep', '1');
   await put('second');
   expect(await backup('locked')).toMatchObject({ code: 0, err: expect.stringContaining('refuses deletes') });
+  expect((await backup('locked', '--keep', '2')).code).toBe(0);
   expect((await store('restore', '--from', path('disk/locked'), '--generation', '1')).code).toBe(0);
   expect((await store('get', 'doc', '-')).out).toBe('first');
   vi.restoreAllMocks();
-  await backup('locked');
+  await backup('locked', '--keep', '1');
   expect(readdirSync(path('disk/locked/data'))).toHaveLength(1);
 });
 
@@ -91,4 +107,25 @@ test('a backup of version 0.2 restores with its store.key, also after it was cop
   expect(checked).toMatchObject({ code: 0, err: expect.stringContaining('an earlier version wrote it') });
   expect((await store('restore', '--from', 'my-disk:old/backup', ...options)).code).toBe(0);
   expect((await store('get', 'note.txt', '-')).out).toBe('written by 0.2');
+});
+
+test('the upload of a large object resumes, and only a damaged part is sent again', async () => {
+  const content = randomBytes(17 * 1024 ** 2);
+  const { version } = await put(content);
+  const sent = [];
+  intercept((method, file) => {
+    const isPart = method === 'POST' && new RegExp(`${version}\\.\\d$`).test(file);
+    return isPart && sent.push(file.at(-1)) === 2 && 'fail';
+  });
+  expect((await backup('large')).code).toBe(1);
+  expect((await backup('large')).code).toBe(0);
+  writeFileSync(path(`disk/large/data/${version}.1`), 'rot', { flag: 'r+' });
+  expect((await backup('large', '--verify')).err).toContain('repaired: doc');
+  expect(sent).toEqual(['0', '1', '1', '1']);
+  await put('small');
+  await store('restore', 'doc', '--from', path('disk/large'));
+  expect((await buffer(a.client.stream('objects.get', { name: 'doc' }))).equals(content)).toBe(true);
+  await put('small');
+  await backup('large', '--keep', '1');
+  expect(readdirSync(path('disk/large/data')).join()).not.toContain(version);
 });

@@ -4,7 +4,8 @@ import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
-import { ANY_NODE, type Destination } from './contract.ts';
+import type { Destination } from './contract.ts';
+import { ANY_NODE } from './keys.ts';
 
 /** A time that is further ahead was read from a wrong clock, and says nothing about the age. */
 const CLOCK_TOLERANCE_MS = HOUR;

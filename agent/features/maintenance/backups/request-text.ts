@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { access, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
-import { ANY_NODE } from './contract.ts';
-import { keyOf, RECOVERY_KEY, RESULTS, schedule, SCHEDULES } from './registry.ts';
+import { ANY_NODE, SCHEDULES } from './keys.ts';
+import { keyOf, RECOVERY_KEY, RESULTS, schedule } from './registry.ts';
 
 export const rules: readonly WriteRule[] = [
   onPut(SCHEDULES, schedule, (key, value, { nameOf }) => {

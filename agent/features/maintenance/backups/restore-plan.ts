@@ -26,6 +26,7 @@ import { omissionsOf, stateOfMesh } from './state-backup.ts';
 export interface Planned {
   readonly item: SavedItem;
   readonly step: RestoreStep;
+  readonly isLast: boolean;
 }
 
 export interface RestorePlan {
@@ -61,6 +62,7 @@ export async function planRestore(
   const items = app === undefined ? wanted : itemsOfApp(app, manifest.items, existing, invocation);
   const restore = await restoreContext(sources, invocation, context);
   const omitted = omissionsOf({ items, omitted: app === undefined ? manifest.omitted : [] });
+  omitted.push(...manifest.outdated.map((name) => `the latest changes of ${name}, which that run could not read`));
   const plan: RestorePlan = { steps: [], failed: [], notes: omitted.map((text) => `not in the backup: ${text}`) };
   const order = [...kinds.keys()];
   const lost: SavedItem[] = [];
@@ -86,8 +88,14 @@ export async function planRestore(
           readPrivate: (id) => saved.readPrivate(kind, id, secretsKeys),
         },
       );
+      if (step === undefined) continue;
       if (typeof step === 'string') plan.notes.push(`${titleOf(item)} does not return: ${step}`);
-      else plan.steps.push({ item: name === item.name ? item : { ...item, label: name }, step });
+      else
+        plan.steps.push({
+          item: name === item.name ? item : { ...item, label: name },
+          step,
+          isLast: state.isLast === true,
+        });
     } catch (error) {
       plan.failed.push(failureOf(item, error, context));
       lost.push(item);
@@ -105,6 +113,7 @@ export function describeStep({ item, step: { grants = [], notes = [] } }: Planne
 export async function applySteps(
   steps: readonly Planned[],
   failed: RestorePlan['failed'],
+  beforeLast: () => Promise<void>,
   context: VerbContext,
 ): Promise<string[]> {
   const lost: SavedItem[] = [];
@@ -117,16 +126,22 @@ export async function applySteps(
       lost.push(item);
     }
   };
-  for (const { item, step } of steps)
-    await attempt(item, async () => {
-      await step.apply();
-      context.output.line(printable(`restored ${titleOf(item)}`));
-    });
-  const applied = steps.filter(({ item }) => !lost.includes(item));
+  const applied: Planned[] = [];
+  const apply = async (isLast: boolean): Promise<void> => {
+    for (const planned of steps.filter((each) => each.isLast === isLast))
+      await attempt(planned.item, async () => {
+        await planned.step.apply();
+        applied.push(planned);
+        context.output.line(printable(`restored ${titleOf(planned.item)}`));
+      });
+  };
+  await apply(false);
   for (const { item, step } of applied.filter((each) => each.step.verify !== undefined)) {
     context.output.note(printable(`waiting for ${titleOf(item)}`));
     await attempt(item, () => step.verify?.());
   }
+  await beforeLast();
+  await apply(true);
   return applied.map(({ item }) => titleOf(item));
 }
 
@@ -186,7 +201,7 @@ async function restoreContext(
   const status = await client.call('status', {});
   const nodes = status.nodes
     .filter(({ self, liveness, access }) => self || (liveness === 'up' && access?.rights.host !== false))
-    .map(({ name, capabilities }) => ({ name, architecture: capabilities?.arch ?? '' }))
+    .map(({ aid, name, capabilities }) => ({ aid, name, architecture: capabilities?.arch ?? '' }))
     .sort((a, b) => a.name.localeCompare(b.name));
   const on = invocation.text('on');
   const chosen = on === undefined ? undefined : findNode(status, on).name;
@@ -197,11 +212,14 @@ async function restoreContext(
   const from = invocation.text('app') ?? '';
   const to = invocation.text('as') ?? from;
   const copy = to === from ? undefined : { from, to };
+  const nodeFor = (name: string): string => chosen ?? substitutes.get(name) ?? status.self.name;
+  const absent = saved.manifest.nodes.filter((name) => !status.nodes.some((node) => node.name === name));
   return {
     api: withoutDeadline(client, context),
     nodes,
     copy,
-    nodeFor: (name) => chosen ?? substitutes.get(name) ?? status.self.name,
+    nodeFor,
+    replacedNodes: new Map(absent.map((name) => [name, nodeFor(name)])),
     approve: ({ request = null }) => approved(client, { request, value: undefined }, context),
     planVolumes: (service, names, node) => volumes.planService(service, names, copy?.to ?? service, node),
   };

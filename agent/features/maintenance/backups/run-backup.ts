@@ -90,11 +90,14 @@ export class BackupRun {
     const promised = inventory.files().filter(({ version }) => inventory.isPromised(version));
     // A file that no generation lists has never been read back, and its length alone proves nothing.
     const known = new Set(inventory.files().map(({ version }) => version));
-    const adopted = objects.filter(({ version }) => present.has(version) && !known.has(version));
+    const isTrusted = folder.storage.hasAtomicUploads && !this.#options.verifiesAll;
+    const adopted = isTrusted ? [] : objects.filter(({ version }) => present.has(version) && !known.has(version));
     let verifiedBytes = (await this.#verify(inventory.files(), present)) + (await this.#readBack(adopted, present));
     const broken = [...promised, ...adopted].filter(({ version }) => !present.has(version));
     const before = new Set(present);
-    if (next.number !== inventory.newest?.number) await inventory.write(next);
+    // A target that refuses deletes may refuse overwrites too, so it gets each generation once, when it is finished.
+    const mayRewrite = await folder.storage.canDelete();
+    if (mayRewrite && next.number !== inventory.newest?.number) await inventory.write(next);
 
     const { report, purged } = await this.#copyNew(objects, present);
     const listed = new Set(objects.map(({ version }) => version));
@@ -126,8 +129,10 @@ export class BackupRun {
     };
     const hasNewSettings =
       next.keep !== inventory.newest?.keep || !isDeepStrictEqual(next.retention, inventory.newest.retention);
-    if (!next.isFinished || purged.size > 0 || hasNewSettings || !isDeepStrictEqual(uncopied, next.uncopied ?? []))
+    if (!next.isFinished || purged.size > 0 || hasNewSettings || !isDeepStrictEqual(uncopied, next.uncopied ?? [])) {
+      if (!mayRewrite) generation.number = await folder.nextNumber();
       await inventory.write(generation);
+    }
     pruned.push(...(await inventory.prune(next.keep)));
     const namesOf = (entries: readonly Entry[]): string[] => entries.map(({ name }) => name);
     const isLost = ({ version }: Entry): boolean => !present.has(version) && inventory.isPromised(version);
@@ -161,7 +166,7 @@ export class BackupRun {
     );
     const inventory = await Inventory.read(this.#folder);
     const { newest } = inventory;
-    const present = await this.#folder.present(
+    const present = await this.#folder.data.present(
       new Map([...inventory.files(), ...listed].map((entry) => [entry.version, entry])).values(),
     );
     const hasContent = ({ version }: Entry): boolean => present.has(version);
@@ -229,13 +234,13 @@ export class BackupRun {
     if (files.length === 0) return 0;
     await transfer(this.#context, files, false, async (entry, advance) => {
       try {
-        for await (const piece of folder.read(entry)) {
+        for await (const piece of folder.data.read(entry)) {
           this.#context.signal.throwIfAborted();
           advance(piece.length);
         }
       } catch (error) {
         if (!isFault(error, 'RN-OBJECT-008')) this.#rethrow(error);
-        await folder.setAside(entry.version).catch((cause: unknown) => this.#rethrow(cause));
+        await folder.data.setAside(entry).catch((cause: unknown) => this.#rethrow(cause));
         present.delete(entry.version);
       }
       return undefined;
@@ -264,12 +269,11 @@ export class BackupRun {
   }
 
   async #copy(entry: Entry, present: Set<string>, advance: Advance): Promise<void> {
-    const content = this.#client.stream(
-      'objects.get',
-      { name: entry.name, version: entry.version },
-      { signal: this.#context.signal },
-    );
-    await this.#folder.write(entry, counting(content, advance)).catch((error: NodeJS.ErrnoException) => {
+    const { name, version } = entry;
+    const { signal } = this.#context;
+    const open = (offset: number, length: number): AsyncIterable<Uint8Array> =>
+      counting(this.#client.stream('objects.get', { name, version, offset, length }, { signal }), advance);
+    await this.#folder.data.write(entry, open).catch((error: NodeJS.ErrnoException) => {
       // The other objects may fit.
       if (error.code === 'EFBIG')
         throw new Fault(

@@ -18,10 +18,13 @@ export async function readManifest(folder: BackupFolder, entries: readonly Entry
 
 export class SavedState {
   readonly manifest: Manifest;
+  /** When the run began that last found a change. */
+  readonly time: number;
   readonly #folder: BackupFolder;
   readonly #streams: ReadonlyMap<string, Entry[]>;
 
-  private constructor(folder: BackupFolder, streams: ReadonlyMap<string, Entry[]>, manifest: Manifest) {
+  private constructor(folder: BackupFolder, streams: ReadonlyMap<string, Entry[]>, manifest: Manifest, time: number) {
+    this.time = time;
     this.manifest = manifest;
     this.#folder = folder;
     this.#streams = streams;
@@ -44,7 +47,7 @@ export class SavedState {
       for (const { number, why } of skipped) skip(number, why);
       const streams = Map.groupBy(generation.entries, ({ name }) => name);
       try {
-        return new SavedState(folder, streams, await readManifest(folder, streams.get(MANIFEST)));
+        return new SavedState(folder, streams, await readManifest(folder, streams.get(MANIFEST)), generation.time ?? 0);
       } catch (error) {
         if (!isFault(error, 'RN-OBJECT-008')) throw error;
         skip(generation.number, 'damaged');
@@ -57,8 +60,12 @@ export class SavedState {
     return contentOf(this.#folder, this.#entriesOf(kind, id));
   }
 
+  async envelope(kind: string, id: string): Promise<Envelope> {
+    return (await json(this.read(kind, id))) as Envelope;
+  }
+
   async readPrivate(kind: string, id: string, keys: readonly string[]): Promise<string> {
-    const envelope = (await json(this.read(kind, id))) as Envelope;
+    const envelope = await this.envelope(kind, id);
     for (const key of keys) {
       const value = unseal(blobName(kind, id), envelope, privateKeyOf(key));
       if (value !== undefined) return value;

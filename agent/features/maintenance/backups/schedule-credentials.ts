@@ -9,7 +9,8 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { recoveryFileOfMesh } from './recovery-key.ts';
 import type { Address } from './storage/address.ts';
-import { badCredentials, secretOf } from './storage/credentials.ts';
+import { badCredentials } from './storage/credentials.ts';
+import { secretOf } from './keys.ts';
 import { credentialsOf, openTarget } from './target.ts';
 
 /** Returns them for the recovery file. A dry run only checks them. */
@@ -30,11 +31,7 @@ export async function storeCredentials(
   const target = await openTarget(address.text, keys, invocation, context).catch((error: unknown) =>
     isFault(error, 'RN-BACKUP-006') ? undefined : Promise.reject(error),
   );
-  try {
-    await target?.storage.list('generations');
-  } finally {
-    await target?.storage.close();
-  }
+  await target?.folder.storage.close();
   const name = secretOf(address.text);
   const chosen = invocation.text('on');
   const able = (await client.call('status', {})).nodes.filter(

@@ -15,8 +15,7 @@ import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { keyOf, type Location, type Registry, type Schedule } from './registry.ts';
 import { ageOf } from './report.ts';
-import { ANY_NODE } from './contract.ts';
-import { secretOf } from './storage/credentials.ts';
+import { ANY_NODE, secretOf } from './keys.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 
 /** An upper bound. The sandbox lowers it on a small machine. */

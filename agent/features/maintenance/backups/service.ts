@@ -3,7 +3,8 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import { ANY_NODE, type AppBackup, type Place } from './contract.ts';
+import type { AppBackup, Place } from './contract.ts';
+import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
 import type { Bucket } from './generations.ts';
@@ -11,13 +12,11 @@ import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
 import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
 import { Scheduler } from './scheduler.ts';
-import { appBackupOf, coverageOf, drillProblem } from './coverage.ts';
+import { appBackupOf, coverageOf, drillProblem, restoreProblem } from './coverage.ts';
 import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/exporter.ts';
 import { isRemoteAddress } from './storage/address.ts';
-import { secretOf } from './storage/credentials.ts';
 import { holdLock } from './target-lock.ts';
 import { dataPathsOf } from '#agent/lib/services/host-data.ts';
-import { SERVICE_DEFINITIONS as DEFINITIONS } from './service-keys.ts';
 
 const CHECK_MS = 10 * SECOND;
 
@@ -100,6 +99,9 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         checkApps(platform, [name], principal, 'record its drill');
         return registry.recordDrill(name, result, serviceKeys()).then(() => null);
       },
+      'backups.last-restore': () => registry.restore.local.get('')?.value ?? null,
+      'backups.record-restore': (result) =>
+        registry.restore.put('', { ...result, missing: [...result.missing] }).then(() => null),
       'backups.find': (place) => registry.find(locationOf(place)) ?? null,
       'backups.record': async ({ outcome, ...place }, { principal }) => {
         const where = locationOf(place);
@@ -179,6 +181,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.blob-here': (blob, { principal }) => readBlobHere(platform, policy, blob, principal),
     },
     problems: () => [
+      ...registry.restore.local.list('').entries.flatMap(({ value }) => restoreProblem(value, serviceKeys())),
       ...registry.list().flatMap((backup) => problemOf(backup, clock.wall()) ?? []),
       ...registry.drills.local
         .list('')

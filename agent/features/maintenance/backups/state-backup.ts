@@ -11,6 +11,7 @@ import { isTargetFault } from './storage/errors.ts';
 import { type Entry, totalBytes } from './generations.ts';
 import { blobName, keyOf, MANIFEST, type Manifest, type SavedItem, titleOf } from './state/manifest.ts';
 import { readManifest } from './saved-state.ts';
+import type { VolumeResult } from './volume-backup.ts';
 
 export interface Listing {
   readonly items: SavedItem[];
@@ -86,7 +87,10 @@ export class StateBackup {
   }
 
   /** Without `given`, it includes the same parts as the last run. Undefined for an older agent. */
-  async run(given: readonly OptionalPart[] | undefined, volumes: number | undefined): Promise<StateResult | undefined> {
+  async run(
+    given: readonly OptionalPart[] | undefined,
+    volumes: VolumeResult | undefined,
+  ): Promise<StateResult | undefined> {
     const parts = [...(given ?? this.#earlier?.parts ?? [])];
     const listing = await stateOfMesh(this.#client, parts, this.#context);
     if (listing === undefined) return undefined;
@@ -112,7 +116,15 @@ export class StateBackup {
     if (failed.length > 0) items.push(...this.#carryOver((item) => needed.has(keyOf(item))));
 
     const nodes = (await this.#client.call('status', {})).nodes.map(({ name }) => name).sort();
-    const manifest: Manifest = { parts, nodes, volumes, items, omitted: listing.omitted };
+    const outdated = [...(volumes?.failed ?? []), ...failed].map(({ name }) => name);
+    const manifest: Manifest = {
+      parts,
+      nodes,
+      volumes: volumes?.generation,
+      items,
+      omitted: listing.omitted,
+      outdated,
+    };
     const written = await this.#series.copy(MANIFEST, '', [Buffer.from(JSON.stringify(manifest))]);
     const entries = [...written, ...[...this.#blobs.values()].flat()];
     const lacksSecrets = key === null && items.some(({ blobs }) => blobs.some(({ access }) => access === 'private'));

@@ -1,13 +1,33 @@
+import { execFile } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { readRecoveryFile } from '#agent/lib/objects/recovery-file.ts';
+import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { joinParts } from '#agent/lib/services/parts-stream.ts';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
-import { substitutesOf } from './restore-plan.ts';
+import { tinyImage } from '#test/lan/stage/container-image.ts';
+import { BackupFolder } from './backup-folder.ts';
+import { checkNeeds } from './drill-needs.ts';
+import { findApp, substitutesOf } from './restore-plan.ts';
+import { SavedState } from './saved-state.ts';
+import { LocalStorage } from './storage/local-storage.ts';
 
-let mesh, a, b;
+const machine = vi.hoisted(() => ({ arch: process.arch }));
+vi.mock('#agent/lib/facts/machine.ts', async (original) => {
+  const real = await original<any>();
+  return { ...real, readRecord: (root) => ({ ...real.readRecord(root), ...machine }) };
+});
+
+const KIM = `rnop1.${Buffer.from('d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a', 'hex').toString('base64url')}`;
+const WIKI = `services: {web: {image: localhost/wiki, ports: ['80:80'], environment: {UMASK: 022}}}
+x-casaos: {title: {en_US: Wiki}, port_map: '80', tips: {before_install: {en_US: Read me}}}`;
+
+let mesh, a, b, s3Key;
 const path = (name) => join(mesh.folder, name);
 const file = (name, content) => {
   writeFileSync(path(name), content);
@@ -25,27 +45,37 @@ const blankNode = async () => {
 };
 const restore = (agent, key, ...words) =>
   agent.robonet(['store', 'restore', '--from', path('backup'), '--key-file', key, ...words]);
+const problemsOf = async (agent) =>
+  JSON.stringify(JSON.parse((await agent.robonet(['status', '--json'])).out).problems);
 const itemsOf = async ({ client }) =>
   (await Array.fromAsync(client.stream('backups.state', {}))).flatMap(({ item }) => item ?? []);
 
 beforeAll(async () => {
   mesh = await startAgents(['a', 'b']);
   [a, b] = mesh.agents;
-  const workflow = 'name: tidy\nsteps:\n  one:\n    run: echo hello\n';
+  const workflow = 'name: tidy\nsteps:\n  one:\n    run: echo hello\n    on: b\n';
+  const body = [Buffer.from(`${JSON.stringify({ folder: 'Wiki', text: WIKI })}\n`)];
+  await a.client.call('catalog.add', { source: '/gone/store' }, { body });
+  s3Key = await a.client.call('s3.add-key', { name: 'frame', buckets: ['photos'], readOnly: true });
   for (const line of [
     `secret set token --on b --file ${file('token', 'hunter2')}`,
     'kv put colour green',
     'config set images.insecure 127.0.0.1:5000',
     'node label b room=attic',
-    `operator add kim rnop1.${Buffer.from('d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a', 'hex').toString('base64url')} --role user`,
+    `operator add kim ${KIM} --role user`,
     'store retention photos 90d --yes',
     'sentinel mode observe --yes',
     `workflow apply ${file('tidy.yaml', workflow)}`,
-    `alerts apply ${file('alerts.yaml', 'repeat: 2h\n')}`,
+    `alerts apply ${file('alerts.yaml', 'rules: [{name: busy, when: cpu > 90, on: [b]}]\n')}`,
     'service run idle --replicas 0 --on b --secret TOKEN=token --yes -- sleep 1000',
-    `store backup ${path('backup')}`,
   ])
     await must(a, line);
+  for (const { request } of [
+    await a.client.call('ui.add-device', { key: KIM, role: 'manager' }),
+    await a.client.call('autoupdate.schedule-nodes', { on: ['b'], cron: '0 2 29 2 *' }),
+  ])
+    await eventually(async () => expect((await a.client.call('request', { request })).phase).toBe('done'));
+  await must(a, `store backup ${path('backup')}`);
   file('key', (await must(a, 'store key')).out);
 });
 afterAll(() => mesh.stop());
@@ -63,16 +93,43 @@ test('a smaller mesh with other names gets the same state, and a second restore 
     JSON.stringify(
       items.map(({ kind, name, value }) => [kind, name, kind === 'secret' || value.role === 'admin' || value]).sort(),
     );
-  expect(comparable(await itemsOf(node))).toBe(comparable(await itemsOf(a)).replaceAll(/\bb"/g, 'new"'));
+  expect(comparable(await itemsOf(node))).toBe(comparable(await itemsOf(a)).replaceAll(/\bb(?="| at )/g, 'new'));
+  const wiki = ({ client }) => client.call('catalog.render', { app: 'wiki', name: 'wiki' });
+  expect(await wiki(node)).toEqual(await wiki(a));
+  const { urls } = await node.client.call('s3.enable', {
+    listen: { host: '127.0.0.1', port: 19453, tls: 'off', allowedHosts: [] },
+  });
+  const signed = ['--aws-sigv4', 'aws:amz:us-east-1:s3', '-u', `${s3Key.accessKeyId}:${s3Key.secretAccessKey}`];
+  const { stdout } = await promisify(execFile)('curl', [
+    '-s',
+    '--noproxy',
+    '*',
+    '-H',
+    'x-amz-content-sha256: UNSIGNED-PAYLOAD',
+    ...signed,
+    urls[0],
+  ]);
+  expect(stdout).toContain('ListAllMyBucketsResult');
+  expect(await problemsOf(node)).not.toContain('RESTORE_INCOMPLETE');
   expect(await (await node.platform('backups').use('secrets')).read('token', 'test')).toBe('hunter2');
   await must(node, 'kv put colour red');
   expect((await restore(node, path('key'), '--yes')).code).toBe(0);
   expect((await node.client.call('kv.get', { key: 'colour' })).value).toBe('red');
+
+  // The key selects between the two meshes' backups at the target.
+  cpSync(path('backup'), path('shared'), { recursive: true });
+  await must(node, `store backup ${path('shared')} --keep 1`);
+  const check = `store restore --from ${path('shared')} --dry-run`;
+  expect((await must(node, check)).err).not.toContain('colour exists');
+  expect((await must(node, `${check} --key-file ${path('key')}`)).err).toContain('colour exists');
 });
 
 test("the store's key opens no secret, and a script without --yes grants nothing", async () => {
   const node = await blankNode();
-  expect((await restore(node, path('key'))).err).toContain('NOT restored');
+  expect(await restore(node, path('key'))).toMatchObject({ code: 0, err: expect.stringContaining('NOT restored') });
+  const handedOver = JSON.parse((await must(a, 'store recovery-key --json')).out).path;
+  expect((await restore(node, handedOver)).code).toBe(2);
+  expect(await problemsOf(node)).toContain('left out service idle');
   expect((await itemsOf(node)).map(({ kind }) => kind)).toEqual(['operator']);
   const { code, err } = await restore(
     node,
@@ -82,6 +139,9 @@ test("the store's key opens no secret, and a script without --yes grants nothing
   expect(code).toBe(2);
   expect(err).toContain('secret token: this key lacks');
   expect(err).toContain('service idle: it needs the secret token');
+  expect(await problemsOf(node)).toContain('RESTORE_INCOMPLETE');
+  await must(node, 'store restore --dismiss');
+  expect(await problemsOf(node)).not.toContain('RESTORE_INCOMPLETE');
 });
 
 test('an unchanged mesh adds no generation, and a new recovery key seals the secrets again', async () => {
@@ -139,6 +199,44 @@ test('a definition that nobody approved gets no host path and no secret', async 
   expect(results).toMatchObject([{ ok: false, text: expect.stringContaining('no longer approved') }]);
 });
 
+test("a drill fails unless the backup has the app's present secrets, and the key opens them", async () => {
+  const { storeKey, secretsKeys: outdated } = readRecoveryFile(path('key'));
+  const folder = new BackupFolder(new LocalStorage(path('backup')), new StoreKey(Buffer.from(storeKey, 'hex')));
+  const saved = await SavedState.open(folder, undefined, []);
+  const { key: recoveryKey } = await a.client.call('backups.recovery-key', {});
+  const check = async (changes) =>
+    checkNeeds(findApp('idle', saved.manifest.items), { saved, current: await itemsOf(a), recoveryKey, ...changes });
+  expect(await check({})).toEqual([]);
+  await expect(check({ secretsKeys: outdated })).rejects.toThrow('another secrets key');
+  await expect(check({ recoveryKey: 'other' })).rejects.toThrow('earlier recovery key');
+  await must(a, `secret set token --file ${file('token', 'changed')}`);
+  await expect(check({})).rejects.toThrow('has changed since');
+});
+
+test('on another architecture, an app returns with its source once its image is pushed again', async () => {
+  const prepare = async (agent, architecture) => {
+    agent.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
+    const archive = await tinyImage({ name: 'localhost/tiny:1', text: 'tiny', architecture });
+    await must(agent, `image push ${file('image.tar', archive)}`);
+  };
+  await prepare(a, process.arch);
+  file('compose.yaml', 'services: {web: {image: localhost/tiny:1}}\nx-robonet: {replicas: 0, on: [a]}');
+  await must(a, `app up ${mesh.folder} --name notes --yes`);
+  await must(a, `store backup ${path('backup')}`);
+  const key = file('key', (await must(a, 'store key')).out);
+
+  const other = process.arch === 'x64' ? 'arm64' : 'x64';
+  machine.arch = other;
+  onTestFinished(() => void Object.assign(machine, { arch: process.arch }));
+  const node = await blankNode();
+  const restoreApp = () => restore(node, key, '--app', 'notes', '--yes');
+  expect(await restoreApp()).toMatchObject({ code: 2, err: expect.stringContaining(`push it for ${other}`) });
+  await prepare(node, other);
+  const { code, err } = await restoreApp();
+  expect(code, err).toBe(0);
+  expect((await node.client.call('services.source', { name: 'notes' })).source.on).toEqual(['new']);
+});
+
 test('a secret whose only reader is offline keeps its earlier copy, and fails the run', async () => {
   await must(a, `secret set token --file ${file('token', 'hunter3')}`);
   await b.stop();
@@ -146,7 +244,9 @@ test('a secret whose only reader is offline keeps its earlier copy, and fails th
   const run = await a.robonet(['store', 'backup', path('backup'), '--keep', '1']);
   expect(run).toMatchObject({ code: 2, err: expect.stringContaining('secret token could not be copied') });
   const key = file('key', (await must(a, 'store key')).out);
-  expect((await restore(await blankNode(), key, '--dry-run')).out).toContain('would restore secret token');
+  const { out, err } = await restore(await blankNode(), key, '--dry-run');
+  expect(out).toContain('would restore secret token');
+  expect(err).toContain('not in the backup: the latest changes of secret token');
 });
 
 test('nodes keep their names, and new nodes take the place of the others', () => {

@@ -5,7 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { errors } from './storage/errors.ts';
-import { secretOf } from './storage/credentials.ts';
+import { secretOf } from './keys.ts';
 
 const LEASE_MS = 60 * SECOND;
 

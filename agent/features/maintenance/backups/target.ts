@@ -1,12 +1,14 @@
 /** Opens the folder or remote address that a command names. */
 import { hostname } from 'node:os';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { RecoveryFile } from '#agent/lib/objects/recovery-file.ts';
+import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { BackupFolder } from './backup-folder.ts';
 import { type Address, addressOf } from './storage/address.ts';
 import { badCredentials, type Credentials, credentialsSchema } from './storage/credentials.ts';
 import { credentialsInEnvironment, credentialsInFile, personalSshKey } from './storage/find-credentials.ts';
@@ -16,7 +18,10 @@ import type { Storage } from './storage/storage.ts';
 import type { Place } from './contract.ts';
 
 export interface Target {
-  readonly storage: Storage;
+  readonly folder: BackupFolder;
+  readonly found: Awaited<ReturnType<BackupFolder['identify']>>;
+  /** The target has the backup of another mesh, so this mesh's is in a subfolder. */
+  readonly isNested: boolean;
   /** The credentials that a restore needs, for the recovery file. */
   readonly toKeep: RecoveryFile['targets'];
 }
@@ -28,26 +33,49 @@ export async function placeOf(client: AgentClient, typed: string): Promise<Place
   return { path: resolve(typed), ...((await client.remote()) === undefined ? {} : { computer: hostname() }) };
 }
 
-/** The caller closes the storage. */
+/** The key selects the backup, so the same address serves a mesh that was restored from it. The caller closes the storage. */
 export async function openTarget(
   typed: string,
   keys: RecoveryFile,
   invocation: Invocation,
   context: VerbContext,
+  limited: 'uploads' | 'both' = 'both',
 ): Promise<Target> {
   const address = addressOf(typed);
-  if (address === undefined) return { storage: new LocalStorage(typed), toKeep: {} };
-  if (invocation.flag('scheduled')) await installRclone();
-  const own = await credentialsOf(address, keys, invocation, context);
-  const { RemoteStorage } = await import('./storage/remote-storage.ts');
-  const storage = await RemoteStorage.open({
-    address,
-    credentials: own ?? (await personalSshKey(address, context.env)),
-    bytesPerSecond: invocation.number('bandwidth'),
-    env: { PATH: process.env['PATH'], ...context.env },
-    signal: context.signal,
-  });
-  return { storage, toKeep: own === undefined ? {} : { [address.text]: JSON.stringify(own) } };
+  if (address !== undefined && invocation.flag('scheduled')) await installRclone();
+  const own = address && (await credentialsOf(address, keys, invocation, context));
+  const toKeep = address === undefined || own === undefined ? {} : { [address.text]: JSON.stringify(own) };
+  const key = new StoreKey(Buffer.from(keys.storeKey, 'hex'));
+  const subfolder = `mesh-${key.id.slice(0, 8)}`;
+
+  const openStorage = async (isNested: boolean): Promise<Storage> => {
+    if (address === undefined) return new LocalStorage(isNested ? join(typed, subfolder) : typed);
+    const { RemoteStorage } = await import('./storage/remote-storage.ts');
+    return RemoteStorage.open({
+      address: isNested ? { ...address, path: `${address.path}/${subfolder}` } : address,
+      credentials: own ?? (await personalSshKey(address, context.env)),
+      bytesPerSecond: invocation.number('bandwidth'),
+      limited,
+      env: { PATH: process.env['PATH'], ...context.env },
+      signal: context.signal,
+    });
+  };
+  const open = async (isNested: boolean): Promise<Target> => {
+    const folder = new BackupFolder(await openStorage(isNested), key);
+    try {
+      return { folder, found: await folder.identify(), isNested, toKeep };
+    } catch (error) {
+      await folder.storage.close();
+      throw error;
+    }
+  };
+
+  const top = await open(false);
+  if (top.found === 'ours' || top.found === 'empty') return top;
+  await top.folder.storage.close();
+  const nested = await open(true);
+  // The owner may have deleted the earlier backup around it.
+  return nested.found === 'ours' || top.found === 'other-key' ? nested : { ...nested, found: 'other-files' };
 }
 
 /** From `--credentials`, the recovery file, the mesh's secret or the environment. Undefined for SFTP without any. */

@@ -1,9 +1,11 @@
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { chunksOf } from './archive-chunks.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { chooseGeneration } from './open-backup.ts';
 import { VolumeBackup } from './volume-backup.ts';
@@ -36,9 +38,9 @@ const files = () => readdirSync(join(folder.volumes().path, 'data'));
 
 async function newest() {
   const { generation } = await chooseGeneration(folder.volumes(), undefined);
-  return (await Promise.all(generation.entries.map((entry) => Array.fromAsync(folder.volumes().read(entry))))).join(
-    ' ',
-  );
+  return (
+    await Promise.all(generation.entries.map((entry) => Array.fromAsync(folder.volumes().data.read(entry))))
+  ).join(' ');
 }
 
 test("a service's volumes stay together as they were if one cannot be read, and pruning leaves only listed chunks", async () => {
@@ -75,4 +77,18 @@ test('a volume leaves the backup only with a record of its removal, or by choice
   removed = [{ service: 'db', name: 'data' }];
   expect(await run()).toMatchObject({ names: ['db/files'] });
   expect(await run({ allowsShrink: true })).toMatchObject({ names: [], failed: [] });
+});
+
+test("a large file's new date changes only a small chunk", async () => {
+  const sh = (script) => execFileSync('sh', ['-c', script], { cwd: folder.path, maxBuffer: Infinity });
+  sh('seq 400000 >before; truncate -s 32M large');
+  const chunksAt = async (date) => {
+    const archive = sh(`touch -d ${date} large; tar -c --format=pax --pax-option=delete=atime before large`);
+    const chunks = await Array.fromAsync(chunksOf([archive]), (chunk) => Buffer.from(chunk));
+    expect(Buffer.concat(chunks).equals(archive)).toBe(true);
+    return chunks;
+  };
+  const first = await chunksAt('2020-01-01');
+  const changed = (await chunksAt('2021-01-01')).filter((chunk) => !first.some((each) => each.equals(chunk)));
+  expect(changed.map(({ length }) => length)).toEqual([2_048]);
 });

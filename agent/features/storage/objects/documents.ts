@@ -36,6 +36,7 @@ const transfer = {
     .describe('from `store backup`'),
   volumes: z.array(z.string()).optional().describe('the volumes that the backup holds, or that were restored from it'),
   state: z.array(z.string()).optional().describe('the apps, secrets and settings that were restored from a backup'),
+  unconfirmed: z.array(z.string()).optional().describe('those that were not restored, for lack of `--yes`'),
   kept: z
     .array(z.strictObject({ path: z.string(), keptAs: z.string() }))
     .optional()

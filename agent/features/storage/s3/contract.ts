@@ -37,6 +37,11 @@ export const keyView = z.object({
 });
 export type KeyView = z.infer<typeof keyView>;
 
+export const credentials = z.object({
+  accessKeyId: z.string().regex(/^R[KN][\dA-F]{18}$/),
+  secretAccessKey: z.string().regex(/^[\da-f]{40}$/),
+});
+
 export const access = endpointStatusSchema.extend({
   region: z.string(),
   accessKeyId: z.string(),
@@ -88,6 +93,7 @@ export const contract = {
         name: keyName,
         buckets: z.array(bucketName).max(S3_LIMITS.keyBucketsMax).default([]),
         readOnly: z.boolean().default(false),
+        credentials: credentials.optional().describe('of a key from a backup'),
         dryRun,
       }),
       output: keyView.extend({ secretAccessKey: z.string() }).nullable(),

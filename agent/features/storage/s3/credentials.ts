@@ -1,4 +1,5 @@
 /** What an access key may do. */
+import type { Objects } from '#agent/lib/objects/interface.ts';
 import { S3Error } from '#agent/lib/s3/s3-error.ts';
 
 /** Requests may be signed for any region. This is the one that clients assume. */
@@ -15,6 +16,20 @@ export interface Key extends Credentials {
   /** Undefined for all. */
   readonly buckets?: readonly string[] | undefined;
   readonly readOnly?: boolean;
+}
+
+/** The mesh's own credentials after `generation` rotations. `key` is the store's key at the last one. */
+export async function deriveCredentials(
+  objects: Objects,
+  generation: number,
+  key: string | undefined,
+): Promise<Credentials> {
+  const id = await objects.deriveSecret(`s3 id ${generation}`, key);
+  const secret = await objects.deriveSecret(`s3 secret ${generation}`, key);
+  return {
+    accessKeyId: `RN${Buffer.from(id).toString('hex', 0, 9).toUpperCase()}`,
+    secretAccessKey: Buffer.from(secret).toString('hex', 0, 20),
+  };
 }
 
 /** Throws for a key that is unknown or has ended. */

@@ -12,5 +12,5 @@ export const s3: Feature = {
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: ({ directory }, wake) => void (isEndpointEnabled(directory, 's3') && wake()),
-  backup: { omits: 'the S3 endpoint and its keys' },
+  backup: () => import('./backup.ts'),
 };

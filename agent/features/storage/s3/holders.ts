@@ -24,6 +24,11 @@ export class CredentialHolders {
     return endOfHolders(this.#platform.authority, this.#list, SUBJECT);
   }
 
+  /** Somebody was shown them, and they are accepted. */
+  get areInUse(): boolean {
+    return this.#list.length > 0 && this.ended === null;
+  }
+
   async add(principal: Principal, areNew: boolean): Promise<void> {
     const { authority } = this.#platform;
     for (;;) {

@@ -10,7 +10,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors, type KeyView } from './contract.ts';
-import type { Key } from './credentials.ts';
+import type { Credentials, Key } from './credentials.ts';
 import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
 import { S3Error } from '#agent/lib/s3/s3-error.ts';
 
@@ -19,14 +19,24 @@ const record = z.object({
   buckets: z.array(z.string()),
   readOnly: z.boolean(),
   source: z.string(),
+  /** For a restored key: its secret XOR the derived one. */
+  mask: z.string().optional(),
   author: authorSchema,
 });
 type KeyRecord = z.infer<typeof record>;
-type Wanted = Pick<KeyView, 'name' | 'readOnly'> & { readonly buckets: readonly string[] };
+type Wanted = Pick<KeyView, 'name' | 'readOnly'> & {
+  readonly buckets: readonly string[];
+  readonly credentials?: Credentials | undefined;
+};
 
 const subjectOf = (name: string, { id, buckets, readOnly, source }: Omit<KeyRecord, 'author'>): string =>
   `s3 key ${JSON.stringify([name, id, buckets, readOnly, source])}`;
 const nextFor = (name: string): string => `robonet store s3-key remove ${name}`;
+
+function xor(secret: string, mask: string): string {
+  const maskBytes = Buffer.from(mask, 'hex');
+  return Buffer.from(Buffer.from(secret, 'hex').map((byte, index) => byte ^ (maskBytes[index] ?? 0))).toString('hex');
+}
 
 export class NamedKeys {
   readonly #platform: Platform;
@@ -36,7 +46,7 @@ export class NamedKeys {
   constructor(platform: Platform, objects: Objects) {
     this.#platform = platform;
     this.#objects = objects;
-    this.#records = platform.store.at('trusted/named-keys/', record);
+    this.#records = platform.store.at('trusted/named-keys/', record).cached();
   }
 
   list(): KeyView[] {
@@ -44,7 +54,7 @@ export class NamedKeys {
   }
 
   async add(
-    { name, buckets, readOnly }: Wanted,
+    { name, buckets, readOnly, credentials }: Wanted,
     principal: Principal,
     isDryRun: boolean,
   ): Promise<(KeyView & { readonly secretAccessKey: string }) | null> {
@@ -55,14 +65,20 @@ export class NamedKeys {
     if ((await this.#records.get(name)) !== undefined) throw taken;
     if (this.#all().length >= LIMITS.keysMax)
       throw new Fault(errors['RN-S3-001'], `a mesh has at most ${LIMITS.keysMax} S3 keys`);
+    const holder = this.#all().find(({ value }) => value.id === credentials?.accessKeyId);
+    if (holder !== undefined) throw new Fault(errors['RN-S3-001'], `the S3 key '${holder.key}' has that access key`);
     if (isDryRun) return null;
     const limits = {
-      id: `RK${randomBytes(9).toString('hex').toUpperCase()}`,
+      id: credentials?.accessKeyId ?? `RK${randomBytes(9).toString('hex').toUpperCase()}`,
       buckets: [...buckets],
       readOnly,
       source: await this.#objects.activeKey(),
     };
-    const value = { ...limits, author: authority.sign(authority.forAdminWork(principal), subjectOf(name, limits)) };
+    const value: KeyRecord = {
+      ...limits,
+      author: authority.sign(authority.forAdminWork(principal), subjectOf(name, limits)),
+    };
+    if (credentials !== undefined) value.mask = xor(credentials.secretAccessKey, await this.#secretOf(name, value));
     if (!(await this.#records.put(name, value, { ifRevision: 0 })).succeeded) throw taken;
     authority.record(principal, { code: 'S3_KEY_CHANGED', text: `the S3 key ${name} was added` });
     return { ...this.#view(name, value), secretAccessKey: await this.#secretOf(name, value) };
@@ -80,7 +96,7 @@ export class NamedKeys {
 
   /** Undefined if the id is not that of a named key. */
   async find(accessKeyId: string): Promise<Key | undefined> {
-    const entry = accessKeyId.startsWith('RK') ? this.#all().find(({ value }) => value.id === accessKeyId) : undefined;
+    const entry = this.#all().find(({ value }) => value.id === accessKeyId);
     if (entry === undefined) return undefined;
     const { name, buckets, readOnly, ended } = this.#view(entry.key, entry.value);
     if (ended !== null) throw new S3Error('AccessDenied', 'The key has ended. See `robonet status`.');
@@ -128,8 +144,10 @@ export class NamedKeys {
 
   /** It covers the author too, so that nobody can revive an ended key by signing its record. */
   async #secretOf(name: string, value: KeyRecord): Promise<string> {
-    return Buffer.from(
-      await this.#objects.deriveSecret(`${subjectOf(name, value)} ${value.author.signature}`, value.source),
-    ).toString('hex', 0, 20);
+    const derived = await this.#objects.deriveSecret(
+      `${subjectOf(name, value)} ${value.author.signature}`,
+      value.source,
+    );
+    return xor(Buffer.from(derived).toString('hex', 0, 20), value.mask ?? '');
   }
 }

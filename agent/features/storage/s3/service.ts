@@ -3,7 +3,7 @@ import type { Objects } from '#agent/lib/objects/interface.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { LOOPBACK } from '#agent/platform/http/options.ts';
-import { type Credentials, type Key, type KeyFinder, REGION } from './credentials.ts';
+import { type Credentials, deriveCredentials, type Key, type KeyFinder, REGION } from './credentials.ts';
 import { CredentialHolders } from './holders.ts';
 import { S3_LIMITS, S3_PORT } from '#agent/lib/s3/limits.ts';
 import { NamedKeys } from './named-keys.ts';
@@ -29,15 +29,9 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
     if (cached !== undefined) return cached;
     const number = generation.local.get('')?.value ?? 0;
     const key = keyNow();
-    const [id, secret] = await Promise.all([
-      objects.deriveSecret(`s3 id ${number}`, key),
-      objects.deriveSecret(`s3 secret ${number}`, key),
-    ]);
+    const derived = await deriveCredentials(objects, number, key);
     if (number !== (generation.local.get('')?.value ?? 0) || key !== keyNow()) return credentials();
-    cached = {
-      accessKeyId: `RN${Buffer.from(id).toString('hex', 0, 9).toUpperCase()}`,
-      secretAccessKey: Buffer.from(secret).toString('hex', 0, 20),
-    };
+    cached = derived;
     return cached;
   };
   const forget = (): void => {

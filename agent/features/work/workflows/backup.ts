@@ -3,6 +3,7 @@ import type { StateKind } from '#agent/platform/feature.ts';
 import { describeProblem } from '#agent/lib/workflows/check.ts';
 import { type Workflow, workflowSchema } from '#agent/lib/workflows/definition.ts';
 import { scheduleRecord } from '#agent/lib/workflows/records.ts';
+import { NodeRenaming } from './node-renaming.ts';
 import { Repository } from './repository.ts';
 
 const savedSchedule = scheduleRecord.pick({ sentence: true, steps: true });
@@ -18,13 +19,18 @@ const workflows: StateKind<Workflow> = {
     const saved = repository.saved.list().filter(({ value }) => value.schedule === undefined);
     return saved.map(({ key, value }) => ({ name: key, value: repository.definition(value.version) }));
   },
-  plan: async ({ value: definition }, { api, approve }) => {
+  plan: async ({ value }, { api, approve, replacedNodes }) => {
+    const renaming = new NodeRenaming(replacedNodes);
+    const definition = renaming.inWorkflow(value);
     const wanted = { workflow: definition, inputs: {}, isSaved: true };
     const shown = await api.call('workflows.grant-request', wanted);
     const problems = await api.call('workflows.check', { definition, inputs: {} });
     return {
       grants: [AUTHORSHIP, ...(shown === null ? [] : [shown.input.steps])],
-      notes: problems.map((problem) => `only if the other steps solve this: ${describeProblem(problem)}`),
+      notes: [
+        ...renaming.notes,
+        ...problems.map((problem) => `only if the other steps solve this: ${describeProblem(problem)}`),
+      ],
       apply: async () => {
         await api.call('workflows.apply', { definition, dryRun: true });
         const grant = await api.call('workflows.grant-request', wanted);
@@ -45,7 +51,15 @@ const schedules: StateKind<z.infer<typeof savedSchedule>> = {
       .flatMap(({ value: { schedule } }) =>
         schedule === undefined ? [] : [{ name: `"${schedule.sentence}"`, value: savedSchedule.parse(schedule) }],
       ),
-  plan: ({ value }, { api }) => ({ grants: [AUTHORSHIP], apply: () => api.call('schedule-add', value) }),
+  plan: ({ value }, { api, replacedNodes }) => {
+    const renaming = new NodeRenaming(replacedNodes);
+    const steps = renaming.inSchedule(value.steps);
+    return {
+      grants: [AUTHORSHIP],
+      notes: [...renaming.notes],
+      apply: () => api.call('schedule-add', { ...value, steps }),
+    };
+  },
 };
 
 export const kinds: readonly StateKind[] = [workflows, schedules];

@@ -11,6 +11,7 @@ export async function kindsOf(features: readonly Feature[]): Promise<Map<string,
   for (const feature of features)
     if (typeof feature.backup === 'function')
       for (const state of (await feature.backup()).kinds) declared.push({ feature, state });
-  declared.sort((a, b) => Number(b.state.isFirst === true) - Number(a.state.isFirst === true));
+  const rank = ({ state }: DeclaredKind): number => Number(state.isLast === true) - Number(state.isFirst === true);
+  declared.sort((a, b) => rank(a) - rank(b));
   return new Map(declared.map((each) => [each.state.kind, each]));
 }

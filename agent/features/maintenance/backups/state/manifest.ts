@@ -6,6 +6,7 @@ import { OPTIONAL_PARTS } from '#agent/platform/contract/backup.ts';
 export const MANIFEST = 'manifest';
 /** The kind of apps and other services. */
 export const SERVICE = 'service';
+export const BACKUP_SCHEDULE = 'backup schedule';
 
 export const optionalParts = z.array(z.enum(OPTIONAL_PARTS)).describe('what a backup holds only on request');
 
@@ -41,6 +42,8 @@ export const manifestSchema = z.object({
   volumes: z.int().optional(),
   items: z.array(savedItem),
   omitted: z.array(z.string()),
+  /** What the run could not read, so that an earlier copy stands in: items by title, and volumes by service. */
+  outdated: z.array(z.string()).default([]),
 });
 export type Manifest = z.infer<typeof manifestSchema>;
 

@@ -1,5 +1,4 @@
 /** The credentials of a remote target, as people have them: variables for AWS, an SSH key, or an rclone.conf. Pure. */
-import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
@@ -8,6 +7,7 @@ import type { Address } from './address.ts';
 export const credentialsSchema = z.object({
   remotes: z.record(z.string(), z.record(z.string(), z.string())).describe("rclone's options, by remote"),
   knownHosts: z.string().optional(),
+  certificates: z.string().optional().describe('the only ones that may vouch for the server, as PEM'),
 });
 export type Credentials = z.infer<typeof credentialsSchema>;
 export type Options = Record<string, string>;
@@ -16,14 +16,13 @@ export type Options = Record<string, string>;
 export const OWN_REMOTE = 'target';
 
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]+?-----END [A-Z ]*PRIVATE KEY-----/;
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s*\n[^-]+-----END CERTIFICATE-----/g;
 const HOST_KEY = /^\S+ (?:ssh|ecdsa)-\S+ AAAA\S+/;
 const SYNONYMS = new Map([
   ['endpoint_url', 'endpoint'],
   ['endpoint_url_s3', 'endpoint'],
   ['default_region', 'region'],
 ]);
-
-export const secretOf = (address: string): string => `backup.${hash('sha256', address).slice(0, 12)}`;
 
 export const badCredentials = (text: string, next: string): Fault => new Fault(errors['RN-BACKUP-005'], text, { next });
 
@@ -34,7 +33,12 @@ export function optionName(typed: string): string {
 
 /** Lines before the first section belong to `OWN_REMOTE`. */
 export function parseCredentials(text: string, file: string): Credentials {
-  const normal = text.replaceAll(/\r\n?/g, '\n');
+  const whole = text.replaceAll(/\r\n?/g, '\n');
+  const certificates = whole
+    .match(CERTIFICATE)
+    ?.join('\n')
+    .replaceAll(/\s*\n\s*/g, '\n');
+  const normal = whole.replaceAll(CERTIFICATE, (block) => block.replaceAll(/.+/g, ''));
   const key = PRIVATE_KEY.exec(normal)?.[0];
   let options: Options = key === undefined ? {} : { key_pem: singleLine(key) };
   const remotes = new Map([[OWN_REMOTE, options]]);
@@ -58,6 +62,7 @@ export function parseCredentials(text: string, file: string): Credentials {
   }
   return {
     remotes: Object.fromEntries([...remotes].filter(([, each]) => Object.keys(each).length > 0)),
+    ...(certificates !== undefined && { certificates }),
     ...(hostKeys.length > 0 && { knownHosts: hostKeys.join('\n') }),
   };
 }

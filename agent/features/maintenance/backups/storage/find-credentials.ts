@@ -59,7 +59,7 @@ async function complete(address: Address, given: Credentials, env: Environment):
       delete options['password'];
     }
   }
-  if (address.kind !== 'sftp') return { remotes };
+  if (address.kind !== 'sftp') return { remotes, certificates: given.certificates };
   const host = address.host.replaceAll(/[[\]]/g, '');
   const pattern = address.port === '22' ? host : `[${host}]:${address.port}`;
   const knownHosts = given.knownHosts ?? (await knownHostKeys(pattern, join(inHome('~/.ssh', env), 'known_hosts')));

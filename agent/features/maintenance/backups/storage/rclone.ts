@@ -28,6 +28,8 @@ export interface Connection {
   readonly address: Address;
   readonly credentials: Credentials;
   readonly bytesPerSecond: number | undefined;
+  /** The directions that `bytesPerSecond` applies to. */
+  readonly limited: 'uploads' | 'both';
   readonly env: Environment;
   readonly signal: AbortSignal;
 }
@@ -67,14 +69,20 @@ export class Rclone {
   }
 
   static async start(connection: Connection): Promise<Rclone> {
-    const { credentials, bytesPerSecond } = connection;
+    const { credentials, bytesPerSecond, limited } = connection;
     const folder = await mkdtemp(join(tmpdir(), 'robonet-rclone-'));
     try {
       const knownHosts = join(folder, 'known_hosts');
       await writeFile(knownHosts, `${credentials.knownHosts ?? ''}\n`);
-      const limit = bytesPerSecond === undefined ? [] : [`--bwlimit=${bytesPerSecond}B`];
+      const authorities = join(folder, 'authorities.pem');
+      await writeFile(authorities, `${credentials.certificates ?? ''}\n`);
+      const limit =
+        bytesPerSecond === undefined ? [] : [`--bwlimit=${bytesPerSecond}B${limited === 'both' ? '' : ':off'}`];
       const words = ['serve', 'restic', 'robonetbackup:', '--stdio', ...FLAGS, ...limit];
-      const env = environmentOf(connection, knownHosts);
+      const env = {
+        ...environmentOf(connection, knownHosts),
+        ...(credentials.certificates !== undefined && { RCLONE_CA_CERT: authorities }),
+      };
       return new Rclone(connection, await startRclone(words, env), folder, env);
     } catch (error) {
       await rm(folder, { recursive: true });
@@ -210,6 +218,11 @@ function faultOf({ text }: Address, log: string): Fault {
   if (last.includes('knownhosts:'))
     return new Fault(errors['RN-BACKUP-005'], `${text} has another host key than the known ones${detail}`, {
       next: 'If the server is genuine, put all of its keys into ~/.ssh/known_hosts with `ssh-keyscan`, and give --credentials again.',
+    });
+  const [distrust] = /x509: [^\n]*/.exec(last) ?? [];
+  if (distrust !== undefined)
+    return new Fault(errors['RN-BACKUP-005'], `the certificate of ${text} is not trusted (${distrust})`, {
+      next: 'Append it to the file of --credentials, and use an address that it names. On a mesh, `robonet store s3 --print-cert` prints it.',
     });
   // Version 3 of SFTP has no code for a full disk.
   if (/no space|quota|Insufficient ?Storage|StorageFull|cap.exceeded|status code: 507|SSH_FX_FAILURE/i.test(last))

@@ -13,6 +13,9 @@ const PROBE = 'expected/probe';
 /** The others have subfolders, which a listing would include. */
 const LISTED_FOLDERS = new Set(['data', 'generations', 'expected']);
 
+/** rclone's types of remote that show a file only once it is complete. */
+const ATOMIC_TYPES = new Set(['s3', 'b2', 'azureblob', 'google cloud storage', 'drive', 'dropbox']);
+
 const listing = z.array(z.object({ name: z.string(), size: z.number() }));
 
 export class RemoteStorage implements Storage {
@@ -24,9 +27,10 @@ export class RemoteStorage implements Storage {
   readonly #listings = new Map<string, Promise<Map<string, number>>>();
   #canDelete: Promise<boolean> | undefined;
 
-  private constructor({ address }: Connection, rclone: Rclone) {
+  private constructor({ address, credentials }: Connection, rclone: Rclone) {
+    const type = address.kind === 'rclone' ? credentials.remotes[address.remote]?.['type'] : address.kind;
     this.name = address.text;
-    this.hasAtomicUploads = address.kind === 's3';
+    this.hasAtomicUploads = ATOMIC_TYPES.has(type ?? '');
     this.#rclone = rclone;
   }
 
@@ -76,12 +80,7 @@ export class RemoteStorage implements Storage {
   }
 
   canDelete(): Promise<boolean> {
-    this.#canDelete ??= this.put(PROBE, 1, [Buffer.from('\n')]).then(() =>
-      this.#rclone.request('DELETE', PROBE).then(
-        () => true,
-        () => false,
-      ),
-    );
+    this.#canDelete ??= this.#probe();
     return this.#canDelete;
   }
 
@@ -97,6 +96,14 @@ export class RemoteStorage implements Storage {
 
   close(): Promise<void> {
     return this.#rclone.stop();
+  }
+
+  async #probe(): Promise<boolean> {
+    if ((await this.size(PROBE)) === undefined) await this.put(PROBE, 1, [Buffer.from('\n')]);
+    return this.#rclone.request('DELETE', PROBE).then(
+      () => true,
+      () => false,
+    );
   }
 
   async *#download(path: string, size: number): AsyncGenerator<Uint8Array> {

@@ -1,0 +1,42 @@
+/** The page returns at its name and with its certificate authority, so the browsers' keys stay valid. */
+import type * as z from 'zod';
+import type { StateKind } from '#agent/platform/feature.ts';
+import { deviceView } from './contract.ts';
+import { Devices } from './devices.ts';
+import { type PageRecord, pageRecord } from './records.ts';
+
+const savedDevice = deviceView.pick({ name: true, role: true });
+
+const devices: StateKind<z.infer<typeof savedDevice>> = {
+  kind: 'paired device',
+  schema: savedDevice,
+  list: (platform) =>
+    new Devices(platform)
+      .list()
+      .filter(({ isSignedOut }) => !isSignedOut)
+      .map(({ key, name, role }) => ({ name: key, label: name, value: { name, role }, needs: [`operator ${name}`] })),
+  plan: async ({ name: key, value: { name, role } }, { api, approve }) => {
+    const namesake = (await api.call('approvals.operators', {})).find((each) => each.name === name);
+    if (namesake !== undefined && namesake.key !== key) return 'another operator has that name now';
+    return { grants: [`the role ${role}`], apply: () => api.call('ui.add-device', { key, role }).then(approve) };
+  },
+};
+
+const page: StateKind<PageRecord> = {
+  kind: 'web page',
+  schema: pageRecord,
+  list: ({ store }) =>
+    store
+      .at('approved/page', pageRecord)
+      .local.list('')
+      .entries.map(({ value }) => ({ name: 'current', label: `${value.name}.local`, value })),
+  plan: ({ value: { name, isOn } }, { api, approve }) => ({
+    apply: async () => {
+      await approve(await api.call('ui.enable', { name }));
+      if (!isOn) await approve(await api.call('ui.disable', {}));
+    },
+  }),
+};
+
+/** A page that is off reserves its name only while devices are paired, so they come first. */
+export const kinds: readonly StateKind[] = [devices, page];

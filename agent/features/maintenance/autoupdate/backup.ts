@@ -1,0 +1,52 @@
+/** The approvals of unattended updates. Their workflows are restored like any other. */
+import * as z from 'zod';
+import type { StateKind } from '#agent/platform/feature.ts';
+import { cron, timezone } from './contract.ts';
+import { nodePolicy, type NodePolicy, recordsOf } from './records.ts';
+import { describePolicy } from './request-text.ts';
+
+const savedApp = z.object({ cron: cron.optional(), timezone: timezone.optional(), minAgeMs: z.int() });
+
+const apps: StateKind<z.infer<typeof savedApp>> = {
+  kind: 'update approval',
+  schema: savedApp,
+  isLast: true,
+  list: async ({ store, api }) => {
+    const { entries } = recordsOf(store).apps.local.list('');
+    const approved = entries.length === 0 ? [] : await api.call('services.delegated', {});
+    return entries
+      .filter(({ key }) => approved.includes(key))
+      .map(({ key, value }) => ({
+        name: key,
+        label: `of ${key}`,
+        value: savedApp.parse(value),
+        needs: [`service ${key}`],
+      }));
+  },
+  plan: ({ name, value }, { api, approve }) => ({
+    grants: ['newer images without further approval'],
+    apply: () => api.call('autoupdate.schedule-app', { name, ...value }).then(approve),
+  }),
+};
+
+const savedNodes = nodePolicy.omit({ setAt: true });
+
+const nodes: StateKind<Omit<NodePolicy, 'setAt'>> = {
+  kind: 'update policy',
+  schema: savedNodes,
+  list: ({ store, members }) => {
+    const policy = recordsOf(store).nodePolicy.local.get('nodes')?.value;
+    if (policy === undefined) return [];
+    const on = policy.on.map((aid) => members.get(aid)?.name ?? aid);
+    return [{ name: 'of the nodes', value: savedNodes.parse({ ...policy, on }) }];
+  },
+  plan: ({ value }, { api, approve, nodeFor }) => {
+    const policy = { ...value, on: [...new Set(value.on.map(nodeFor))] };
+    return {
+      grants: [`the right to ${describePolicy({ ...policy, setAt: 0 }, (name) => name)}`],
+      apply: () => api.call('autoupdate.schedule-nodes', policy).then(approve),
+    };
+  },
+};
+
+export const kinds: readonly StateKind[] = [apps, nodes];

@@ -1,0 +1,51 @@
+/** Tells the mesh how the restore of a whole backup has gone, so that `status` reports an incomplete one. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { LastRestore } from './contract.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { SERVICE } from './state/manifest.ts';
+
+export function isSuccessor(client: AgentClient): Promise<boolean> {
+  return client.call('backups.last-restore', {}).then(
+    (last) => last?.isSuccessor === true,
+    (error: unknown) => (isFault(error, 'RN-AGENT-008') ? false : Promise.reject(error)),
+  );
+}
+
+/** Files can be restored without a quorum or an admin, so a failure is only noted. */
+export async function recordRestore(
+  client: AgentClient,
+  result: Omit<LastRestore, 'more'>,
+  { output }: VerbContext,
+): Promise<void> {
+  const rank = (title: string): number => Number(!title.startsWith(`${SERVICE} `));
+  const titles = result.missing.toSorted((a, b) => rank(a) - rank(b));
+  const missing = titles.slice(0, LIMITS.missingNamesMax).map((title) => title.slice(0, 100));
+  try {
+    await client.call('backups.record-restore', {
+      ...result,
+      isSuccessor: result.isSuccessor || (await isSuccessor(client)),
+      missing,
+      more: titles.length - missing.length,
+    });
+  } catch (error) {
+    if (result.isFinished) output.note(printable(`\`robonet status\` will not show this result: ${messageOf(error)}`));
+  }
+}
+
+/** `store restore --dismiss`. */
+export async function dismiss(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const last = await client.call('backups.last-restore', {});
+  if (invocation.flag('dryRun'))
+    return sayWould(context, last === null ? [] : [`stop reporting on the restore from ${last.from}`]);
+  if (last !== null) await client.call('backups.record-restore', { ...last, isFinished: true, missing: [], more: 0 });
+  context.output.document('store-transfer', { done: [], unchanged: [], failed: [] });
+  context.output.line('`robonet status` reports no incomplete restore');
+}

@@ -1,2 +1,0 @@
-/** Backups watch which services exist, without starting that feature. */
-export const SERVICE_DEFINITIONS = 'services/trusted/definitions/';
