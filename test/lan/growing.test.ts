@@ -3,6 +3,7 @@ import { CONVERT } from '#agent/features/deploy/volumes/pool-format.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { tinyImage } from './stage/container-image.ts';
 import { useLan } from './stage/lan.ts';
+import { podmanPackages } from './stage/podman-packages.ts';
 import { laptopPrograms } from './stage/programs.ts';
 
 const sh = async (script, host = 'laptop', stdin?) =>
@@ -111,3 +112,13 @@ test('a reinstalled node offers the volumes on its old disk, also from a convert
   expect(await sh('robonet volume export wiki/data - | tar xO ./starts | xargs')).toBe(before);
   await eventually('robonet volume list | grep "wiki/data .* old"');
 }, 600_000);
+
+test('`node prepare` gives a blank node the packages, private values and certificate of an app', async () => {
+  await sh(`cd /srv/jotter; sed -i 's/^    mem_limit.*/    ports: ["8080:8080"]/; s/sleep 9999/busybox httpd -f -p 8080/' compose.yaml
+    robonet app up --yes; robonet name certificate jotter --on b --on c`);
+  await lan.lab.addHost({ name: 'd', kind: 'booted', alterations: [await podmanPackages()] });
+  await provision(['d']);
+  expect(await sh('robonet node prepare d --yes 2>&1')).toMatch(/install Podman.* read app\.jotter\..*https-jotter/);
+  await sh('podman --version; btrfs --version; arping -V', 'd');
+  await eventually('robonet node prepare d --dry-run | grep "would change nothing"');
+}, 900_000);

@@ -17,7 +17,10 @@ export function lossesOf({ loss, earlierLosses = [] }: Pick<VolumeSet, 'earlierL
   return loss === null ? [] : [...earlierLosses, loss];
 }
 
-export function describeLoss({ node, since, maxMs }: Loss): string {
+export function describeLoss({ node, since, maxMs, until }: Loss): string {
+  if (until === null) return `lacks any changes made on ${node} after ${formatTimestamp(since)} by its clock`;
+  if (until !== undefined)
+    return `lacks the changes made on ${node} between ${formatTimestamp(since)} and ${formatTimestamp(until)} by its clock`;
   return `lost up to ${String(Math.ceil(maxMs / 1_000))} seconds of changes, those made on ${node} after ${formatTimestamp(since)} by its clock`;
 }
 

@@ -1,10 +1,11 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { canFailOver } from './choices.ts';
 import { demandFor } from './placement.ts';
-import { Recovery } from './recovery.ts';
+import { LIST, Recovery } from './recovery.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 import { takeOverFrom } from './takeover.ts';
 
@@ -90,4 +91,14 @@ test('volumes without a service go only to verified nodes that the service allow
 test('only an admin may recover the volumes of an earlier installation', async () => {
   const platform = { state: { file: vi.fn() }, authority: { actsAsAdmin: () => false } };
   await expect(new Recovery({ platform }).recover(undefined, true, {})).rejects.toThrow('only an admin');
+});
+
+test("recovery from a standby's disk skips the snapshot that was being received", () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'old-disk-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const disk = `(mkdir -p pool/db.1; cd pool/db.1; mkdir -p partial snapshots/1-9-0/data snapshots/1-10-0/data snapshots/1-11-0/data
+    ln -s earlier: partial/1-11-0); mountpoint() { false; }`;
+  expect(execFileSync('sh', ['-euc', `${disk}\n${LIST}`, 'sh', '.'], { cwd, encoding: 'utf8' })).toBe(
+    'replicated db.1 ./pool/db.1/snapshots/1-10-0/data\n',
+  );
 });

@@ -122,3 +122,10 @@ test('a committed update is never undone, even if the local record still shows i
   await holder.undoUpdate();
   expect(record).toMatchObject({ epoch: 2, version: 'new' });
 });
+
+test("a holder begins an epoch after its standby's, if that one's takeover was undone", async () => {
+  const { holder, record } = restarted(['2-3-30'], ['2-3-30', '1002-4-50']);
+  await holder.askStandbys();
+  await holder.follow();
+  expect(record).toMatchObject({ holder: 'a', epoch: 2002, forks: [{ epoch: 2002, base: '2-7-90' }] });
+});

@@ -20,6 +20,7 @@ import { POOL } from './pool.ts';
 import { type VolumeSet, volumesOfKind, withFork, withMark, withoutTrial } from './records.ts';
 import { Replicator } from './replicator.ts';
 import { demandFor, hasVotersForFailover } from './placement.ts';
+import { pastUndoneTakeover } from './split-brain.ts';
 
 export const canMove = (record: VolumeSet): boolean => volumesOfKind(record, 'local').length === 0;
 const isReplicated = (record: VolumeSet): boolean => volumesOfKind(record, 'replicated').length > 0;
@@ -103,6 +104,8 @@ export class Holder {
   /** Leaves a node that drains, shuts down or may no longer run the service. */
   async follow(): Promise<void> {
     const { parts, record, fence, self } = this.#set;
+    const isFree = this.activity === null && !fence.isStopping;
+    if (isFree && this.replicator.hasUndoneTakeover) return this.#passUndoneTakeover();
     const demand = this.#demand();
     if ((demand === undefined && !fence.isStopping) || this.activity !== null || record.waitMs > 0) return;
     const { isStopping } = fence;
@@ -337,6 +340,19 @@ export class Holder {
     return record.waitMs > 0
       ? "waiting until the lease of its volumes' former holder has ended"
       : 'waiting for a quorum to confirm that this node holds its volumes';
+  }
+
+  async #passUndoneTakeover(): Promise<void> {
+    const set = this.#set;
+    // The service must not stop unless the record can be written.
+    const { value } = await set.read();
+    if (value.epoch !== this.epoch || value.trial !== undefined) return;
+    await this.#exclusive('undoing a takeover', () =>
+      this.#whileStopped(async () => {
+        const base = await this.#snapshot();
+        await set.write((record) => pastUndoneTakeover(record, base));
+      }),
+    );
   }
 
   /** Undefined just after the agent's start, while the services feature may still connect. */

@@ -30,7 +30,8 @@ export function handedOver(set: VolumeSet, to: string, base: string | null): Vol
 
 /** The record after a standby has taken over without the holder's help. */
 export function takenOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
-  return { ...handedOver(set, to, base), waitMs: Math.max(set.waitMs, leaseOf(set) + LIMITS.fenceMarginMs) };
+  const epoch = set.epoch + (set.isPinned ? LIMITS.forcedEpochStep : 1);
+  return { ...handedOver(set, to, base), epoch, waitMs: Math.max(set.waitMs, leaseOf(set) + LIMITS.fenceMarginMs) };
 }
 
 /** An undismissed loss stays beside the new one, for as many takeovers as there are snapshots of unreplicated changes. */

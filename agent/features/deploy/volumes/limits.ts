@@ -25,6 +25,8 @@ export const VOLUME_LIMITS = {
   rejoinMs: 30 * SECOND,
   /** A standby takes over only after this time without a renewal, whatever its failure detector says. */
   silenceMsMin: 5 * SECOND,
+  /** Epochs that a takeover from a pinned holder skips, because that holder may live and begin epochs of its own. */
+  forcedEpochStep: 1_000,
   /** A snapshot that a backup or an export has read is kept this much longer. */
   holdMs: MINUTE,
   /** A new holder waits this much longer than the lease, for the kill and for clocks that differ in rate. */

@@ -8,6 +8,7 @@ vi.mock('#agent/platform/workloads/fence.ts', () => ({
   Fence: class {
     setDeadline = vi.fn();
     setPromisers = vi.fn();
+    revoke = async () => undefined;
   },
 }));
 
@@ -75,4 +76,25 @@ test("the fence of a superseded holder closes despite its pin, and gets no stand
     ]),
   );
   expect(set.fence.setPromisers).toHaveBeenCalledWith([], 10_000);
+});
+
+test('a pinned holder that was replaced keeps its subvolume until it has reported its changes', async () => {
+  const platform = {
+    members: { self: () => ({ aid: 'a' }) },
+    state: { file: () => ({ isInUse: false }) },
+    clock: { now: () => ({ wall: 0 }) },
+    runDirectory: '/run/robonet',
+  };
+  const value = { id: '1', holder: 'b', standbys: ['a'], epoch: 1_001, base: '1-5-100', waitMs: 12_000, loss: null };
+  const set = new LocalSet(
+    { platform, sets: { get: vi.fn(), local: new Map([['db', { value, revision: 2 }]]) } },
+    'db',
+    '1',
+  );
+  Object.assign(set.copy, { lives: [1], snapshots: ['1-5-100', '1-6-900'], retire: vi.fn() });
+  const swap = vi.spyOn(set, 'swap').mockRejectedValueOnce(new Error('no quorum')).mockResolvedValue(3);
+  await expect(set.retireLives()).rejects.toThrow('no quorum');
+  await set.retireLives();
+  expect(swap.mock.lastCall[1].loss).toMatchObject({ node: 'a', since: 100_000, until: 903_000 });
+  expect(set.copy.retire).toHaveBeenCalledOnce();
 });

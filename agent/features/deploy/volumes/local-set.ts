@@ -15,6 +15,7 @@ import { swapRecord } from './record-writes.ts';
 import { KEYS, retention, type VolumeSet, withFork } from './records.ts';
 import { DEFAULT_RETENTION, type Label, newestOf, type Retention } from './snapshots.ts';
 import { type Ticket, tokensOf } from './promise-server.ts';
+import { divergenceOf, withDivergence } from './split-brain.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 
 export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
@@ -188,6 +189,7 @@ export class LocalSet {
       await this.fence.revoke().finally(() => {
         this.#isRetiring = false;
       });
+      await this.#reportDivergence(past);
       const kept = await this.copy.retire(past, [base, ...passedOn], platform.clock.now().wall, label);
       const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
       if (kept !== undefined && label === 'unreplicated')
@@ -214,6 +216,14 @@ export class LocalSet {
     if (hasSystemd()) this.fence.setDeadline(0);
     if (this.#isPinSaved) this.#pin.remove();
     this.guard.forget();
+  }
+
+  /** Must succeed before the subvolume of that epoch is retired, which ends the retries. */
+  async #reportDivergence(epoch: number): Promise<void> {
+    const loss = divergenceOf(this.record, this.self, epoch, this.copy.snapshots);
+    if (loss === undefined) return;
+    const { value, revision } = await this.read();
+    await this.swap(revision, withDivergence(value, loss));
   }
 
   #fenceDeadline(): number | undefined {

@@ -7,6 +7,7 @@ import { takenOver, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts, reportOf } from './parts.ts';
 import { isEmpty, type VolumeSet } from './records.ts';
+import { withDivergence } from './split-brain.ts';
 
 /** Replaces the record that has this revision, or creates one for 0. Returns the new revision, or null if there is another record. */
 export async function swapRecord(parts: Parts, service: string, replacement: Versioned): Promise<number | null> {
@@ -50,7 +51,7 @@ export function changeBy(
   node: string,
   before: VolumeSet | undefined,
   after: VolumeSet,
-): 'creation' | 'takeover' | 'update' | undefined {
+): 'creation' | 'loss' | 'takeover' | 'update' | undefined {
   if (before?.holder === node) {
     const keepsVolumes =
       after.id === before.id && Object.keys(before.volumes).every((name) => Object.hasOwn(after.volumes, name));
@@ -59,6 +60,8 @@ export function changeBy(
       : undefined;
   }
   if (before === undefined || isEmpty(before)) return after.holder === node && isEmpty(after) ? 'creation' : undefined;
+  const isOwnLoss = after.loss?.node === node && isDeepStrictEqual(after, withDivergence(before, after.loss));
+  if (isOwnLoss && before.standbys.includes(node)) return 'loss';
   const isTakeover =
     after.loss !== null && isDeepStrictEqual(after, withLoss(takenOver(before, node, after.base), after.loss));
   return isTakeover && before.standbys.includes(node) ? 'takeover' : undefined;

@@ -29,7 +29,18 @@ export const volumeKind = z.enum(['replicated', 'local']);
 export type VolumeKind = z.infer<typeof volumeKind>;
 
 /** The changes on `node` after the time `since` by its own clock, which a takeover has lost. */
-export const loss = z.object({ node: z.string(), since: z.number(), maxMs: z.number() });
+export const loss = z.object({
+  node: z.string(),
+  since: z.number(),
+  maxMs: z.number(),
+  until: z
+    .number()
+    .nullable()
+    .optional()
+    .describe(
+      'only for a pinned holder: its last change, or null until it reports that; maxMs then assumes that it was off',
+    ),
+});
 export type Loss = z.infer<typeof loss>;
 
 const periods = z.int().min(0).max(LIMITS.retainedSnapshotsMax);

@@ -20,16 +20,17 @@ const MOUNT = '/run/robonet-volumes/earlier';
 const UNMOUNT = `! mountpoint -q ${MOUNT} || umount ${MOUNT}`;
 
 /**
- * Prints `KIND SERVICE.ID PATH` for each volume in the holder's subvolume, or else in the newest snapshot. The image is
- * mounted writable, because btrfs must replay its log after a power cut.
+ * Prints `KIND SERVICE.ID PATH` for each volume in the holder's subvolume, or else in the newest complete snapshot. The
+ * image is mounted writable, because btrfs must replay its log after a power cut.
  */
-const LIST = `${UNMOUNT}; pool=$1/pool
+export const LIST = `${UNMOUNT}; pool=$1/pool
 if [ -f "$1/pool.img" ]; then
   mkdir -p ${MOUNT}; chmod 700 ${MOUNT}/..; mount -t btrfs -o loop,noatime,nodev,nosuid "$1/pool.img" ${MOUNT}; pool=${MOUNT}
 fi
 list() { for path in "$3"/*; do [ ! -d "$path" ] || [ -L "$path" ] || printf '%s %s %s\\n' "$1" "\${2##*/}" "$path"; done; }
+complete_snapshots() { for id in $(ls -v "$1/snapshots"); do [ -L "$1/partial/$id" ] || echo "$1/snapshots/$id"; done; }
 for set in "$pool"/*.*; do
-  newest=$({ ls -dv "$set"/snapshots/* || :; ls -dv "$set"/live-*; } 2>/dev/null | tail -n 1)
+  newest=$({ complete_snapshots "$set"; ls -dv "$set"/live-*; } 2>/dev/null | tail -n 1)
   [ -z "$newest" ] || list replicated "$set" "$newest"
 done
 for set in "$1"/local/*.*; do list local "$set" "$set"; done`;

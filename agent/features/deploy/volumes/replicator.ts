@@ -120,6 +120,12 @@ export class Replicator {
     return ahead.find((node) => this.#found.get(node) === newest?.id);
   }
 
+  /** Whether a standby has snapshots of a later epoch, which the record does not know. */
+  get hasUndoneTakeover(): boolean {
+    const newest = newestOf(this.#set.record.standbys.flatMap((node) => this.#peer(node).snapshots ?? []));
+    return newest !== undefined && newest.epoch > this.#epoch;
+  }
+
   /** Whether an earlier agent has taken snapshots in this epoch. */
   get isResumed(): boolean {
     return Number.parseInt(this.#found.get(this.#set.self) ?? '', 10) === this.#epoch;

@@ -112,7 +112,7 @@ test.each([
 test('a standby takes over a pinned volume once its holder is no member', async () => {
   const { standby, swap } = standbyOf({ isPinned: true }, { members: ['b', 'c'] });
   await standby.takeOver(2);
-  expect(swap.mock.calls).toMatchObject([[7, { holder: 'b', epoch: 3, base: '2-1-10', isPinned: false }]]);
+  expect(swap.mock.calls).toMatchObject([[7, { holder: 'b', epoch: 1_002, base: '2-1-10', isPinned: false }]]);
 });
 
 test("the owner's word overrides a pin only if the holder is down and every volume has a copy", async () => {

@@ -169,7 +169,8 @@ export class Standby {
       this.#set.guard.confirm();
       // No client has reached the service since the snapshot of an update that is on trial.
       const isLossless = value.trial?.snapshot === newest.id;
-      await this.#set.swap(revision, isLossless ? next : withLoss(next, { node: value.holder, since, maxMs }));
+      const loss = { node: value.holder, since, maxMs, ...(value.isPinned && { until: null }) };
+      await this.#set.swap(revision, isLossless ? next : withLoss(next, loss));
       parts.platform.node.record({
         code: 'VOLUME_MOVED',
         severity: 'warning',
