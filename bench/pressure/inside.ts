@@ -19,26 +19,26 @@ async function measure(mesh: AppMesh, durationMs: number): Promise<Pressure> {
   await mesh.deploy();
   const rounds = Math.ceil(durationMs / IMAGE_EVERY_MS);
   await mesh.sh('robonet image push -', await tinyImage({ name: 'localhost/hog:1', text: '' }));
-  for (let round = 0; round < rounds; round += 1)
-    await mesh.sh(
-      'robonet image push -',
-      await tinyImage({ name: `localhost/large:${round}`, text: '', padding: randomBytes(IMAGE_BYTES) }),
-    );
   const before = (await mesh.sh(INVOCATIONS)).split(/\n+/);
   if (before.includes('InvocationID=')) throw new Error('the app left the machine before the measurement');
 
-  await mesh.sh(`robonet service run hog --on attic --image localhost/hog:1 --detach -- sh -c '${HOG}'`);
-  await mesh.eventually(onAttic('podman ps | grep hog'));
-  const imagesBefore = Number(await mesh.eventually(IMAGE_COUNT));
+  // With the hog's own.
+  const imagesBefore = Number(await mesh.eventually(IMAGE_COUNT)) + 1;
+  await mesh.eventually(`robonet service run hog --on attic --image localhost/hog:1 --detach -- sh -c '${HOG}'`);
+  await mesh.eventually(onAttic("systemctl list-units --state=running 'robonet-container-hog.[a-z]*' | grep hog"));
+  const startedAt = performance.now();
   for (let round = 0; round < rounds; round += 1) {
+    const image = await tinyImage({ name: `localhost/large:${round}`, text: '', padding: randomBytes(IMAGE_BYTES) });
+    await mesh.eventually('robonet image push -', image);
     await mesh.eventually(`robonet service run large-${round} --on attic --image localhost/large:${round} --detach`);
-    await sleep(durationMs / rounds);
+    await sleep(Math.max(0, startedAt + ((round + 1) * durationMs) / rounds - performance.now()));
   }
   const status = await mesh.sh('robonet status || :');
   await mesh.sh('robonet service stop hog || :');
 
   const after = await mesh.eventually(INVOCATIONS);
   const kills = (await mesh.eventually(onAttic('journalctl -k -o cat | grep -F oom-kill: || :'))).split('\n');
+  process.stderr.write(`${status}\n${await mesh.eventually(onAttic('robonet events --limit 100'))}\n`);
   return {
     containersRestarted: before.filter((id) => !after.includes(id)).length,
     hasMoved: (await mesh.holder()) !== 'attic',

@@ -64,8 +64,7 @@ export class AppMesh {
     await this.sh('cat >feeds/.env', `REGISTRY=${registry.address}\nDB_PASSWORD=hunter11\nADMIN_PASSWORD=hunter22\n`);
     await this.sh(`robonet config set images.insecure ${registry.address} --yes; robonet app up feeds --yes`);
     await this.eventually(onAttic('true'));
-    await this.sh(`provision ${ATTIC} --accept-new --yes`);
-    await this.eventually('robonet node prepare attic --yes');
+    await this.sh(`provision ${ATTIC} --configure-host --accept-new --yes`);
     await this.eventually(onAttic('test $(podman images -q | sort -u | wc -l) -ge 2'));
     await this.moveToAttic();
   }
@@ -83,14 +82,15 @@ export class AppMesh {
     return shown.volumes[0]?.holder;
   }
 
-  /** On the laptop. */
+  /** Runs a script on the laptop, and prints it as progress. */
   async sh(script: string, stdin: string | Uint8Array = ''): Promise<string> {
+    process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${script.replaceAll('\n', ' ')}\n`);
     const argv = ['env', '-C', '/srv', 'bash', '-eo', 'pipefail', '-c', script];
     return (await this.#laptop.check(argv, { timeoutMs: STEP_MS, stdin })).trim();
   }
 
-  async eventually(script: string): Promise<string> {
+  async eventually(script: string, stdin?: Uint8Array): Promise<string> {
     const options = { withinMs: STEP_MS, everyMs: 10_000, evidence: () => this.machine.evidence() };
-    return (await waitFor(script, options, () => this.sh(script))).value;
+    return (await waitFor(script, options, () => this.sh(script, stdin))).value;
   }
 }

@@ -18,7 +18,8 @@ describe('kind apps: the example app on a Debian 13 machine with 1 GB', { timeou
     expect(Date.now() - before).toBeGreaterThan(29_000);
   });
 
-  test("the app runs there, and does not inherit the agent's priority", async () => {
+  test("the app runs there behind ufw, and does not inherit the agent's priority", async () => {
+    await mesh.sh(onAttic('ufw allow 22/tcp; ufw --force enable'));
     await mesh.deploy();
     const priorities = `cd /sys/fs/cgroup/robonet.service
 cat memory.min cpu.weight /proc/$(systemctl show --value -p MainPID robonet)/oom_score_adj /proc/$(pgrep -o postgres)/oom_score_adj`;

@@ -14,7 +14,7 @@ export interface DebianMachineOptions {
   readonly bridge: string;
   /** Opens the account `admin`. */
   readonly authorizedKey: string;
-  /** With 1 GB in place of 512 MB, Podman, AppArmor and NetworkManager. */
+  /** With 1 GB in place of 512 MB, Podman, AppArmor, NetworkManager and ufw, which is off. */
   readonly runsApps?: boolean;
   readonly hasSlowDisk?: boolean;
 }
@@ -63,7 +63,8 @@ address1=10.77.0.${number}/24,10.77.0.1
 `;
 
 /** The first call needs the package mirror, so it must come from outside the lab. */
-export const appMachineTree = (): Promise<string> => machineTree([...PODMAN_PACKAGES, 'apparmor', 'network-manager']);
+export const appMachineTree = (): Promise<string> =>
+  machineTree([...PODMAN_PACKAGES, 'apparmor', 'network-manager', 'ufw']);
 
 export async function makeDebianMachine(
   { name, number, bridge, authorizedKey, runsApps = false, hasSlowDisk = false }: DebianMachineOptions,
