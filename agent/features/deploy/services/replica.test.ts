@@ -1,4 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { SERVICE_LIMITS } from '#agent/lib/services/limits.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Replica } from './replica.ts';
 import { idleUpdater } from '#test/kit/idle-updater.ts';
 
@@ -109,4 +111,21 @@ test('a container that stays down counts against its version, unless the service
     expect(replica.status.earlyFailures).toBeGreaterThan(2);
   });
   expect(replica.status.failures).toBe(1);
+});
+
+test('a slow inspection lengthens the pause before the next one', async () => {
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  let now = 0;
+  const mono = vi.spyOn(systemClock, 'mono').mockImplementation(() => now);
+  onTestFinished(() => mono.mockRestore());
+  const inspect = vi.fn(async () => {
+    now += 1_000;
+    return { version: '1', pid: 8, restarts: 0, exit: '', unready: 'starting' };
+  });
+  const host = { supervisor: { inspect }, updater: idleUpdater(), signal: stopped.signal };
+  const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
+  await vi.waitFor(() => expect(replica.status.detail).toBe('starting'));
+  await systemClock.sleep(2 * SERVICE_LIMITS.startingCheckMs);
+  expect(inspect).toHaveBeenCalledOnce();
 });

@@ -13,6 +13,9 @@ import type { Assignment } from './records.ts';
 import type { ProcessState, Supervisor } from './supervisor.ts';
 import type { Updater } from './updater.ts';
 
+/** The agent has priority for the processor, so on a slow node frequent inspections would starve the replica. */
+const PAUSE_PER_INSPECTION = 8;
+
 interface Host {
   readonly supervisor: Supervisor;
   readonly updater: Updater;
@@ -122,7 +125,9 @@ export class Replica {
 
   async #check(assignment: Assignment, health: Health): Promise<number> {
     const { supervisor, updater } = this.#host;
+    const askedAt = systemClock.mono();
     const running = await supervisor.inspect(assignment.name);
+    const pauseMsMin = Math.min(PAUSE_PER_INSPECTION * (systemClock.mono() - askedAt), 2 * LIMITS.checkMs);
     this.#measure(running?.usage);
     this.#running = running;
     const obstacle =
@@ -131,8 +136,10 @@ export class Replica {
       health.wait(obstacle);
       return LIMITS.startingCheckMs;
     }
-    if (running?.version === assignment.version) return this.#watch(assignment, health, running);
-    return this.#start(assignment, health, running !== undefined);
+    if (running?.version !== assignment.version) return this.#start(assignment, health, running !== undefined);
+    const pauseMs = await this.#watch(assignment, health, running);
+    const isUrgent = pauseMs === 0 || running.pid === 0;
+    return isUrgent ? pauseMs : Math.max(pauseMs, pauseMsMin);
   }
 
   async #watch(assignment: Assignment, health: Health, running: ProcessState): Promise<number> {
