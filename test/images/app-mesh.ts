@@ -14,6 +14,8 @@ import type { Machine } from './machine.ts';
 
 /** For one step without KVM. */
 const STEP_MS = 900_000;
+/** Under emulation Podman needs a minute to start a container. */
+const SLOW_START = 'services: {db: {healthcheck: {start_period: 10m}}}\n';
 const ATTIC = 'admin@10.77.0.21';
 export const CATEGORIES = 'curl -fsS -m 30 -u admin:hunter22 http://feeds.local/v1/categories';
 export const IS_PROTECTED = `{ robonet status || :; } | tee >(cat >&2) | grep 'feeds survives the failure of any one node'`;
@@ -61,17 +63,17 @@ export class AppMesh {
     await registry.push(await readFile(images.miniflux), 'miniflux/miniflux:latest');
     await this.sh(`provision --found home admin@${b.address} admin@${c.address} --accept-new --yes`);
     await this.sh('mkdir feeds; cat >feeds/compose.yaml', await readFile('docs/examples/feeds/compose.yaml'));
+    await this.sh('cat >feeds/compose.override.yaml', SLOW_START);
     await this.sh('cat >feeds/.env', `REGISTRY=${registry.address}\nDB_PASSWORD=hunter11\nADMIN_PASSWORD=hunter22\n`);
     await this.sh(`robonet config set images.insecure ${registry.address} --yes; robonet app up feeds --yes`);
     await this.eventually(onAttic('true'));
     await this.sh(`provision ${ATTIC} --configure-host --accept-new --yes`);
-    await this.eventually(onAttic('test $(podman images -q | sort -u | wc -l) -ge 2'));
     await this.moveToAttic();
   }
 
   async moveToAttic(): Promise<void> {
     await this.eventually('robonet volume move feeds --to attic');
-    await this.eventually(onAttic('systemctl is-active robonet-container-feeds.web.service'));
+    await this.eventually("robonet service list | grep -E '^feeds +1/1 +attic'");
     await this.eventually(`${CATEGORIES}; ${IS_PROTECTED}`);
   }
 

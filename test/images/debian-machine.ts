@@ -14,7 +14,7 @@ export interface DebianMachineOptions {
   readonly bridge: string;
   /** Opens the account `admin`. */
   readonly authorizedKey: string;
-  /** With 1 GB in place of 512 MB, Podman, AppArmor, NetworkManager and ufw, which is off. */
+  /** With two processors, 1 GB in place of 512 MB, Podman, AppArmor, NetworkManager and ufw, which is off. */
   readonly runsApps?: boolean;
   readonly hasSlowDisk?: boolean;
 }
@@ -104,7 +104,7 @@ export async function makeDebianMachine(
       mac,
       memoryMebibytes: runsApps ? 1_024 : 512,
       hasSlowDisk,
-      processors: 1,
+      processors: runsApps ? 2 : 1,
       linux,
     },
     folder,
