@@ -93,7 +93,7 @@ test('a renamed volume and another folder need confirmation', async () => {
 }, 200_000);
 
 test("a client of a container in the host's network never reaches a version that is undone", async () => {
-  const deploy = (script, more = {}) => {
+  const deploy = (script, more = {}, node = 'a') => {
     const web = {
       image: 'localhost/tiny:1',
       network_mode: 'host',
@@ -102,14 +102,20 @@ test("a client of a container in the host's network never reaches a version that
       ...more,
     };
     const compose = JSON.stringify({ services: { web }, volumes: { data: {} } });
-    return sh('mkdir -p ../home; cd ../home; cat >compose.yaml; robonet app up --on a --yes || true', 'a', compose);
+    return sh(
+      `mkdir -p ../home; cd ../home; cat >compose.yaml; robonet app up --on ${node} --yes || true`,
+      'a',
+      compose,
+    );
   };
   await deploy('');
   const update = deploy('echo spoilt >/data/seed;', { healthcheck: { test: 'false', interval: '2s', retries: 2 } });
   await eventually('curl -s -m 1 http://127.0.0.1:8123/seed | grep spoilt');
   expect(await sh(`curl -sS -m 100 http://${lan.host('a').address}:8123/seed`, 'b')).toBe('from the image');
   expect(await update).toContain('was undone');
-}, 300_000);
+  expect(await deploy('echo spoilt >/data/seed; exit 1;', {}, 'b')).toContain('was undone');
+  expect(await sh('curl -sS -m 30 http://127.0.0.1:8123/seed')).toBe('from the image');
+}, 600_000);
 
 test('an update is undone if it drops a secret, or follows `app down`', async () => {
   await push('9');

@@ -25,8 +25,10 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   const { version, undo, isComplete } = deployment;
   const { name, state, stalled, unplaced } = view;
   if (view.version !== (undo?.version ?? version)) return superseded(name);
+  // After the undo of a change of nodes, the replica stays on the wrong one until its volumes have moved back.
+  const isAllowed = (node: string): boolean => view.spec.on.length === 0 || view.spec.on.includes(node);
   const updated = view.replicas.filter(
-    (replica) => replica.version === view.version && replica.state !== 'unreachable',
+    (replica) => replica.version === view.version && replica.state !== 'unreachable' && isAllowed(replica.node),
   );
   const progress = updated.map(
     (each) => `${each.node}: ${each.state}${each.detail === null ? '' : `, ${each.detail}`}`,

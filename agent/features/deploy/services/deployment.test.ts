@@ -249,6 +249,23 @@ test("an approver reads a member's whole deployment, and is warned of an approva
   expect(await read(await b.platform('services').store.requestApproval({ writes }, ''))).toContain('CANNOT EXPLAIN');
 });
 
+test('an approver reads the version that may return, and is warned of an edited delegation', async () => {
+  const read = async (values) => {
+    const writes = Object.entries(values).map(([key, value]) => ({ kind: 'put', key, value }));
+    const { request } = await b.platform('services').store.requestApproval({ writes }, '');
+    const { what } = await eventually(() => client.call('request', { request }));
+    await b.client.call('approvals.cancel', { request });
+    return what;
+  };
+  const text = await read({
+    'trusted/definitions/again': { spec: { command: ['newer'] }, previous: null },
+    'trusted/placements/again': { replicas: [], versions: { 1: { command: ['older'] } } },
+  });
+  expect(text).toMatch(/if that fails.*older/);
+  const ended = { node: 'b', witnesses: [], pushed: [], isActive: false };
+  expect(await read({ 'approved/_updaters/again/0': ended })).toContain('CANNOT EXPLAIN');
+});
+
 test('a dry run refuses what the deployment refuses', async () => {
   const spec = { command: ['httpd'], health: '/' };
   for (const method of ['services.plan', 'services.deploy'])

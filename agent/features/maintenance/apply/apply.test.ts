@@ -113,6 +113,15 @@ test('workflows are saved once, and pruned only by a file that has the section',
   expect(await saved()).toEqual([]);
 });
 
+test('an update schedule is neither pruned, nor removed by a user', async () => {
+  const [agent] = mesh.agents;
+  const { workflow: name } = await agent.client.call('autoupdate.schedule-nodes', { cron: '0 2 29 2 *' });
+  expect((await apply('workflows: []', '--prune', '--dry-run')).out).not.toContain(name);
+  const user = agent.platform('workflows').as({ kind: 'node', name: 'guest', node: '', role: 'user' });
+  await expect(user.api.call('workflows.remove', { name })).rejects.toThrow('the role admin');
+  await agent.client.call('autoupdate.schedule-nodes', { isOff: true });
+});
+
 test('packages and files are read in their short and long forms', () => {
   const text = `packages: [curl, {install: nut, on: a}]
 files:
