@@ -65,12 +65,13 @@ export function endpointsOf(name: string, spec: ServiceSpec): readonly string[] 
 export function describeWebPorts(name: string, spec: ServiceSpec, others: readonly Publication[]): string[] {
   const { name: published, ports } = publicationFor(name, spec);
   const hosts = others.flatMap((each) => (each.hasHttp ? [`${each.name}.local`] : [])).join(', ');
-  const shared = ports
-    .filter(isWebPort)
-    .map(
-      ({ port, target }) =>
-        `port ${String(port)} is shared through the proxy: local clients of ${published}.local or of a node's address reach it at port ${String(target)}`,
-    );
+  const shared = ports.filter(isWebPort).map(({ port, target }) => {
+    const rival = others.find((other) => other.ports.some((each) => isWebPort(each) && each.port === port));
+    const text = `port ${String(port)} is shared through the proxy: local clients of ${published}.local`;
+    return rival === undefined
+      ? `${text} or of a node's address reach it at port ${String(target)}`
+      : `${text} reach it at port ${String(target)}; ${rival.name} has that port too, and a node's address leads to only one of them`;
+  });
   const taken = occupiedBy(name, spec)
     .filter(isWebPort)
     .map(

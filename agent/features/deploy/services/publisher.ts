@@ -183,7 +183,9 @@ export class Publisher {
   }
 
   #publications(): readonly Publication[] {
-    return this.#records.all().flatMap(({ key: name, value: { spec } }) => {
+    // Of two services on port 80, the first gets the node's address, so a new one must not come first.
+    const oldestFirst = this.#records.all().toSorted((a, b) => a.created - b.created);
+    return oldestFirst.flatMap(({ key: name, value: { spec } }) => {
       if (spec.publish === undefined) return [];
       const { replicas, versions } = this.#records.placementOf(name);
       const backends = replicas.map(({ node, version }): Backend => {
