@@ -193,10 +193,12 @@ test("a manager's grant waits even on the only voter, until an admin device sign
   );
 });
 
-test('a manager rolls a service back from its page', async () => {
+test('a manager rolls a service back, removes it and reinstalls it', async () => {
   for (const seconds of ['1', '2'])
     await attic.client.call('services.apply', { name: 'nap', spec: { command: ['sleep', seconds], replicas: 0 } });
   expect(await manager.press({ panel: 'apps', item: 'nap' }, 'Roll back')).toEqual({ message: 'nap is stopped.' });
+  await manager.press({ panel: 'apps', item: 'nap' }, 'Remove');
+  await manager.press({ panel: 'catalog' }, 'Reinstall');
   expect(await attic.client.call('services.list', { name: 'nap' })).toMatchObject([
     { spec: { command: ['sleep', '1'] } },
   ]);

@@ -4,6 +4,7 @@ import type { Action, Block, Field, Panel, PanelRequest, Row } from '#agent/plat
 import { START_PANEL } from '../panels/protocol.ts';
 import { time } from '../panels/shared.ts';
 import { installAction, NAME_FIELD, pasteAction } from './changes.ts';
+import { removedAppsTable } from './removed.ts';
 
 const NO_CATALOG =
   'This mesh has no catalogue yet. An admin can add one in the CasaOS format, here or with `robonet app catalog add`.';
@@ -30,9 +31,10 @@ export const catalogPanel: Panel = {
   async load(request) {
     const { api, item, query } = request;
     if (item !== undefined) return entryPage(request, item);
-    const [catalogs, { apps, unfit }] = await Promise.all([
+    const [catalogs, { apps, unfit }, removed] = await Promise.all([
       api.call('catalog.list', {}),
       api.call('catalog.search', { query }),
+      removedAppsTable(api),
     ]);
     const cards = apps.map(({ id, title, tagline }) => ({
       title,
@@ -62,6 +64,7 @@ export const catalogPanel: Panel = {
     };
     return [
       { kind: 'toolbar', actions: [pasteAction(api), addCatalog] },
+      ...(removed.rows.length > 0 && query === '' ? [removed] : []),
       { kind: 'cards', title: 'Apps to install', cards, empty: catalogs.length === 0 ? NO_CATALOG : noMatch },
       ...(rows.length === 0 ? [] : [table]),
     ];

@@ -94,7 +94,7 @@ export function removeAction({ name }: ServiceView): Action {
     label: 'Remove',
     method: 'services.stop',
     input: { name },
-    confirm: `Remove ${name} from the list? Its volumes are kept, and an app of the same name gets them back.`,
+    confirm: `Remove ${name} from the list? Its volumes are kept, and you can reinstall it under "Install an app".`,
     danger: true,
     async run({ api }) {
       await api.call('services.stop', { name });

@@ -1,0 +1,22 @@
+/** Removed apps whose definition the mesh still has. */
+import { deployAction } from '#agent/lib/services/panel-parts.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Row, Table } from '#agent/platform/contract/panel.ts';
+import { START_PANEL } from '../panels/protocol.ts';
+import { time } from '../panels/shared.ts';
+
+export async function removedAppsTable(api: ApiCaller): Promise<Table> {
+  const histories = Map.groupBy(await api.call('services.history', {}), ({ name }) => name);
+  const rows = [...histories].flatMap(([name, changes]): Row[] => {
+    const removal = changes.at(-1);
+    const spec = changes.findLast((change) => change.spec !== null)?.spec;
+    if (removal?.spec !== null || spec == null) return [];
+    const reinstall = deployAction(api, { label: 'Reinstall', input: { name } }, () => ({
+      request: { name, target: { kind: 'spec', spec }, ifRevision: 0 },
+      summary: `Reinstall ${name} with the settings that it had.`,
+      link: { panel: START_PANEL, item: name },
+    }));
+    return [{ cells: [name, time(removal.at), removal.author], actions: [reinstall] }];
+  });
+  return { kind: 'table', title: 'Removed apps', columns: ['App', 'Removed', 'By'], rows, pageRows: 3, empty: '' };
+}
