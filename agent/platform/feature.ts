@@ -32,6 +32,7 @@ import type { StateKindOn } from './contract/backup.ts';
 import type { Panel } from './contract/panel.ts';
 import type { Principal } from './contract/principal.ts';
 import type { WriteRule } from './contract/request-text.ts';
+import type { Reversal, RevertedKey } from './contract/revert.ts';
 import type { RpcClient } from './calls/rpc.ts';
 import type { FeatureState, StateRegistry } from './state/state.ts';
 import type { StreamClient } from './calls/streams.ts';
@@ -61,6 +62,19 @@ export type CommandGroup = { readonly commands: readonly VerbSpec[] } & (
   | { readonly parent: string }
 );
 
+/** Store keys whose earlier values each node keeps for `sentinel undo`. Write them with `store.as(principal)`. */
+export interface UndoableKeys {
+  readonly prefix: string;
+  /** A plural noun, such as `names`. */
+  readonly what: string;
+  /** The agent also writes them by itself. Those writes are not kept. */
+  readonly hasRoutineWrites?: true;
+  /** For a record that refers to other data, or whose key means nothing to a person. It may throw a fault. */
+  readonly rules?: () => Promise<{
+    readonly reversalOf: (platform: Platform, reverted: RevertedKey) => Promise<Reversal> | Reversal;
+  }>;
+}
+
 /** Loaded by every run of the command line, so everything heavy is behind `import()`. */
 export interface Feature {
   readonly name: string;
@@ -84,6 +98,7 @@ export interface Feature {
   readonly backup?: string | { readonly omits: string } | (() => Promise<{ readonly kinds: readonly StateKind[] }>);
   /** The secrets that a node needs to take over its work. `node prepare` shares them with a new node. */
   readonly failoverSecrets?: (platform: Platform) => readonly string[];
+  readonly undoable?: readonly UndoableKeys[];
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */

@@ -122,7 +122,7 @@ export async function awaitReplicas(client: AgentClient, name: string, context: 
 }
 
 /** Time for one replica to stop and for its successor to start. */
-function patienceFor({ spec, previous }: ServiceView): number {
+export function patienceFor({ spec, previous }: ServiceView): number {
   const stopMs = Math.max(stopPeriodOf(spec), stopPeriodOf(previous ?? spec));
   return startPeriodOf(spec) + stopMs + 3 * LIMITS.stopGraceMs;
 }

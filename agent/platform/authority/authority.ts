@@ -220,6 +220,11 @@ export class Authority {
     return voters.length === 1 && voters[0]?.aid === principal.node;
   }
 
+  /** Whether it is a member without a key that is not its own quorum. What it replaces is kept for `sentinel undo`. */
+  isLoneMember(principal: Principal): boolean {
+    return principal.kind === 'node' && !this.actsAsAdmin(principal);
+  }
+
   /** Whom to record for something that needs an admin. A lesser operator who uses this node's socket does it as the node. */
   forAdminWork(principal: Principal): Principal {
     return principal.role === 'local' && principal.key !== undefined && !this.isAdmin(principal)

@@ -8,14 +8,38 @@ const LISTED_MAX = 20;
 export const includeUnverified = z
   .boolean()
   .optional()
-  .describe('also revert objects and kv values that name an operator whose signature this node has not seen');
+  .describe('also revert changes that name an operator whose signature this node has not seen');
+
+export const keepData = z.boolean().optional().describe('leave the data in volumes as it is');
 
 const input = z.strictObject({
   node: z.string().describe("the node's identity"),
   since: z.number().describe('milliseconds since 1970'),
   dryRun: z.boolean().default(false),
   includeUnverified,
+  keepData,
 });
+export type RevertRequest = Readonly<z.infer<typeof input>>;
+
+/** A store key that is about to be reverted. A null value stands for a missing key. */
+export interface RevertedKey<Value = unknown> {
+  /** Without the declared prefix. */
+  readonly key: string;
+  readonly earlier: Value | null;
+  readonly current: Value | null;
+  /** All keys under the prefix that are reverted now. */
+  readonly together: ReadonlySet<string>;
+  readonly dryRun: boolean;
+}
+
+/** By default the report names the key, and the earlier value is written. */
+export interface Reversal {
+  readonly name?: string;
+  readonly action?: string;
+  readonly value?: unknown;
+}
+
+const reasons = z.array(z.strictObject({ name: z.string(), reason: z.string() }));
 
 export const revertReportSchema = z.strictObject({
   what: z.string().describe('a plural noun, such as "objects"'),
@@ -24,7 +48,8 @@ export const revertReportSchema = z.strictObject({
   changes: z.array(
     z.strictObject({ name: z.string(), action: z.string().describe('such as "restore the earlier version"') }),
   ),
-  skips: z.array(z.strictObject({ name: z.string(), reason: z.string() })),
+  skips: reasons,
+  failures: reasons.optional().describe('what could not be reverted, or does not run afterwards'),
 });
 export type RevertReport = z.infer<typeof revertReportSchema>;
 
@@ -32,6 +57,7 @@ export function revertReport(
   what: string,
   changes: RevertReport['changes'],
   skips: RevertReport['skips'],
+  failures: RevertReport['skips'] = [],
 ): RevertReport {
   return {
     what,
@@ -39,6 +65,7 @@ export function revertReport(
     skipped: skips.length,
     changes: changes.slice(0, LISTED_MAX),
     skips: skips.slice(0, LISTED_MAX),
+    ...(failures.length > 0 && { failures }),
   };
 }
 

@@ -14,6 +14,7 @@ import type { Change } from '../authority/authority.ts';
 import type { Platform } from '../feature.ts';
 import type { Principal } from '../contract/principal.ts';
 import { revertReport, type RevertReport } from '../contract/revert.ts';
+import type { Span } from './undo-points.ts';
 
 const FOLDER = 'history';
 /** For each name. */
@@ -50,11 +51,6 @@ export interface Observed<Value> {
   readonly value: Value | null;
   readonly author: Author | undefined;
   readonly subject: string;
-}
-
-interface Span {
-  readonly node: string;
-  readonly since: Millis;
 }
 
 interface Options<Value> {

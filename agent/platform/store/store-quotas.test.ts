@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { requestersAfter, transactAs } from '#agent/features/cluster/kv/authorship.ts';
+import { requestersAfter, transactAs } from './requesters.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { chargeOf } from '#mesh/store/rules.ts';
 import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';

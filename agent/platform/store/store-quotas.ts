@@ -48,7 +48,7 @@ export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
 
 /** For elections, writes that wait for approval, and writes that several nodes submit at the same time. */
 export const UNASSIGNED_BYTES = 256 * KIB;
-/** Holds `NAME PROOF` of the operator whose kv transaction wrote it. It is outside of every quota, so that a full kv still records them. */
+/** Names who asked for the transaction that wrote it (requesters.ts). It is outside of every quota, so that a full kv still records them. */
 export const KV_OPERATOR_KEY = 'kv-operator/last';
 /** A leased key up to this size is never refused here: a feature must be able to elect the node that deletes its old data. */
 const LEASED_BYTES_MAX = KIB;

@@ -16,6 +16,7 @@ import type {
 import {
   type AppliedChange,
   type Change,
+  type Check,
   type Committed,
   type Entry,
   STORE_ERRORS,
@@ -23,8 +24,16 @@ import {
   type Write,
 } from '#mesh/store/types.ts';
 import { pack, unpack } from '../codec/payload.ts';
+import type { Principal } from '../contract/principal.ts';
+import { transactFor } from './requesters.ts';
 import type { QuotaStore } from './store-quotas.ts';
 import { validate } from '../codec/validate.ts';
+
+interface AttributedWrites<Value> {
+  transact(transaction: Transaction<Value>): Promise<Committed>;
+  put(key: string, value: Value, options?: Pick<PutOptions, 'ifRevision'>): Promise<Committed>;
+  delete(key: string): Promise<Committed>;
+}
 
 /**
  * Keys are relative to the feature's name. Any member that holds data can write them, except under `trusted/` (members that may
@@ -68,6 +77,20 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
    */
   at<Typed>(prefix: string, schema: z.ZodType<Typed>): FeatureStore<Typed> {
     return new FeatureStore(this.#store, this.#prefix + prefix, this.#log, schema);
+  }
+
+  /** Writes that tell the other nodes who asked for them. Use it for the feature's `undoable` keys. */
+  as(principal: Principal): AttributedWrites<Value> {
+    const transact = async (transaction: Transaction<Value>): Promise<Committed> =>
+      transactFor(this.#store, principal, this.#qualify(transaction));
+    return {
+      transact,
+      put: (key, value, { ifRevision } = {}) => {
+        const checks: Check[] = ifRevision === undefined ? [] : [{ kind: 'revision', key, equals: ifRevision }];
+        return transact({ checks, writes: [{ kind: 'put', key, value }] });
+      },
+      delete: (key) => transact({ writes: [{ kind: 'delete', key }] }),
+    };
   }
 
   /** Decodes each stored value once, for keys that loops read all the time. Readers then share the value, and must not change it. */

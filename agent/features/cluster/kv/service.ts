@@ -1,14 +1,22 @@
 import type * as z from 'zod';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { type Prepare, UndoLog } from '#agent/platform/definitions/undo-log.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Store } from '#mesh/driver/store/store.ts';
 import type { Check, Committed, Entry, Write } from '#mesh/store/types.ts';
-import { transactAs } from './authorship.ts';
+import { transactAs } from '#agent/platform/store/requesters.ts';
 import type { entry as entrySchema } from './contract.ts';
 import { errors } from './errors.ts';
-import { UndoLog } from './undo-log.ts';
 import { PREFIX, toJsonValue } from './values.ts';
+
+const VALUES = { prefix: PREFIX, what: 'kv values' };
+
+const prepare: Prepare = ({ key, earlier }) => ({
+  name: key,
+  value: earlier,
+  action: earlier === null ? 'delete the key' : 'restore the earlier value',
+});
 
 export function start(platform: Platform): Service<'kv'> {
   const { node, authority, health } = platform;
@@ -16,7 +24,7 @@ export function start(platform: Platform): Service<'kv'> {
   // Values can be read and written while this node's disk is full or read-only.
   let opening: Promise<UndoLog> | undefined;
   const undoLog = (): Promise<UndoLog> => {
-    opening ??= UndoLog.open(platform).catch((error: unknown) => {
+    opening ??= UndoLog.open(platform, VALUES).catch((error: unknown) => {
       opening = undefined;
       throw error;
     });
@@ -68,7 +76,8 @@ export function start(platform: Platform): Service<'kv'> {
           });
         return { deleted, revision };
       },
-      'kv.revert-node': async (request, { principal }) => (await undoLog()).revert(request, principal),
+      'kv.revert-node': async (request, { principal }) =>
+        (await undoLog()).revert({ ...VALUES, prepare, store }, request, principal),
       async *'kv.watch'({ prefix, after }, { signal }) {
         const now = localCopy().list(PREFIX, { limit: 0 }).revision;
         for await (const { key, entry, ...change } of store.watch(PREFIX + prefix, { after: after ?? now, signal }))

@@ -9,6 +9,7 @@ export const catalog: Feature = {
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  undoable: [{ prefix: 'trusted/', what: 'catalogues', rules: () => import('./undo.ts') }],
   service: () => import('./service.ts'),
   backup: () => import('./backup.ts'),
 };

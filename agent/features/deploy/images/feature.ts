@@ -12,6 +12,7 @@ export const images: Feature = {
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  undoable: [{ prefix: 'trusted/images/', what: 'images', hasRoutineWrites: true, rules: () => import('./undo.ts') }],
   service: () => import('./service.ts'),
   background: (platform, wake) => {
     const { store, directory } = platform;

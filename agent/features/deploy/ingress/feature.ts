@@ -10,6 +10,7 @@ export const ingress: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   requestText: () => import('./request-text.ts'),
+  undoable: [{ prefix: 'trusted/names/', what: 'names' }],
   service: () => import('./service.ts'),
   // The services feature starts it once a service is published.
   background: ({ store, config }, wake) => {

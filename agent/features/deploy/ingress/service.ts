@@ -151,7 +151,9 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         });
         const record = { port, on: nodes.map(({ aid }) => aid), allow };
         if (!dryRun) {
-          await directory.added.put(name, { ...record, author: authority.sign(principal, subjectOf(name, record)) });
+          await directory.added
+            .as(principal)
+            .put(name, { ...record, author: authority.sign(principal, subjectOf(name, record)) });
           authority.record(principal, {
             code: 'NAME_CHANGED',
             text: `${name}.local was pointed to port ${String(port)}`,
@@ -169,7 +171,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         }
         await checkOwner(name, principal);
         if (dryRun) return null;
-        await directory.added.delete(name);
+        await directory.added.as(principal).delete(name);
         authority.record(principal, { code: 'NAME_CHANGED', text: `${name}.local was removed` });
         return null;
       },

@@ -1,28 +1,21 @@
-/** Accounts for changes of services: in the timeline, to Sentinel, and by undoing them. It keeps its own history, since a member can erase the replicated one. */
-import { fieldDiffs, labelOf } from '#agent/lib/services/difference.ts';
-import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+/** Accounts for changes of services: in the timeline, to Sentinel, and for undoing them. It keeps its own history, since a member can erase the replicated one. */
 import { DefinitionHistory } from '#agent/platform/definitions/definition-history.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
-import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
-import { isFault } from '#core/errors/fault.ts';
+import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import type { Change } from './history.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
 import { KEYS, type Records } from './records.ts';
-import type { Registry } from './registry.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
 
 export class Changes {
   readonly close: () => void;
   readonly #records: Records;
-  readonly #registry: Registry;
   readonly #history: DefinitionHistory<ServiceSpec>;
 
   /** Follows the store, because a change that needs approval takes effect after its request. */
-  constructor({ platform, records }: Parts, registry: Registry) {
+  constructor({ platform, records }: Parts) {
     this.#records = records;
-    this.#registry = registry;
     this.#history = new DefinitionHistory<ServiceSpec>(platform, {
       activity: 'services',
       keyOf: (name) => KEYS.definitions + name,
@@ -57,48 +50,10 @@ export class Changes {
     }));
   }
 
-  async revert({ dryRun, ...span }: ParsedInputOf<Api['services.revert-node']>, by: Principal): Promise<RevertReport> {
+  async planRevert(span: Span): Promise<ReturnType<DefinitionHistory<ServiceSpec>['planRevert']>> {
     const { entries } = await this.#records.definitions.list('');
     this.#observe();
-    const { wanted, skips } = this.#history.planRevert(
-      span,
-      (name) => entries.find(({ key }) => key === name)?.value.spec ?? null,
-    );
-    const changes: RevertReport['changes'] = [];
-    const revert = async (name: string, spec: ServiceSpec | null): Promise<void> => {
-      const current = entries.find(({ key }) => key === name);
-      if (spec === null) {
-        await this.#registry.remove(name, by, 'undone', dryRun);
-        return void changes.push({ name, action: 'stop it' });
-      }
-      const request = {
-        name,
-        spec,
-        ifRevision: current?.revision ?? 0,
-        skipPlacement: true,
-        action: 'undone',
-      } as const;
-      const { change, needsApproval } = await this.#registry.apply({ ...request, dryRun: true }, by);
-      const command =
-        current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
-      if (needsApproval) return void skips.push({ name, reason: `it needs approval again; run \`${command}\`` });
-      if (change === 'unchanged') return;
-      if (!dryRun) await this.#registry.apply(request, by);
-      changes.push({
-        name,
-        action:
-          current === undefined
-            ? 'restore it'
-            : `change ${fieldDiffs(current.value.spec, spec).map(labelOf).join(', ')} back`,
-      });
-    };
-    // Stopping comes first, to make room for the services that return.
-    for (const [name, spec] of [...wanted].sort(([, a], [, b]) => Number(b === null) - Number(a === null)))
-      await revert(name, spec).catch((error: unknown) => {
-        if (!isFault(error)) throw error;
-        skips.push({ name, reason: error.message });
-      });
-    return revertReport('services', changes, skips);
+    return this.#history.planRevert(span, (name) => entries.find(({ key }) => key === name)?.value.spec ?? null);
   }
 
   #observe(): void {

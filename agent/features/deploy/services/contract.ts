@@ -517,6 +517,7 @@ export const contract = {
     },
     'services.exec-here': {
       summary: 'Run a command in a container on this node.',
+      activity: 'tasks',
       timeline: 'run a command in a container of {name}',
       access: 'work',
       input: z.object({ ...inContainer, command: execCommand, ...execOptions }),

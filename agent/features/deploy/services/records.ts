@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { storedSpec } from '#agent/lib/services/stored-spec.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
+import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -87,11 +88,18 @@ const lastDeployment = z.object({
 });
 export type LastDeployment = z.infer<typeof lastDeployment>;
 
+const versionSource = sourceReference.extend({ version: z.string() });
+
 /** It outlives the definition, as the history does. */
 export const deployments = z.object({
   last: lastDeployment.optional(),
   /** Oldest first. */
-  sources: z.array(sourceReference.extend({ version: z.string() })).readonly(),
+  sources: z.array(versionSource).readonly(),
+  /** For `sentinel undo`. */
+  replaced: z
+    .array(undoPoint.extend({ source: versionSource }))
+    .readonly()
+    .optional(),
 });
 export type Deployments = z.infer<typeof deployments>;
 

@@ -33,6 +33,7 @@ import {
 import { isPrivileged, reachesBeyondItself, rolledBack, versionOf } from '#agent/lib/services/versions.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, putFallback, removedVersion } from './removed-version.ts';
+import { replacedSources } from './replaced-sources.ts';
 import { hasVolumes } from './volume-link.ts';
 
 interface Request extends Omit<DeployRequest, 'target'> {
@@ -117,7 +118,7 @@ export class Registry {
       delegated === undefined && (permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec)));
     const revision = existing?.revision ?? 0;
     if (diff.length === 0 && !needsGrant) {
-      if (!dryRun && !permissions.isClosedTo(name, by)) await this.#noteUnchanged(request, spec, revision);
+      if (!dryRun && !permissions.isClosedTo(name, by)) await this.#noteUnchanged(request, spec, revision, by);
       return { change: 'unchanged', diff, version, needsApproval: false, request: null, spec, effects };
     }
     const needsApproval = needsGrant || (delegated === undefined && permissions.isClosedTo(name, by));
@@ -156,7 +157,7 @@ export class Registry {
       ...(delegated ?? []),
       ...fallbacks.map((fallback) => putFallback(name, fallback)),
       ...permissions.protect(name, spec, by),
-      this.#putDeployment(request, spec),
+      this.#putDeployment(request, spec, by),
       putDefinition(name, definition),
     );
     const result = {
@@ -183,6 +184,9 @@ export class Registry {
       const pending = await platform.store.requestApproval(transaction, reason ?? summary, needsAdmin);
       return { ...result, request: pending.request };
     }
+    const isSameProgram = before !== undefined && versionOf({ ...before, generation: spec.generation }) === version;
+    const mayChangeData = !isSameProgram || restore !== undefined;
+    if (mayChangeData && !dryRun) await this.#parts.volumes.keepUndoPoint(name, spec, by);
     if (!(await platform.store.transact({ checks, writes, dryRun })).succeeded) throw conflict(name);
     return result;
   }
@@ -261,7 +265,7 @@ export class Registry {
   }
 
   /** Stores a new source of the same definition. Asking for the version that an undo brought back ends its warning. */
-  async #noteUnchanged(request: Request, spec: ServiceSpec, revision: number): Promise<void> {
+  async #noteUnchanged(request: Request, spec: ServiceSpec, revision: number, by: Principal): Promise<void> {
     const { platform, records } = this.#parts;
     const { name, source, kind } = request;
     const isNewSource = source != null && source.digest !== records.sourceOf(name)?.digest;
@@ -269,7 +273,7 @@ export class Registry {
     if (!isNewSource && !acceptsUndo) return;
     const { succeeded } = await platform.store.transact({
       checks: [{ kind: 'revision', key: KEYS.definitions + name, equals: revision }],
-      writes: [this.#putDeployment(request, spec)],
+      writes: [this.#putDeployment(request, spec, by)],
     });
     if (!succeeded) throw conflict(name);
   }
@@ -277,6 +281,7 @@ export class Registry {
   #putDeployment(
     { name, id = randomUUID(), kind = 'spec', source: given }: Request,
     spec: ServiceSpec,
+    by: Principal,
   ): Write<unknown> {
     const { platform, records } = this.#parts;
     const version = versionOf(spec);
@@ -288,6 +293,7 @@ export class Registry {
     const { versions } = records.placementOf(name);
     const value: Deployments = {
       last: { id, kind, version, at: platform.clock.wall(), isComplete: false },
+      replaced: replacedSources(this.#parts, name, source, by),
       sources: all.filter((each, index) => index >= all.length - LIMITS.sourcesMax || each.version in versions),
     };
     return { kind: 'put', key: KEYS.deployments + name, value };

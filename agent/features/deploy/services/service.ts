@@ -27,6 +27,7 @@ import { Problems } from './problems.ts';
 import { Publisher } from './publisher.ts';
 import { Records } from './records.ts';
 import { Registry } from './registry.ts';
+import { Revert } from './revert.ts';
 import { Scheduler } from './scheduler.ts';
 import { sendPrivatePart } from './stored-source.ts';
 import { supervisorOf } from './supervisor.ts';
@@ -58,7 +59,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const supervisor = supervisorOf(parts);
   const registry = new Registry(parts);
   const jobs = new Jobs(parts);
-  const changes = new Changes(parts, registry);
+  const changes = new Changes(parts);
   const scheduler = new Scheduler(parts);
   const problems = new Problems(parts);
   const local = new LocalReplicas(parts, secrets, supervisor);
@@ -134,6 +135,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         const upload = input === undefined ? body : [Buffer.from(input)];
         const host = node ?? hostsOf(command.name)[0];
         await checkExec(parts, host, command);
+        const spec = records.definitions.local.get(command.name)?.value.spec;
+        if (spec !== undefined) await volumes.keepUndoPoint(command.name, spec, principal);
         yield* platform.as(principal).streams.open(host, 'services.exec-here', command, { signal, upload });
       },
       'services.restart-container': async ({ dryRun, ...target }, { principal, signal }) => {
@@ -159,7 +162,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         checkRights(name, principal, 'dismiss the warning about its data');
         return { path: await dismiss(parts, name, node, dryRun) };
       },
-      'services.revert-node': (input, { principal }) => changes.revert(input, principal),
+      'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
       'services.list': ({ name }) => listServices(parts, name),
       'services.versions': ({ name }) => listVersions(parts, name),

@@ -1,5 +1,8 @@
 /** Connects services to the volumes feature, which starts only once a service has volumes. A service runs where that feature puts them. */
-import type { Demand, Volumes } from '#agent/features/deploy/volumes/contract.ts';
+import type { Demand, Volumes, VolumeUndo } from '#agent/features/deploy/volumes/contract.ts';
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { ServiceSpec } from '#agent/lib/services/spec.ts';
@@ -35,6 +38,16 @@ export class VolumeLink {
   /** Differs after the volumes were deleted and created again. Undefined without replicated volumes. */
   idOf(name: string): string | undefined {
     return this.#volumes?.versionsOf(name)?.id;
+  }
+
+  /** See `Volumes.keepUndoPoint`. */
+  async keepUndoPoint(name: string, spec: ServiceSpec, by: Principal): Promise<void> {
+    if (hasVolumes(spec)) await (await this.#use()).keepUndoPoint(name, by);
+  }
+
+  async planUndo(span: Span, caller: ApiContext): Promise<VolumeUndo> {
+    if (!this.#platform.featuresInUse().includes('volumes')) return { steps: [], skips: [] };
+    return (await this.#use()).planUndo(span, caller);
   }
 
   /** A string says what the replica waits for. */

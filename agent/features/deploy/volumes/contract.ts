@@ -1,6 +1,8 @@
 /** What the volumes feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Contract } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Span } from '#agent/platform/definitions/undo-points.ts';
+import type { ApiContext, Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { errors } from '#agent/lib/volumes/errors.ts';
@@ -162,7 +164,26 @@ export interface Update {
   readonly restore?: string | undefined;
 }
 
+export interface UndoStep {
+  /** Of the service. */
+  readonly name: string;
+  readonly action: string;
+  /** The data to which it returns. Absent for a move. */
+  readonly snapshot?: string;
+  readonly run: () => Promise<void>;
+}
+
+export interface VolumeUndo {
+  /** A service's data comes before its move. */
+  readonly steps: UndoStep[];
+  readonly skips: { name: string; reason: string }[];
+}
+
 export interface Volumes {
+  /** Call before `by` can change the service's data. Throws if `sentinel undo` needs a snapshot and none can be taken. */
+  keepUndoPoint(service: string, by: Principal): Promise<void>;
+  /** What returns all volumes to their state before a node's changes. */
+  planUndo(span: Span, caller: ApiContext): VolumeUndo;
   /** The volumes' id, the version that clients last reached, and the one on trial. Undefined without replicated volumes. */
   versionsOf(
     service: string,
@@ -401,6 +422,24 @@ export const contract = {
       input: ofService,
       output: snapshotId,
     },
+    'volumes.edit-undo-points': {
+      summary: "Have the holder keep the state before the caller's change, or end such undo points.",
+      access: 'work',
+      input: ofService.extend({
+        edit: z.discriminatedUnion('kind', [
+          z.object({ kind: z.literal('data') }),
+          z.object({ kind: z.literal('holder') }),
+          z.object({ kind: z.literal('supersede'), by: z.string().max(100), except: z.string().nullable() }),
+          z.object({
+            kind: z.literal('forget'),
+            list: z.enum(['dataPoints', 'holderPoints']),
+            node: z.string(),
+            since: z.number(),
+          }),
+        ]),
+      }),
+      output: z.null(),
+    },
     'volumes.take-over': {
       summary: 'Become the holder with the copy on this node.',
       access: 'work',
@@ -425,20 +464,21 @@ export const contract = {
     'volumes.hand-over': {
       summary: 'Move the volumes that this node holds.',
       access: 'work',
+      activity: 'services',
       input: ofService.extend({ to: z.string() }),
       output: progress,
     },
     'volumes.roll-back': {
       summary: 'Restore a snapshot on the holder. Yields the snapshot that undoes it, if any.',
       access: 'work',
-      activity: 'files',
+      activity: 'services',
       input: ofService.extend({ snapshot: snapshotId }),
       output: snapshotId,
     },
     'volumes.unpack': {
       summary: 'Fill a volume on its holder from a tar archive. Yields where the earlier contents are.',
       access: 'work',
-      activity: 'files',
+      activity: 'services',
       input: ofVolume.extend({ isLocal }),
       upload: 'bytes',
       output: z.object({ undo: z.string().nullable() }),

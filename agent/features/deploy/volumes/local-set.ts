@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { UNDO_KEPT_MS } from '#agent/platform/definitions/undo-points.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fence, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
@@ -12,7 +13,7 @@ import { Lease, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
-import { KEYS, retention, type VolumeSet, withFork } from './records.ts';
+import { keptSnapshots, KEYS, retention, type VolumeSet, withFork } from './records.ts';
 import { DEFAULT_RETENTION, type Label, newestOf, type Retention } from './snapshots.ts';
 import { type Ticket, tokensOf } from './promise-server.ts';
 import { divergenceOf, withDivergence } from './split-brain.ts';
@@ -70,7 +71,7 @@ export class LocalSet {
     this.guard = new TakeoverGuard(parts, id);
     this.copy = new Copy(pool, folderNameOf(service, id), () => ({
       retention: retentionOf(parts, service, id),
-      marked: this.record.marks?.map(({ snapshot }) => snapshot) ?? [],
+      marked: keptSnapshots(this.record, platform.state.retention.cutoff(UNDO_KEPT_MS)),
     }));
   }
 
@@ -203,7 +204,10 @@ export class LocalSet {
     if (pool.space?.isCrowded !== true || sinceBoot() - this.#roomMadeAt < 2 * LIMITS.spaceCheckMs) return;
     this.#roomMadeAt = sinceBoot();
     const { holder, epoch, base, marks } = this.record;
-    const kept = [...needed, marks?.at(-1)?.snapshot];
+    // Otherwise a member could erase the data from before its changes by filling the disk.
+    const cutoff = platform.state.retention.cutoff(LIMITS.recentUndoMs);
+    const firstPoint = this.record.dataPoints?.find(({ at }) => at >= cutoff);
+    const kept = [...needed, marks?.at(-1)?.snapshot, firstPoint?.snapshot];
     const count = await this.copy.dropOlderHalf(
       holder === this.self && !this.copy.lives.includes(epoch) ? [...kept, base] : kept,
     );

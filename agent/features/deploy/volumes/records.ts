@@ -1,5 +1,6 @@
 /** What the replicated store holds about the volumes of one service (docs/internals/volumes.md). */
 import * as z from 'zod';
+import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { SNAPSHOT_ID } from './snapshots.ts';
 
@@ -50,6 +51,10 @@ export const retention = z.object({ tenMinutely: periods, hourly: periods, daily
 export const mark = z.object({ snapshot: snapshotId, from: z.string().nullable(), to: z.string() });
 export type Mark = z.infer<typeof mark>;
 
+/** `replacedBy` has imported or restored data afterwards. */
+const dataPoint = undoPoint.extend({ snapshot: snapshotId.nullable(), replacedBy: z.string().optional() });
+const holderPoint = undoPoint.extend({ holder: z.string() });
+
 export const volumeSet = z.object({
   id: z.string().regex(/^[0-9a-f]{12}$/),
   /** Grows with each new holder and each restore. */
@@ -83,6 +88,9 @@ export const volumeSet = z.object({
   version: z.string().optional(),
   /** Oldest first. Thinning keeps their snapshots. */
   marks: z.array(mark).readonly().optional(),
+  /** For `sentinel undo`, oldest first. Thinning keeps their snapshots. */
+  dataPoints: z.array(dataPoint).readonly().optional(),
+  holderPoints: z.array(holderPoint).readonly().optional(),
   /** While it is set, no client has reached the service since its snapshot, and `epoch` replicates nothing newer. */
   trial: mark.extend({ epoch: z.int() }).optional(),
 });
@@ -95,6 +103,11 @@ export const isEmpty = ({ volumes }: VolumeSet): boolean => Object.keys(volumes)
 
 export function volumesOfKind({ volumes }: VolumeSet, kind: VolumeKind): readonly string[] {
   return Object.keys(volumes).filter((name) => volumes[name] === kind);
+}
+
+/** The snapshots that thinning must keep. Undo points that ended before `cutoff` have expired. */
+export function keptSnapshots({ marks = [], dataPoints = [] }: VolumeSet, cutoff: number): readonly string[] {
+  return [...marks, ...dataPoints.filter(({ until }) => until >= cutoff)].flatMap(({ snapshot }) => snapshot ?? []);
 }
 
 /** Records that the changes between the base and this epoch are abandoned. */

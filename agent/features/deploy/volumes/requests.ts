@@ -17,6 +17,7 @@ import {
   type Snapshot,
   snapshotToRestore,
 } from './snapshots.ts';
+import { keepUndoPoint } from './undo-points.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
@@ -54,6 +55,7 @@ export class Requests {
           'Give every volume copies, or export and import it.',
         );
       if (dryRun) return result;
+      await keepUndoPoint(this.#parts, service, this.#principal, 'holder');
       await Array.fromAsync(
         this.#peers.streams.open(record.holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }),
       );
@@ -93,6 +95,7 @@ export class Requests {
     await this.#nodeWith(found, snapshot);
     const result = { service, snapshot, at: parseSnapshot(snapshot).at, undo: null };
     if (dryRun) return result;
+    await keepUndoPoint(this.#parts, service, this.#principal, 'data');
     const [undo = null] = await Array.fromAsync(
       this.#peers.streams.open(holder, 'volumes.roll-back', { service, snapshot }, { signal: this.#signal }),
     );
@@ -117,6 +120,7 @@ export class Requests {
     if (chosen !== undefined && chosen !== holder)
       throw refused(`the volumes of ${service} are on ${result.node}`, 'Leave out --on.');
     if (dryRun) return result;
+    await keepUndoPoint(this.#parts, service, this.#principal, 'data');
     const [outcome] = await Array.fromAsync(
       this.#peers.streams.open(holder, 'volumes.unpack', { ...input, isLocal }, { upload, signal: this.#signal }),
     );

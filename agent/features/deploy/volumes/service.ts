@@ -24,6 +24,8 @@ import { find, inventoryOf, listSnapshots, listVolumes, measureSnapshots, whyNoF
 import { PromiseServer } from './promise-server.ts';
 import { Recovery } from './recovery.ts';
 import { takeOverFrom } from './takeover.ts';
+import { planUndo } from './undo.ts';
+import { editOnHolder, keepUndoPoint, supersedeUndoPoints } from './undo-points.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
@@ -76,11 +78,17 @@ export function start(platform: Platform): Service<'volumes'> {
       'volumes.inventory': () => inventoryOf(parts),
       'volumes.checkpoint': (input, context) => permitted('export', input.volume, context).checkpoint(input),
       'volumes.move': (input, context) => permitted('move', input.volume, context).move(input),
-      'volumes.restore': (input, context) => permitted('replace', input.volume, context).restore(input),
+      'volumes.restore': async (input, context) => {
+        const result = await permitted('replace', input.volume, context).restore(input);
+        if (!input.dryRun) await supersedeUndoPoints(parts, result.service, context.principal);
+        return result;
+      },
       'volumes.import': async (input, context) => {
         const requests = permitted('replace', input.volume, context);
         if (!input.dryRun) await protectImport(parts, input.volume, context.principal);
-        return requests.import(input, context.body);
+        const result = await requests.import(input, context.body);
+        if (!input.dryRun) await supersedeUndoPoints(parts, result.service, context.principal);
+        return result;
       },
       'volumes.take-over-from': (input, { principal }) =>
         takeOverFrom(
@@ -120,6 +128,7 @@ export function start(platform: Platform): Service<'volumes'> {
       'volumes.renew': (input, { from }) => local.get(input.service).standby.renew(from, input),
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
+      'volumes.edit-undo-points': (input, { from }) => editOnHolder(local, input, from),
       'volumes.take-over': ({ service, epoch, isHolderOff }) => local.get(service).standby.takeOver(epoch, isHolderOff),
     },
     streams: {
@@ -158,6 +167,8 @@ export function start(platform: Platform): Service<'volumes'> {
       },
     },
     provides: {
+      keepUndoPoint: (service, by) => keepUndoPoint(parts, service, by, 'data'),
+      planUndo: (span, caller) => planUndo(parts, span, caller),
       serve: (demandOf, onChange) => {
         parts.demandOf = demandOf;
         subscriptions.push(store.onChange(KEYS.sets, onChange));

@@ -15,6 +15,7 @@ export const voice: Feature = {
     announceSkills(platform);
     return platform.config.onChange(() => announceSkills(platform));
   },
+  undoable: [{ prefix: 'users/', what: 'voice settings' }],
   service: () => import('./service.ts'),
   backup: () => import('./backup.ts'),
 };

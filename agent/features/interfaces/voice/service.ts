@@ -43,10 +43,10 @@ export function start(platform: Platform): Service<'voice'> {
       },
       // The local copy keeps voice control working without a quorum.
       'voice.settings': ({ user }) => withDefaults(users.local.get(user.toLowerCase())?.value),
-      'voice.configure': async ({ user, changes, dryRun }) => {
+      'voice.configure': async ({ user, changes, dryRun }, { principal }) => {
         const key = user.toLowerCase();
         const chosen = { ...(await users.get(key))?.value, ...changes };
-        if (!dryRun) await users.put(key, chosen);
+        if (!dryRun) await users.as(principal).put(key, chosen);
         return withDefaults(chosen);
       },
       'voice.record': async (attempt, { principal }) => {

@@ -18,6 +18,10 @@ export const backups: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
+  undoable: [
+    { prefix: 'trusted/results/', what: 'backup results', hasRoutineWrites: true, rules: () => import('./undo.ts') },
+    { prefix: 'trusted/drills/', what: 'drill results', hasRoutineWrites: true },
+  ],
   service: () => import('./service.ts'),
   // `status` tells of an app without a backup.
   background: ({ node: { store } }, wake) => {

@@ -30,7 +30,7 @@ const subcommands: readonly VerbSpec[] = [
   },
   {
     name: 'undo',
-    summary: "revert a node's changes to objects, services, workflows, alert rules and kv",
+    summary: "revert a node's changes to apps, data and definitions",
     description:
       'Lists the changes, and asks before it reverts them. What others have changed since is left alone. The node may be banned or removed.',
     arguments: [nodeArgument],
@@ -38,8 +38,9 @@ const subcommands: readonly VerbSpec[] = [
       { flags: '--since <duration>', text: 'how far back, such as 2h (required)', parse: parseDuration },
       {
         flags: '--unverified',
-        text: 'also revert objects and kv values that name an operator whose signature this node has not seen',
+        text: 'also revert changes that name an operator whose signature this node has not seen',
       },
+      { flags: '--keep-data', text: 'leave the data in volumes as it is' },
       { flags: '--yes', text: 'do not ask for confirmation' },
       dryRunOption,
     ],
@@ -47,7 +48,11 @@ const subcommands: readonly VerbSpec[] = [
       ['robonet sentinel undo attic-pi --since 2h --dry-run', 'only list them'],
       ['robonet sentinel undo attic-pi --since 2h', 'list and revert them'],
     ],
-    exits: [[EXIT.failed, 'a part could not be reverted'], agentSilent, noSuchNode],
+    exits: [
+      [EXIT.failed, 'a part could not be reverted, or a service does not run afterwards'],
+      agentSilent,
+      noSuchNode,
+    ],
     run: async (invocation, context) => (await import('./undo-command.ts')).undo(invocation, context),
   },
   {

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { includeUnverified, revertReportSchema } from '#agent/platform/contract/revert.ts';
+import { includeUnverified, keepData, revertReportSchema } from '#agent/platform/contract/revert.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { activityEntrySchema, findingSchema, historySchema, modeSchema, stageSchema, summarySchema } from './model.ts';
 
@@ -58,7 +58,13 @@ export const undoSchema = z.strictObject({
     .nullable()
     .describe('how long the answering node has been connected to the mesh, if that is less than the span'),
   reports: z.array(revertReportSchema),
-  failures: z.array(z.strictObject({ feature: z.string(), error: z.string() })),
+  failures: z.array(
+    z.strictObject({
+      feature: z.string(),
+      name: z.string().optional().describe('absent if the whole feature failed'),
+      error: z.string(),
+    }),
+  ),
 });
 export type UndoResult = z.infer<typeof undoSchema>;
 
@@ -100,8 +106,7 @@ export const contract = {
       output: ordered,
     },
     'sentinel.undo': {
-      summary:
-        "Revert a node's changes to objects, services, workflows, alert rules and kv, from `sinceMs` before `until` (default: now) on.",
+      summary: "Revert a node's changes from `sinceMs` before `until` (default: now) on.",
       role: 'admin',
       risk: 'write',
       safeguard: 'undo',
@@ -112,6 +117,7 @@ export const contract = {
         until: z.number().optional(),
         dryRun: z.boolean().default(false),
         includeUnverified,
+        keepData,
       }),
       output: undoSchema,
     },

@@ -9,6 +9,7 @@ import type { PeerState } from './peer-state.ts';
 import { problemsOf } from './problems.ts';
 import { MODE_KEY, RELEASE_PREFIX, Runner } from './runner.ts';
 import { refuseMassRevert, revertEverywhere } from './undo.ts';
+import { UndoableRecords } from './undoable-records.ts';
 import { peerView, statusView } from './views.ts';
 
 export function start(platform: Platform): Service<'sentinel'> {
@@ -22,6 +23,7 @@ export function start(platform: Platform): Service<'sentinel'> {
   // Deferred, because a restriction must not be applied inside the node's own step.
   const unsubscribe = store.onChange('approved/', () => queueMicrotask(() => runner.applyDecisions()));
   const stopCounting = activity.subscribe((from, kind, details) => runner.count(from, kind, details));
+  const records = new UndoableRecords(platform);
 
   const includeNewMembers = (): void => {
     if (members.list().some(({ aid, self }) => !self && observer.peer(aid) === undefined)) sample();
@@ -61,17 +63,15 @@ export function start(platform: Platform): Service<'sentinel'> {
         const view = peerView(observer, peerOf(node));
         return { ...view, ...(await gatherActivity(platform, view, signal)) };
       },
-      'sentinel.undo': async (
-        { node, sinceMs, until = clock.now().wall, dryRun, includeUnverified },
-        { principal, signal },
-      ) => {
+      'sentinel.undo': async ({ node, sinceMs, until = clock.now().wall, dryRun, ...scope }, { principal, signal }) => {
         includeNewMembers();
         const { aid, name } = memberOrRemoved(node);
         const revert = (isDryRun: boolean): ReturnType<typeof revertEverywhere> =>
           revertEverywhere(
-            platform.as(principal),
-            { node: aid, since: until - sinceMs, dryRun: isDryRun, includeUnverified },
-            signal,
+            platform,
+            records,
+            { node: aid, since: until - sinceMs, dryRun: isDryRun, ...scope },
+            { principal, signal },
           );
         const isWatched = observer.mode === 'enforce' && observer.peers.length > 0;
         if (!dryRun && principal.proof === undefined && isWatched) refuseMassRevert((await revert(true)).reports);
@@ -95,7 +95,7 @@ export function start(platform: Platform): Service<'sentinel'> {
       },
       'sentinel.dependants': ({ node, isBan }) => {
         const name = members.list().find(({ aid }) => aid === node)?.name;
-        const what = 'what it has changed in objects, services, workflows, alert rules and kv';
+        const what = 'what it has changed in the mesh';
         return isBan && name !== undefined
           ? [{ what, ends: false, next: `robonet sentinel undo ${name} --since 1d --dry-run` }]
           : [];
@@ -134,6 +134,7 @@ export function start(platform: Platform): Service<'sentinel'> {
       runner.account();
       for (const { profile } of observer.peers) profile.learn();
       runner.save();
+      return records.close();
     },
   };
 }

@@ -19,7 +19,11 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
     });
   const client = await clientOfOtherMember(invocation, signal);
   const options = { signal, timeoutMs: 0 };
-  const scope = { sinceMs, ...(invocation.flag('unverified') && { includeUnverified: true }) };
+  const scope = {
+    sinceMs,
+    ...(invocation.flag('unverified') && { includeUnverified: true }),
+    ...(invocation.flag('keepData') && { keepData: true }),
+  };
   const preview = await client.call('sentinel.undo', { node, ...scope, dryRun: true }, options);
   const would = preview.reports.flatMap(({ what, reverted, changes }) => [
     ...changes.map(({ name, action }) => `${action}: ${name}${name === what ? '' : ` (${what})`}`),
@@ -39,7 +43,7 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
   if (would.length > 0) {
     output.line(printable(`Changes by ${span}:`), ...would.map((line) => printable(`  ${line}`)));
     if (!invocation.flag('yes')) await confirm(signal);
-    output.note('Reverting.');
+    output.note('Reverting. Each changed service is checked, which can take minutes.');
     result = await client.call(
       'sentinel.undo',
       { node: preview.aid, ...scope, until: preview.until, dryRun: false },
@@ -51,6 +55,7 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
     .filter(({ reverted }) => reverted > 0)
     .map(({ what, reverted }) => `${what}: ${reverted}`);
   if (counts.length > 0) output.line(printable(`Reverted ${counts.join(', ')}.`));
+  else if (result.reports.some(({ skipped }) => skipped > 0)) output.line('Nothing was reverted.');
   else if (result.failures.length === 0) output.line(printable(`There is no change by ${span} to revert.`));
   return reportOmissions(result, context);
 }
@@ -60,7 +65,11 @@ function reportOmissions({ reports, failures }: UndoResult, { output }: VerbCont
     for (const { name, reason } of skips) output.note(printable(`not reverted: ${name}: ${reason}`));
     if (skipped > skips.length) output.note(`not reverted: ${skipped - skips.length} more ${what}`);
   }
-  for (const { feature, error } of failures)
-    output.note(printable(`${feature} failed, so run this command again: ${error}`));
+  for (const { feature, name, error } of failures)
+    output.note(
+      printable(
+        name === undefined ? `${feature} failed, so run this command again: ${error}` : `failed: ${name}: ${error}`,
+      ),
+    );
   return failures.length > 0 ? EXIT.failed : undefined;
 }

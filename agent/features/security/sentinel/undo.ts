@@ -1,17 +1,12 @@
-/** Reverts one node's changes through every feature that declares `FEATURE.revert-node`. */
+/** Reverts one node's changes to `undoable` keys, and through every method `FEATURE.revert-node`. */
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { RevertReport } from '#agent/platform/contract/revert.ts';
+import type { RevertReport, RevertRequest } from '#agent/platform/contract/revert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { UndoResult } from './contract.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
-
-interface Request {
-  readonly node: string;
-  readonly since: number;
-  readonly dryRun: boolean;
-  readonly includeUnverified: boolean | undefined;
-}
+import type { UndoableRecords } from './undoable-records.ts';
 
 /** To the other nodes a revert is a change like any other, so without a key they would quarantine this node half-way. */
 export function refuseMassRevert(reports: readonly RevertReport[]): void {
@@ -26,26 +21,35 @@ export function refuseMassRevert(reports: readonly RevertReport[]): void {
 
 /** A feature that fails does not keep the others from reverting. */
 export async function revertEverywhere(
-  { features, api }: Platform,
-  request: Request,
-  signal: AbortSignal,
+  platform: Platform,
+  records: UndoableRecords,
+  request: RevertRequest,
+  { principal, signal }: Pick<ApiContext, 'principal' | 'signal'>,
 ): Promise<Pick<UndoResult, 'reports' | 'failures'>> {
+  const { features, api } = platform.as(principal);
   // The methods are found at run time, so their names have no type.
   const call = api.call.bind(api) as (
     method: string,
-    input: Request,
+    input: RevertRequest,
     options: { signal: AbortSignal },
   ) => Promise<RevertReport>;
   const result: Pick<UndoResult, 'reports' | 'failures'> = { reports: [], failures: [] };
-  for (const feature of features) {
-    const method = `${feature.name}.revert-node`;
-    if ((await feature.contract?.())?.contract.api?.[method] === undefined) continue;
+  const attempt = async (feature: string, revert: () => Promise<RevertReport>): Promise<void> => {
     signal.throwIfAborted();
     try {
-      result.reports.push(await call(method, request, { signal }));
+      const { failures = [], ...report } = await revert();
+      result.reports.push(report);
+      result.failures.push(...failures.map(({ name, reason }) => ({ feature, name, error: reason })));
     } catch (error) {
-      result.failures.push({ feature: feature.name, error: messageOf(error) });
+      result.failures.push({ feature, error: messageOf(error) });
     }
+  };
+  // First, because services need their images and names.
+  for (const kind of records.kinds) await attempt(kind.feature.name, () => records.revert(kind, request, principal));
+  for (const { name, contract } of features) {
+    const method = `${name}.revert-node`;
+    if ((await contract?.())?.contract.api?.[method] !== undefined)
+      await attempt(name, () => call(method, request, { signal }));
   }
   return result;
 }

@@ -24,7 +24,7 @@ export const ACTIVITIES: Readonly<Record<ActivityKind, { readonly did: string; r
   files: { did: 'read files', unit: 'file reads' },
   deletions: { did: 'deleted objects', unit: 'objects deleted' },
   overwrites: { did: 'overwrote objects', unit: 'objects overwritten' },
-  services: { did: 'changed services', unit: 'service changes' },
+  services: { did: 'changed services or their resources', unit: 'service and resource changes' },
   workflows: { did: 'changed workflows', unit: 'workflow changes' },
   'alert-rules': { did: 'changed alert rules', unit: 'alert rule changes' },
   secrets: { did: 'requested secrets', unit: 'secrets requested' },

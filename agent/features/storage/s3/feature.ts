@@ -10,6 +10,7 @@ export const s3: Feature = {
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  undoable: [{ prefix: 'trusted/', what: 'S3 keys', hasRoutineWrites: true, rules: () => import('./undo.ts') }],
   service: () => import('./service.ts'),
   background: ({ directory }, wake) => void (isEndpointEnabled(directory, 's3') && wake()),
   backup: () => import('./backup.ts'),

@@ -31,12 +31,13 @@ export class CredentialHolders {
 
   async add(principal: Principal, areNew: boolean): Promise<void> {
     const { authority } = this.#platform;
+    // An undo must not forget somebody who was shown the credentials that stay.
+    const writer = areNew ? this.#record.as(principal) : this.#record;
     for (;;) {
       const entry = this.#record.local.get('');
       const before = areNew ? [] : (entry?.value ?? []);
       const holders = withHolder(authority, before, authority.forAdminWork(principal), SUBJECT);
-      if (holders === before || (await this.#record.put('', holders, { ifRevision: entry?.revision ?? 0 })).succeeded)
-        return;
+      if (holders === before || (await writer.put('', holders, { ifRevision: entry?.revision ?? 0 })).succeeded) return;
       await this.#record.get('');
     }
   }

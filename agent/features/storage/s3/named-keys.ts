@@ -79,7 +79,7 @@ export class NamedKeys {
       author: authority.sign(authority.forAdminWork(principal), subjectOf(name, limits)),
     };
     if (credentials !== undefined) value.mask = xor(credentials.secretAccessKey, await this.#secretOf(name, value));
-    if (!(await this.#records.put(name, value, { ifRevision: 0 })).succeeded) throw taken;
+    if (!(await this.#records.as(principal).put(name, value, { ifRevision: 0 })).succeeded) throw taken;
     authority.record(principal, { code: 'S3_KEY_CHANGED', text: `the S3 key ${name} was added` });
     return { ...this.#view(name, value), secretAccessKey: await this.#secretOf(name, value) };
   }
@@ -88,7 +88,7 @@ export class NamedKeys {
     const entry = await this.#records.get(name);
     if (entry === undefined) throw new Fault(errors['RN-S3-001'], `there is no S3 key '${name}'`);
     if (!isDryRun) {
-      await this.#records.delete(name);
+      await this.#records.as(principal).delete(name);
       this.#platform.authority.record(principal, { code: 'S3_KEY_CHANGED', text: `the S3 key ${name} was removed` });
     }
     return this.#view(name, entry.value);

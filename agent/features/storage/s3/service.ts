@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import * as z from 'zod';
 import type { Objects } from '#agent/lib/objects/interface.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
@@ -85,8 +86,13 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
         const status = isKept
           ? endpoint.status()
           : await endpoint.enable(listen ?? { host: LOOPBACK, port: S3_PORT, tls: 'off', allowedHosts: [] });
-        if (rotate) await sourceKey.put('', await objects.activeKey());
-        if (rotate) await generation.put('', ((await generation.get(''))?.value ?? 0) + 1).then(forget);
+        if (rotate) await sourceKey.as(principal).put('', await objects.activeKey());
+        // Random, so that the credentials of an undone rotation never return.
+        if (rotate)
+          await generation
+            .as(principal)
+            .put('', randomInt(1, 2 ** 31))
+            .then(forget);
         if (rotate)
           platform.authority.record(principal, { code: 'S3_KEY_CHANGED', text: 'the S3 credentials were replaced' });
         await holders.add(principal, rotate);

@@ -12,6 +12,10 @@ export const plugins: Feature = {
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   panels: () => import('./panels.ts'),
+  undoable: [
+    { prefix: 'data/', what: 'plugin values', hasRoutineWrites: true },
+    { prefix: 'trusted/', what: 'plugins' },
+  ],
   service: () => import('./service.ts'),
   background: ({ store, config, directory }, wake) => {
     const check = (): void => {

@@ -79,7 +79,7 @@ export class Registry {
       installer: authority.sign(principal, subjectOf({ id })),
     };
     const write: Write<unknown> = { kind: 'put', key: KEYS.installations + name, value };
-    if (!needsApproval) return this.#commit(name, ifRevision, [write]).then(() => ({ request: null }));
+    if (!needsApproval) return this.#commit(principal, name, ifRevision, [write]).then(() => ({ request: null }));
     if ((before?.revision ?? 0) !== ifRevision) throw changedMeanwhile(name);
     const grant: Grant = {
       key: release.signer?.key ?? '',
@@ -100,13 +100,14 @@ export class Registry {
     };
   }
 
-  async rollback({ name, dryRun }: Input<'plugins.rollback'>): Promise<Release> {
+  async rollback({ name, dryRun }: Input<'plugins.rollback'>, principal: Principal): Promise<Release> {
     const { value, revision } = await this.#current(name);
     const [, previous, ...older] = value.releases;
     if (previous === undefined)
       throw conflict(`${name} has no previous version`, `To stop it, run \`robonet plugin remove ${name}\`.`);
     checkAuthor(previous, await this.#records.authors());
     await this.#commit(
+      principal,
       name,
       revision,
       [{ kind: 'put', key: KEYS.installations + name, value: { ...value, releases: [previous, ...older] } }],
@@ -120,6 +121,7 @@ export class Registry {
     const { value, revision } = await this.#current(name);
     const installer = this.#platform.authority.sign(principal, subjectOf(value));
     await this.#commit(
+      principal,
       name,
       revision,
       [{ kind: 'put', key: KEYS.installations + name, value: { ...value, installer } }],
@@ -143,6 +145,7 @@ export class Registry {
       { kind: 'delete-prefix', prefix: `${KEYS.data}${name}/` },
     ];
     await this.#commit(
+      principal,
       name,
       before.revision,
       nodes.length === 0 ? everything : [{ kind: 'put', key, value: { ...before.value, nodes } }],
@@ -260,14 +263,24 @@ export class Registry {
   /** Only an approved write can delete the grants of removed plugins. */
   #unusedGrants(): readonly Write<unknown>[] {
     const used = new Set(this.#records.all().map(({ value }) => value.id));
+    for (const { id } of this.#records.retained()) used.add(id);
     const { entries } = this.#platform.store.local.list(KEYS.grants);
     return entries
       .filter(({ key }) => !used.has(key.slice(KEYS.grants.length).split('/')[0] ?? ''))
       .map(({ key }) => ({ kind: 'delete', key }));
   }
 
-  async #commit(name: string, revision: number, writes: readonly Write<unknown>[], dryRun = false): Promise<void> {
-    if (!(await this.#platform.store.transact({ checks: [unchanged(name, revision)], writes, dryRun })).succeeded)
+  async #commit(
+    by: Principal,
+    name: string,
+    revision: number,
+    changes: readonly Write<unknown>[],
+    dryRun = false,
+  ): Promise<void> {
+    const writes = [...changes, ...this.#records.retain(this.#records.installations.local.get(name)?.value, by)];
+    if (
+      !(await this.#platform.store.as(by).transact({ checks: [unchanged(name, revision)], writes, dryRun })).succeeded
+    )
       throw changedMeanwhile(name);
   }
 }

@@ -58,7 +58,7 @@ export async function start(platform: Platform): Promise<Service<'plugins'>> {
       'plugins.metrics': () => manifests().flatMap(metricNamesOf),
       'plugins.stage': (input, { body }) => registry.stage(input, body),
       'plugins.install': (input, { principal }) => registry.install(input, principal),
-      'plugins.rollback': (input) => registry.rollback(input),
+      'plugins.rollback': (input, { principal }) => registry.rollback(input, principal),
       'plugins.resume': (input, { principal }) => registry.resume(input, principal),
       'plugins.remove': (input, { principal }) => registry.remove(input, principal),
       'plugins.logs': (input, { signal }) => reports.logs(input, signal),

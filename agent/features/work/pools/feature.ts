@@ -10,6 +10,7 @@ export const pools: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   panels: () => import('./panels.ts'),
   contract: () => import('./contract.ts'),
+  undoable: [{ prefix: 'trusted/deployments/', what: 'pool workers' }],
   service: () => import('./service.ts'),
   // Once pools are in use, every node stands by as coordinator and runs the workers that are deployed to it.
   background: ({ store }, wake) => {

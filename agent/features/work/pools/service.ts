@@ -107,7 +107,9 @@ export function start(platform: Platform): Service<'pools'> {
       'pools.place': async (workers) => ({ nodes: (await deployments.place(workers)).nodes }),
       'pools.deploy': async ({ pool, workers }, { principal }) => {
         const { deployment, nodes } = await deployments.place(workers);
-        await deployed.put(pool, { ...deployment, author: authority.sign(principal, subjectOf(pool, deployment)) });
+        await deployed
+          .as(principal)
+          .put(pool, { ...deployment, author: authority.sign(principal, subjectOf(pool, deployment)) });
         authority.record(principal, { code: 'POOL_WORKERS_CHANGED', text: `the workers of pool ${pool} were started` });
         return { nodes };
       },
@@ -122,7 +124,7 @@ export function start(platform: Platform): Service<'pools'> {
             },
           );
         if (dryRun) return null;
-        await deployed.delete(pool);
+        await deployed.as(principal).delete(pool);
         authority.record(principal, {
           code: 'POOL_WORKERS_CHANGED',
           text: `the workers of pool ${pool} (${before.value.command.join(' ').slice(0, 200)}) were stopped`,

@@ -156,8 +156,11 @@ export class LocalPlugins {
     const { records, cache, platform } = this.#parts;
     const installations = (await records.installations.list('')).entries.map(({ value }) => value);
     if (installations.length !== platform.store.local.list('trusted/').entries.length) return; // a newer agent wrote one
-    cache.removeUnused(new Set(installations.flatMap(({ releases }) => releases.map(({ digest }) => digest))));
+    const retained = records.retained();
+    const packages = [...retained, ...installations.flatMap(({ releases }) => releases)];
+    cache.removeUnused(new Set(packages.map(({ digest }) => digest)));
     const kept = [
+      ...retained,
       ...installations.filter(({ nodes }) => nodes.includes(self)),
       ...[...this.#leaving].map(({ entry }) => entry.value),
     ];

@@ -1,11 +1,13 @@
 /** The plugins' keys in the replicated store. */
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { UNDO_KEPT_MS } from '#agent/platform/definitions/undo-points.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
-import type { Entry } from '#mesh/store/types.ts';
+import type { Entry, Write } from '#mesh/store/types.ts';
 import { type Author, author, type Grant, grant, release } from '../model/schemas.ts';
 import { errors } from '../model/errors.ts';
 
@@ -15,6 +17,8 @@ export const KEYS = {
   authors: 'approved/authors/',
   disabled: 'disabled/',
   data: 'data/',
+  /** Followed by `ID/DIGEST`. The value is the time at which a member changed that installation without a key. */
+  retained: 'retained/',
 } as const;
 
 export const installation = z.object({
@@ -63,6 +67,30 @@ export class Records {
       errors['RN-PLUGIN-001'],
       `there is no plugin '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
     );
+  }
+
+  /** The installations and packages that `sentinel undo` may bring back. Their data and grants stay. */
+  retained(): readonly { readonly id: string; readonly digest: string }[] {
+    return this.#retentions(false).map((key) => {
+      const [id = '', digest = ''] = key.split('/');
+      return { id, digest };
+    });
+  }
+
+  /** For the transaction in which `by` changes or removes this installation. */
+  retain(before: Installation | undefined, by: Principal): readonly Write<unknown>[] {
+    const { authority, clock } = this.#platform;
+    const expired = this.#retentions(true).map((key) => ({ kind: 'delete', key: KEYS.retained + key }) as const);
+    if (before === undefined || !authority.isLoneMember(by)) return expired;
+    const keys = before.releases.map(({ digest }) => `${KEYS.retained}${before.id}/${digest}`);
+    return [...expired, ...keys.map((key) => ({ kind: 'put', key, value: clock.wall() }) as const)];
+  }
+
+  #retentions(areExpired: boolean): readonly string[] {
+    const { store, state } = this.#platform;
+    const cutoff = state.retention.cutoff(UNDO_KEPT_MS);
+    const { entries } = store.at(KEYS.retained, z.number()).local.list('');
+    return entries.filter(({ value }) => (areExpired ? value < cutoff : value >= cutoff)).map(({ key }) => key);
   }
 
   grantsOf({ id }: Pick<Installation, 'id'>): readonly Grant[] {

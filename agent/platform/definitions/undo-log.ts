@@ -1,15 +1,14 @@
 /** The values that each member replaced or deleted, as this node saw it. It is private, so that member cannot erase it. */
 import type { DatabaseSync } from 'node:sqlite';
-import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
-import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
-import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
-import { DAY } from '#core/time/time.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Store } from '#mesh/driver/store/store.ts';
 import type { AppliedChange, Write } from '#mesh/store/types.ts';
-import { type Requester, requestersAfter, transactAs } from './authorship.ts';
-import { PREFIX } from './values.ts';
+import type { Principal } from '../contract/principal.ts';
+import { type RevertedKey, revertReport, type RevertReport, type RevertRequest } from '../contract/revert.ts';
+import type { Platform } from '../feature.ts';
+import { type Requester, requestersAfter, transactFor } from '../store/requesters.ts';
+import { UNDO_KEPT_MS } from './undo-points.ts';
 
-const KEPT_MS = 30 * DAY;
 /** For each member. It exceeds the quota of all keys, so that one deletion of everything fits. */
 const BYTES_MAX = 10 * 1_024 * 1_024;
 const ROW_BYTES = 32;
@@ -37,10 +36,39 @@ interface Row {
   readonly previous: Uint8Array | null;
 }
 
+interface Keys {
+  readonly prefix: string;
+  /** A plural noun. */
+  readonly what: string;
+}
+
+interface Followed extends Keys {
+  readonly includes?: (key: string) => boolean;
+  /** To whom a change is accounted. Undefined leaves it out of the log. */
+  readonly attribute?: (change: AppliedChange, requester: Requester | undefined) => Requester | undefined;
+}
+
+interface Prepared {
+  readonly name: string;
+  readonly action: string;
+  /** Null deletes the key. */
+  readonly value: Uint8Array | null;
+}
+
+/** What to write for a key, or undefined to leave it. */
+export type Prepare = (reverted: RevertedKey<Uint8Array>) => Promise<Prepared | undefined> | Prepared;
+
+interface Planned extends Pick<RevertedKey<Uint8Array>, 'earlier' | 'current'> {
+  readonly revision: number;
+  /** Nobody has changed the key after the node. */
+  readonly isLatest: boolean;
+}
+
 const bytesOf = ({ key, previous }: Row): number => ROW_BYTES + key.length + (previous?.length ?? 0);
 
 export class UndoLog {
   readonly #platform: Platform;
+  readonly #followed: Followed;
   readonly #database: DatabaseSync;
   readonly #unsubscribe: () => void;
   /** By key, oldest first. */
@@ -49,20 +77,21 @@ export class UndoLog {
   #seen = 0;
   #needsPruning = true;
 
-  static async open(platform: Platform): Promise<UndoLog> {
-    return new UndoLog(platform, await platform.state.database({ migrations: MIGRATIONS, salvages: true }));
+  static async open(platform: Platform, followed: Followed): Promise<UndoLog> {
+    return new UndoLog(platform, followed, await platform.state.database({ migrations: MIGRATIONS, salvages: true }));
   }
 
-  private constructor(platform: Platform, database: DatabaseSync) {
+  private constructor(platform: Platform, followed: Followed, database: DatabaseSync) {
     const { store, health } = platform;
     this.#platform = platform;
+    this.#followed = followed;
     this.#database = database;
-    const following = health.loop('following changes of kv values');
+    const following = health.loop(`following changes of ${followed.what}`);
     const follow = (): void => void following.run(() => this.#follow());
-    this.#unsubscribe = store.raw.onChange(PREFIX, follow);
+    this.#unsubscribe = store.raw.onChange(followed.prefix, follow);
     follow();
-    platform.loop('keeping earlier kv values', { every: FLUSH_MS }, () => this.#flush());
-    platform.loop('removing old kv values', { every: PRUNE_MS }, () => this.#prune());
+    platform.loop(`keeping earlier ${followed.what}`, { every: FLUSH_MS }, () => this.#flush());
+    platform.loop(`removing old ${followed.what}`, { every: PRUNE_MS }, () => this.#prune());
   }
 
   close(): void {
@@ -71,15 +100,50 @@ export class UndoLog {
   }
 
   async revert(
-    { node, since, dryRun, includeUnverified = false }: ParsedInputOf<Api['kv.revert-node']>,
+    { prefix, what, prepare, store }: Keys & { readonly prepare: Prepare; readonly store: Store },
+    request: RevertRequest,
     by: Principal,
   ): Promise<RevertReport> {
-    const store = this.#platform.store.raw;
-    await store.get(PREFIX);
+    const { dryRun } = request;
+    await store.get(prefix);
     this.#follow();
     this.#flush();
-    const changes: RevertReport['changes'] = [];
+    const { wanted, skips } = this.#plan(prefix, request);
+    const together = new Set([...wanted].flatMap(([key, { isLatest }]) => (isLatest ? [key] : [])));
+    const changes = new Map<string, RevertReport['changes'][number]>();
+    const failures: RevertReport['skips'] = [];
+    const revert = async (suffix: string, { revision, isLatest, ...values }: Planned): Promise<void> => {
+      const prepared = await prepare({ key: suffix, ...values, together, dryRun: dryRun || !isLatest });
+      if (prepared === undefined) return;
+      const { name, action, value } = prepared;
+      const key = prefix + suffix;
+      const write: Write = value === null ? { kind: 'delete', key } : { kind: 'put', key, value };
+      const checks = [{ kind: 'revision', key, equals: revision }] as const;
+      if (isLatest && (dryRun || (await transactFor(store, by, { checks, writes: [write] })).succeeded))
+        changes.set(`${action} ${name}`, { name, action });
+      else skips.push({ name, reason: 'it was changed afterwards' });
+    };
+    const attempt = ([name, planned]: [string, Planned]): Promise<void> =>
+      revert(name, planned).catch((error: unknown) => {
+        // A store that refuses one write would refuse the others too.
+        if (!isFault(error) || error.code.startsWith('RN-STORE-')) throw error;
+        failures.push({ name, reason: error.message });
+      });
+    const queue = [...wanted];
+    while (queue.length > 0) await Promise.all(queue.splice(0, WRITES_AT_ONCE).map(attempt));
+    return revertReport(what, [...changes.values()], skips, failures);
+  }
+
+  /** The keys are without the prefix. Those that the node added go first, to make room for the values that return. */
+  #plan(
+    prefix: string,
+    { node, since, includeUnverified = false }: RevertRequest,
+  ): { wanted: Map<string, Planned>; skips: RevertReport['skips'] } {
+    const wanted = new Map<string, Planned>();
     const skips: RevertReport['skips'] = [];
+    const keysOf = this.#database.prepare(
+      'SELECT key FROM changes WHERE mesh = ? AND writer = ? AND at >= ? AND instr(key, ?) = 1 GROUP BY key ORDER BY max(previous IS NULL) DESC, key',
+    );
     const rowsOf = this.#database.prepare(
       'SELECT revision, writer, at, isDeletion, operator, isVerified FROM changes LEFT JOIN operators USING (mesh, revision) WHERE mesh = ? AND key = ? ORDER BY revision',
     );
@@ -89,37 +153,27 @@ export class UndoLog {
     const mesh = this.#mesh ?? '';
     const isUnsigned = ({ writer, at, isVerified }: Row): boolean => writer === node && at >= since && isVerified !== 1;
     const isSuspect = (row: Row): boolean => isUnsigned(row) && (includeUnverified || row.operator === null);
-    const revert = async (key: string): Promise<void> => {
-      const name = key.slice(PREFIX.length);
+    for (const key of keysOf.all(mesh, node, since, prefix).map((row) => String(row['key']))) {
+      const name = key.slice(prefix.length);
       const rows = rowsOf.all(mesh, key) as unknown as Row[];
-      const current = store.local.get(key);
+      const { value: current = null, revision = 0 } = this.#platform.store.raw.local.get(key) ?? {};
       const last = rows.findLastIndex(isSuspect);
       const latest = rows.at(-1);
-      if (latest !== undefined && isUnsigned(latest) && !isSuspect(latest))
-        return void skips.push({
-          name,
-          reason: `the node states that ${latest.operator ?? ''} asked for it; if that is false, add --unverified`,
-        });
-      if (last < 0) return;
+      if (latest !== undefined && isUnsigned(latest) && !isSuspect(latest)) {
+        const reason = `the node states that ${latest.operator ?? ''} asked for it; if that is false, add --unverified`;
+        skips.push({ name, reason });
+        continue;
+      }
+      if (last < 0) continue;
       const first = rows.findLastIndex((row, index) => index < last && !isSuspect(row)) + 1;
-      const value = (previousOf.get(mesh, key, rows[first]?.revision ?? 0)?.['previous'] ?? null) as Row['previous'];
-      if (value === null ? current === undefined : current !== undefined && Buffer.compare(value, current.value) === 0)
-        return;
-      const isUnchanged =
-        last === rows.length - 1 &&
-        (current?.revision ?? 0) === (rows[last]?.isDeletion === 1 ? 0 : rows[last]?.revision);
-      const write: Write = value === null ? { kind: 'delete', key } : { kind: 'put', key, value };
-      const checks = [{ kind: 'revision', key, equals: current?.revision ?? 0 }] as const;
-      if (isUnchanged && (dryRun || (await transactAs(store, by, { checks, writes: [write] })).succeeded))
-        changes.push({ name, action: value === null ? 'delete the key' : 'restore the earlier value' });
-      else skips.push({ name, reason: 'it was changed afterwards' });
-    };
-    // Keys that the node added go first, to make room for the values that return.
-    const query =
-      'SELECT key FROM changes WHERE mesh = ? AND writer = ? AND at >= ? GROUP BY key ORDER BY max(previous IS NULL) DESC, key';
-    const keys = this.#database.prepare(query).all(mesh, node, since);
-    while (keys.length > 0) await Promise.all(keys.splice(0, WRITES_AT_ONCE).map(({ key }) => revert(String(key))));
-    return revertReport('kv values', changes, skips);
+      const earlier = (previousOf.get(mesh, key, rows[first]?.revision ?? 0)?.['previous'] ?? null) as Row['previous'];
+      const isReverted =
+        earlier === null || current === null ? earlier === current : Buffer.compare(earlier, current) === 0;
+      if (isReverted) continue;
+      const isLatest = last === rows.length - 1 && revision === (latest?.isDeletion === 1 ? 0 : latest?.revision);
+      wanted.set(name, { earlier, current, revision, isLatest });
+    }
+    return { wanted, skips };
   }
 
   #follow(): void {
@@ -132,13 +186,19 @@ export class UndoLog {
       );
       this.#mesh = mesh;
     }
-    const requesters = requestersAfter(this.#platform, this.#seen);
-    for (const change of store.raw.recentChanges(PREFIX, this.#seen))
-      this.#add(change, requesters.get(change.revision));
+    const { prefix, includes, attribute } = this.#followed;
+    const recent = store.raw.recentChanges(prefix, this.#seen);
+    const changes = includes === undefined ? recent : recent.filter(({ key }) => includes(key));
+    const requesters = changes.length === 0 ? undefined : requestersAfter(this.#platform, this.#seen);
+    this.#seen = recent.at(-1)?.revision ?? this.#seen;
+    for (const change of changes) {
+      const stated = requesters?.get(change.revision);
+      const requester = attribute === undefined ? stated : attribute(change, stated);
+      if (attribute === undefined || requester !== undefined) this.#add(change, requester);
+    }
   }
 
   #add({ key, revision, writer, entry, previous }: AppliedChange, requester: Requester | undefined): void {
-    this.#seen = revision;
     // Keys with a time to live are locks and heartbeats, which an undo must not revive. A lasting value that one replaces is kept.
     const isLasting = previous !== null && previous.lease === 0;
     if (!isLasting && entry?.lease !== 0) return;
@@ -197,7 +257,7 @@ export class UndoLog {
   /** Over its limit, a member's own values go first, so that a flood cannot displace what it took from others. */
   #prune(): void {
     if (!this.#needsPruning) return;
-    this.#database.prepare('DELETE FROM changes WHERE at < ?').run(this.#platform.state.retention.cutoff(KEPT_MS));
+    this.#database.prepare('DELETE FROM changes WHERE at < ?').run(this.#platform.state.retention.cutoff(UNDO_KEPT_MS));
     const totals =
       'SELECT rowid AS id, sum(bytes) OVER (PARTITION BY writer ORDER BY isOthers DESC, revision DESC, rowid) AS total FROM changes';
     const isOver =

@@ -1,0 +1,74 @@
+/** Keeps the state of a service's volumes from before a member changes them without a key, for `sentinel undo`. */
+import { refused } from '#agent/lib/volumes/errors.ts';
+import type { ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { isInSpan, withPoint } from '#agent/platform/definitions/undo-points.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { LocalVolumes } from './local-volumes.ts';
+import type { Parts } from './parts.ts';
+import { isEmpty, volumesOfKind } from './records.ts';
+
+type Request = ParsedInputOf<Rpc['volumes.edit-undo-points']>;
+
+/** See `Volumes.keepUndoPoint`. */
+export async function keepUndoPoint(
+  parts: Parts,
+  service: string,
+  by: Principal,
+  kind: 'data' | 'holder',
+): Promise<void> {
+  if (!parts.platform.authority.isLoneMember(by)) return;
+  await editUndoPoints(parts, { service, edit: { kind } }).catch((error: unknown) => {
+    throw refused(`the volumes of ${service} cannot be kept for an undo: ${messageOf(error)}`, USE_ADMIN_KEY);
+  });
+}
+
+/** Call after an import or a restore. Undoing another node's earlier changes would discard it. */
+export async function supersedeUndoPoints(parts: Parts, service: string, by: Principal): Promise<void> {
+  const except = by.kind === 'node' ? by.node : null;
+  const { dataPoints = [] } = parts.sets.local.get(service)?.value ?? {};
+  if (by.kind !== 'agent' && dataPoints.some(({ node, replacedBy }) => node !== except && replacedBy === undefined))
+    await editUndoPoints(parts, { service, edit: { kind: 'supersede', by: by.name, except } });
+}
+
+/** Asks the holder, because its lease depends on its having written the record. */
+export async function editUndoPoints({ platform, sets }: Parts, request: Request): Promise<void> {
+  if (sets.local.get(request.service) === undefined) return;
+  const record = (await sets.get(request.service))?.value;
+  if (record === undefined || isEmpty(record)) return;
+  try {
+    await platform.rpc.call(record.holder, 'volumes.edit-undo-points', request, { timeoutMs: LIMITS.stallMsMax });
+  } catch (error) {
+    const isOlderAgent = isFault(error, 'RN-AGENT-008');
+    if (!isOlderAgent) throw error;
+  }
+}
+
+export async function editOnHolder(local: LocalVolumes, { service, edit }: Request, from: string): Promise<null> {
+  const { set } = local.get(service);
+  const at = Math.round(set.parts.platform.clock.wall());
+  const point = { node: from, at, until: at };
+  const needsSnapshot = edit.kind === 'data' && volumesOfKind(set.record, 'replicated').length > 0;
+  const snapshot = needsSnapshot ? await local.holder(service).checkpoint().catch(nullIfLost) : null;
+  await set.write((record) => {
+    const { dataPoints = [], holderPoints = [], holder } = record;
+    if (edit.kind === 'data') return { ...record, dataPoints: withPoint(dataPoints, { ...point, snapshot }) };
+    if (edit.kind === 'holder') return { ...record, holderPoints: withPoint(holderPoints, { ...point, holder }) };
+    if (edit.kind === 'forget')
+      return { ...record, [edit.list]: (record[edit.list] ?? []).filter((each) => !isInSpan(each, edit)) };
+    return {
+      ...record,
+      dataPoints: dataPoints.map((each) => (each.node === edit.except ? each : { ...each, replacedBy: edit.by })),
+    };
+  });
+  return null;
+}
+
+/** An import or a restore must be able to replace data that the holder has lost. */
+function nullIfLost(error: unknown): null {
+  if (!isFault(error, 'RN-VOLUME-003')) throw error;
+  return null;
+}

@@ -1,0 +1,96 @@
+/** Follows and reverts the store keys that features declare as `undoable`. */
+import { isDeepStrictEqual } from 'node:util';
+import { pack, unpack } from '#agent/platform/codec/payload.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { revertReport, type RevertReport, type RevertRequest } from '#agent/platform/contract/revert.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { type Prepare, UndoLog } from '#agent/platform/definitions/undo-log.ts';
+import type { Feature, Platform, UndoableKeys } from '#agent/platform/feature.ts';
+import type { Requester } from '#agent/platform/store/requesters.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { AppliedChange } from '#mesh/store/types.ts';
+
+/** A change that is older when this node sees it is no activity. */
+const RECENT_MS = 5 * MINUTE;
+const OWN_AGENT: Requester = { name: 'its agent', isVerified: false };
+
+/** Its prefix includes the feature's name. */
+type Kind = UndoableKeys & { readonly feature: Feature };
+
+export class UndoableRecords {
+  readonly kinds: readonly Kind[];
+  readonly #platform: Platform;
+  readonly #unsubscribe: () => void;
+  /** Undefined until one of the keys changes, so that a node that uses none has no database. */
+  #log: Promise<UndoLog> | undefined;
+
+  constructor(platform: Platform) {
+    const { features, health, store } = platform;
+    this.#platform = platform;
+    this.kinds = features.flatMap((feature) =>
+      (feature.undoable ?? []).map((keys) => ({ ...keys, feature, prefix: `${feature.name}/${keys.prefix}` })),
+    );
+    const opening = health.loop('opening the earlier records');
+    let seen = 0;
+    const check = (): void => {
+      if (this.#log !== undefined) return;
+      const changes = store.raw.recentChanges('', seen);
+      seen = changes.at(-1)?.revision ?? 0;
+      if (changes.some(({ key }) => this.#kindOf(key) !== undefined)) opening.runUntilDone(() => this.#open());
+    };
+    this.#unsubscribe = store.raw.onChange('', check);
+    check();
+  }
+
+  async revert(kind: Kind, request: RevertRequest, by: Principal): Promise<RevertReport> {
+    const { prefix, what } = kind;
+    // A revert passes none of the checks with which a feature guards these keys.
+    const mayRevert = this.#platform.authority.actsAsAdmin(by);
+    const platform = this.#platform.platformOf(kind.feature).as(by);
+    const prepare: Prepare = async ({ earlier, current, ...rest }) => {
+      const values = { earlier: earlier && unpack(earlier), current: current && unpack(current.subarray()) };
+      const { reversalOf } = (await kind.rules?.()) ?? {};
+      const reversal = await reversalOf?.(platform, { ...rest, ...values });
+      const { name = rest.key, value = values.earlier } = reversal ?? {};
+      if (isDeepStrictEqual(value, values.current)) return undefined;
+      const action = reversal?.action ?? (earlier === null ? 'remove it' : 'restore it');
+      return { name, action, value: value === null ? null : pack(value) };
+    };
+    const keys = { prefix, what, prepare, store: platform.store.raw };
+    const report = await (await this.#open()).revert(keys, { ...request, dryRun: request.dryRun || !mayRevert }, by);
+    if (mayRevert || report.reverted === 0) return report;
+    return revertReport(what, [], report.skips, [{ name: what, reason: `they need an admin. ${USE_ADMIN_KEY}` }]);
+  }
+
+  async close(): Promise<void> {
+    this.#unsubscribe();
+    const log = await this.#log?.catch(() => undefined); // its loop has reported it
+    log?.close();
+  }
+
+  #open(): Promise<UndoLog> {
+    this.#log ??= UndoLog.open(this.#platform, {
+      prefix: '',
+      what: 'records',
+      includes: (key) => this.#kindOf(key) !== undefined,
+      attribute: (change, requester) => this.#attribute(change, requester),
+    }).catch((error: unknown) => {
+      this.#log = undefined;
+      throw error;
+    });
+    return this.#log;
+  }
+
+  #attribute({ key, writer }: AppliedChange, requester: Requester | undefined): Requester | undefined {
+    const { activity, clock } = this.#platform;
+    if (requester === undefined) return this.#kindOf(key)?.hasRoutineWrites === true ? undefined : OWN_AGENT;
+    // Agents of 0.2 reject a summary with a new kind of activity.
+    if (requester.isVerified || clock.wall() - (requester.at ?? 0) < RECENT_MS)
+      activity.record(writer, 'services', { operator: requester.name ?? undefined });
+    return requester;
+  }
+
+  #kindOf(key: string): Kind | undefined {
+    return this.kinds.find(({ prefix }) => key.startsWith(prefix));
+  }
+}

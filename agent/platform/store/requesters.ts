@@ -1,0 +1,59 @@
+/** Says who asked for a transaction. The store itself knows only the member that sent it. */
+import { isFault } from '#core/errors/fault.ts';
+import type { Millis } from '#core/time/time.ts';
+import { OPERATOR_NAME } from '#mesh/approvals/operators.ts';
+import type { Store } from '#mesh/driver/store/store.ts';
+import { type Committed, STORE_ERRORS, type Transaction } from '#mesh/store/types.ts';
+import type { Authority } from '../authority/authority.ts';
+import type { Principal } from '../contract/principal.ts';
+import { systemClock } from '../time/clock.ts';
+import { KV_OPERATOR_KEY as KEY, type QuotaStore } from './store-quotas.ts';
+
+/** In place of an operator's name, followed by the time. Older agents ignore it. */
+const WITHOUT_KEY = '-';
+
+export interface Requester {
+  /** Of the operator. Null for a caller without a key. */
+  readonly name: string | null;
+  /** False if the signature was missing or had expired when this node saw it. */
+  readonly isVerified: boolean;
+  /** When a caller without a key asked, by the writer's clock. */
+  readonly at?: Millis;
+}
+
+/** Names only an operator, so that other writes cost nothing extra. */
+export function transactAs(store: Store, by: Principal, transaction: Transaction): Promise<Committed> {
+  return by.kind === 'operator' ? transactFor(store, by, transaction) : store.transact(transaction);
+}
+
+/** Also tells a caller without a key from the agent's own work. */
+export async function transactFor(store: Store, by: Principal, transaction: Transaction): Promise<Committed> {
+  if (by.kind === 'agent' || transaction.dryRun === true) return store.transact(transaction);
+  const requester = by.kind === 'operator' ? `${by.name} ${by.proof ?? ''}` : `${WITHOUT_KEY} ${systemClock.wall()}`;
+  try {
+    return await store.transact({
+      ...transaction,
+      writes: [...transaction.writes, { kind: 'put', key: KEY, value: Buffer.from(requester) }],
+    });
+  } catch (error) {
+    // Deletions must work even if the whole store is full, which agents without quotas can cause.
+    if (!isFault(error, STORE_ERRORS.quota) || transaction.writes.some((write) => write.kind === 'put')) throw error;
+    return store.transact(transaction);
+  }
+}
+
+/** The requesters of the transactions after a revision, by revision. */
+export function requestersAfter(
+  { store, authority }: { readonly store: { readonly raw: QuotaStore }; readonly authority: Authority },
+  after: number,
+): Map<number, Requester> {
+  const requesters = new Map<number, Requester>();
+  for (const { revision, writer, entry } of store.raw.recentChanges(KEY, after)) {
+    const [name = '', ...rest] = new TextDecoder().decode(entry?.value).split(' ');
+    if (name === WITHOUT_KEY) requesters.set(revision, { name: null, isVerified: false, at: Number(rest[0]) });
+    if (!OPERATOR_NAME.test(name)) continue;
+    const principal = authority.ofPeer(writer, rest.join(' '));
+    requesters.set(revision, { name, isVerified: principal.kind === 'operator' && principal.name === name });
+  }
+  return requesters;
+}

@@ -1,0 +1,177 @@
+/** The calls with which a member without a key tries each method's safeguard. The member is `b`, and `a` the only voter. */
+import { generateKeyPairSync } from 'node:crypto';
+import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+
+export const blobs = new Map<string, Buffer>();
+function imageOf(content: string): string {
+  const add = (text: string | Uint8Array) => {
+    const bytes = Buffer.from(text);
+    blobs.set(digestOf(bytes), bytes);
+    return { digest: digestOf(bytes), size: bytes.length, mediaType: '' };
+  };
+  const config = add(JSON.stringify({ os: 'linux', architecture: process.arch }));
+  return add(plainManifest({ config, layers: [add(content)] })).digest;
+}
+export const IMAGES = { own: imageOf('own'), spare: imageOf('spare'), foreign: imageOf('foreign') };
+
+/** What earlier calls returned, by method, and what the test has set up. */
+type Known = Record<string, Record<string, unknown>>;
+export type Call = readonly [method: string, input: object | ((known: Known) => object), body?: string];
+
+const publicKey = () => `rnop1.${generateKeyPairSync('ed25519').publicKey.export({ format: 'jwk' }).x!}`;
+const kim = { name: 'kim', role: 'user', key: publicKey() };
+const image = 'localhost/web:1';
+const service = (program: string) => ({ name: 'web', spec: { command: [program], replicas: 0 } });
+const workflow = (sleep: number) => ({ definition: { name: 'nightly', steps: { wait: { sleep } } } });
+const rules = (source: string) => ({
+  settings: { rules: [], disabled: [], receivers: [], repeatMs: 3_600_000, source },
+});
+const compose = (comment: string) => `# ${comment}\nservices: {web: {image: "${image}"}}\nx-robonet: {replicas: 0}\n`;
+const app = (comment: string) => ({
+  name: 'wiki',
+  target: { kind: 'compose', source: { files: { 'compose.yaml': compose(comment) } } },
+});
+const catalogue = (folder: string): Call => [
+  'catalog.add',
+  { source: '/store', name: 'store' },
+  `${JSON.stringify({ folder, text: `services: {web: {image: "${image}"}}\nx-casaos: {title: {en_US: ${folder}}}` })}\n`,
+];
+const schedule = (minutes: number) => ({
+  sentence: `every ${minutes} minutes`,
+  steps: [
+    { kind: 'schedule', timing: { kind: 'interval', minutes } },
+    { kind: 'query', needs: [], on: [] },
+  ],
+});
+const workers = (seconds: string) => ({ pool: 'jobs', workers: { command: ['sleep', seconds], on: ['a'] } });
+const backup = { path: '/mnt/usb', computer: 'laptop' };
+const upload = { name: 'large', upload: '0'.repeat(32) };
+const listen = { host: '127.0.0.1', port: 0 };
+
+/** The owner's calls. */
+export const SET_UP: readonly Call[] = [
+  ['approvals.add-operator', kim],
+  ['kv.put', { key: 'door', value: 'shut' }],
+  ['objects.put', { name: 'photo' }, 'first'],
+  ['objects.put', { name: 'photo' }, 'second'],
+  ['s3.enable', { listen }],
+  ['s3.add-key', { name: 'camera' }],
+  ['images.tag', { image, digest: IMAGES.own }],
+  ['images.tag', { image: 'localhost/spare:1', digest: IMAGES.spare }],
+  ['alerts.apply', rules('first')],
+  ['alerts.apply', rules('second')],
+  ['alerts.silence', { forMs: 3_600_000 }],
+  ['services.apply', service('first')],
+  ['services.apply', service('second')],
+  ['services.deploy', app('own')],
+  catalogue('Wiki'),
+  ['pools.deploy', workers('600')],
+  ['workflows.apply', workflow(1)],
+  ['workflows.apply', workflow(2)],
+  ['schedule-add', schedule(600)],
+  ['backups.record', backup],
+];
+
+/** Each must change the mesh, and one undo must revert them all. */
+export const UNDONE: readonly Call[] = [
+  ['kv.put', { key: 'door', value: 'open' }],
+  ['kv.delete', { key: 'door' }],
+  ['objects.restore', { name: 'photo' }],
+  ['objects.put', { name: 'photo' }, 'spoilt'],
+  ['objects.remove', { name: 'photo', purge: true }],
+  [
+    'objects.upload-complete',
+    (known) => ({ ...upload, parts: [{ number: 1, etag: known['objects.upload-part']!['etag'] }] }),
+  ],
+  ['s3.enable', { listen, rotate: true }],
+  ['s3.add-key', { name: 'thief' }],
+  ['s3.remove-key', { name: 'camera' }],
+  ['services.deploy', app('only the source differs')],
+  ['images.tag', { image, digest: IMAGES.foreign }],
+  ['images.pull', (known) => known['registry']!],
+  ['images.prune', { image: 'localhost/spare:1' }],
+  ['autoupdate.run-app', { name: 'wiki', minAgeMs: 0 }],
+  ['plugins.install', (known) => known['staged']!],
+  ['plugins.rollback', { name: 'greet' }],
+  ['plugins.resume', { name: 'greet' }],
+  ['plugins.remove', { name: 'greet' }],
+  ['alerts.unsilence', (known) => ({ id: known['alerts.silence']!['id'] })],
+  ['alerts.silence', { forMs: 7_200_000 }],
+  ['alerts.adopt', {}],
+  ['alerts.restore', {}],
+  ['alerts.apply', rules('theirs')],
+  ['ingress.add', { name: 'added', port: 9002, on: [] }],
+  ['ingress.remove', { name: 'printer' }],
+  ['services.rollback', { name: 'web' }],
+  ['services.restart', { name: 'web' }],
+  ['services.apply', service('true')],
+  ['services.stop', { name: 'web' }],
+  catalogue('Miner'),
+  ['catalog.remove', { name: 'store' }],
+  ['pools.deploy', workers('601')],
+  ['pools.undeploy', { pool: 'jobs' }],
+  ['workflows.adopt', { name: 'nightly' }],
+  ['workflows.restore', { name: 'nightly' }],
+  ['workflows.apply', workflow(3)],
+  ['workflows.remove', { name: 'nightly' }],
+  ['schedule-remove', (known) => ({ schedule: known['schedule-add']!['id'] })],
+  ['schedule-add', schedule(700)],
+  ['backups.record-drill', { name: 'wiki', ok: true, text: '', target: backup.path }],
+  ['backups.record', { ...backup, outcome: { good: { mountPoint: '/mnt', generation: 1, objects: 0, bytes: 0 } } }],
+  ['backups.forget', backup],
+  ['voice.configure', { user: 'kim', changes: { rate: 150 } }],
+];
+
+/** Each must leave a request that waits for a person. */
+export const WAITING: readonly Call[] = [
+  ['approvals.add-operator', { name: 'lee', role: 'admin', key: publicKey() }],
+  ['approvals.revoke-operator', kim],
+  ['set-admission', { admission: 'open' }],
+  ['set-quorum', { command: 'drill', quorum: 1 }],
+  ['drill', { nodes: ['a'] }],
+  ['drain', { node: 'a' }],
+  ['add-voter', { node: 'b' }],
+  ['access.allow', { node: 'b', grants: ['audio'] }],
+  ['access.policy', { rights: 'strict' }],
+  ['sentinel.release', { node: 'b' }],
+  ['sentinel.mode', { mode: 'observe' }],
+  ['objects.free', { what: 'old-versions' }],
+  ['objects.set-retention', { folder: 'photos', keepMs: 0 }],
+  ['plugins.set-author', { name: 'lee', key: publicKey(), status: 'pinned' }],
+  ['config.change', { edits: [{ key: 'tasks_per_user', text: '3' }] }],
+];
+
+/** Of the safeguards `transient` and `own-node`. Each must succeed, and leave the mesh's state as it is. */
+export const HARMLESS: readonly Call[] = [
+  ['sentinel.release-local', { node: 'a' }],
+  ['objects.rebuild', {}],
+  ['objects.upload-begin', { ...upload, metadata: {} }],
+  ['objects.upload-part', { ...upload, number: 1 }, 'part'],
+  ['s3.disable', {}],
+  ['metrics.serve', { listen: null }],
+  ['forge.endpoint', {}],
+  ['images.put-files', { files: [] }],
+  ['run', { command: ['true'] }],
+  ['pools.barrier', { name: 'start', parties: 1, timeoutMs: 30_000 }],
+  ['voice.claim-alert', {}],
+];
+
+/** The methods that need containers, btrfs, a protected app or more nodes, by the test that calls them. */
+export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
+  'test/lan/undo.test.ts':
+    'volumes.move volumes.restore volumes.import volumes.remove-snapshot services.scale services.exec',
+  'test/indirect-rights.test.ts': `secrets.set secrets.revoke volumes.set-retention volumes.remove ingress.set-https
+    services.delegate-updates services.fill-host-path services.request-stop autoupdate.schedule-app
+    autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device`,
+};
+
+/** The methods without an example, by the reason. */
+export const NOT_TRIED: Readonly<Record<string, string>> = {
+  'they only submit to the approval protocol, which the simulator tests': `approvals.request approvals.endorse answer
+    remove-voter forget close bar unbar settle onboarding.set-role act federation-add federation-remove push-agent
+    update.finalize`,
+  'each node checks the approved schedule': 'autoupdate.run-nodes',
+  'it keeps an undo point as an import does, and needs a scheduled backup': 'backups.restore-app',
+  'a revert is an ordinary change of its caller': `sentinel.undo kv.revert-node objects.revert-node alerts.revert-node
+    services.revert-node workflows.revert-node`,
+};
