@@ -135,10 +135,13 @@ describe('a member without a key', { timeout: 240_000 }, () => {
       const request = result?.request ?? result?.change?.request;
       expect.soft(request, each[0]).toEqual(expect.any(String));
       if (request == null) continue;
-      await eventually(async () =>
-        expect((await a.client.call('request', { request })).asksHere, each[0]).not.toBeNull(),
-      );
-      await b.client.call('approvals.cancel', { request });
+      const waits = await eventually(async () => {
+        const { asksHere, phase } = await a.client.call('request', { request });
+        expect(asksHere !== null || phase === 'done', each[0]).toBe(true);
+        return asksHere !== null;
+      });
+      expect.soft(waits, each[0]).toBe(true);
+      if (waits) await b.client.call('approvals.cancel', { request });
     }
     for (const each of HARMLESS) await call(b, each);
     expect(await state()).toEqual(before);

@@ -41,6 +41,9 @@ const schedule = (minutes: number) => ({
   steps: [
     { kind: 'schedule', timing: { kind: 'interval', minutes } },
     { kind: 'query', needs: [], on: [] },
+    { kind: 'scatter', questions: ['temperature'] },
+    { kind: 'gather' },
+    { kind: 'synthesize', as: 'table' },
   ],
 });
 const workers = (seconds: string) => ({ pool: 'jobs', workers: { command: ['sleep', seconds], on: ['a'] } });
@@ -130,7 +133,6 @@ export const WAITING: readonly Call[] = [
   ['set-quorum', { command: 'drill', quorum: 1 }],
   ['drill', { nodes: ['a'] }],
   ['drain', { node: 'a' }],
-  ['add-voter', { node: 'b' }],
   ['access.allow', { node: 'b', grants: ['audio'] }],
   ['access.policy', { rights: 'strict' }],
   ['sentinel.release', { node: 'b' }],
@@ -169,7 +171,7 @@ export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
 export const NOT_TRIED: Readonly<Record<string, string>> = {
   'they only submit to the approval protocol, which the simulator tests': `approvals.request approvals.endorse answer
     remove-voter forget close bar unbar settle onboarding.set-role act federation-add federation-remove push-agent
-    update.finalize`,
+    update.finalize add-voter`,
   'each node checks the approved schedule': 'autoupdate.run-nodes',
   'it keeps an undo point as an import does, and needs a scheduled backup': 'backups.restore-app',
   'a revert is an ordinary change of its caller': `sentinel.undo kv.revert-node objects.revert-node alerts.revert-node
