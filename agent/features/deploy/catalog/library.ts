@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import * as z from 'zod';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import { systemName } from '#agent/lib/objects/store-types.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -16,10 +17,10 @@ import { errors } from './errors.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import type { AppFile } from './sources.ts';
 
-const record = catalogView.extend({ digest: z.string() });
+export const record = catalogView.extend({ digest: z.string() });
 type Stored = z.infer<typeof record>;
 
-const objectOf = ({ name, digest }: Stored): string => systemName(`catalogs/${name}/${digest}`);
+export const objectOf = ({ name, digest }: Stored): string => systemName(`catalogs/${name}/${digest}`);
 const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
 export async function readEntries(files: AsyncIterable<AppFile>): Promise<{ entries: Entry[]; skipped: string[] }> {
@@ -74,20 +75,20 @@ export class Library {
     return this.#load(stored);
   }
 
-  async put(view: CatalogView, entries: readonly Entry[]): Promise<void> {
+  async put(view: CatalogView, entries: readonly Entry[], by: Principal): Promise<void> {
     const bytes = Buffer.from(JSON.stringify(entries));
     const stored = { ...view, digest: digestOf(bytes) };
     const before = await this.#records.get(view.name);
     await (await this.#objects()).put(objectOf(stored), [bytes]);
-    await this.#records.put(view.name, stored);
+    await this.#records.as(by).put(view.name, stored);
     if (before !== undefined && before.value.digest !== stored.digest) await this.#deleteObject(before.value);
   }
 
-  async remove(name: string, dryRun: boolean): Promise<void> {
+  async remove(name: string, dryRun: boolean, by: Principal): Promise<void> {
     const before = await this.#records.get(name);
     if (before === undefined) throw new Fault(errors['RN-CATALOG-002'], `there is no catalogue ${name}`);
     if (dryRun) return;
-    await this.#records.delete(name);
+    await this.#records.as(by).delete(name);
     await this.#deleteObject(before.value);
   }
 

@@ -62,13 +62,13 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
         });
         const view = { name, source, apps: entries.length, addedAt: clock.wall() };
         if (!dryRun) {
-          await library.put(view, entries);
+          await library.put(view, entries, principal);
           authority.record(principal, { code: 'CATALOG_CHANGED', text: `catalogue ${name} was read from ${source}` });
         }
         return { ...view, skipped };
       },
       'catalog.remove': async ({ name, dryRun }, { principal }) => {
-        await library.remove(name, dryRun);
+        await library.remove(name, dryRun, principal);
         if (!dryRun) authority.record(principal, { code: 'CATALOG_CHANGED', text: `catalogue ${name} was removed` });
         return null;
       },

@@ -1,5 +1,6 @@
 /** Removes images that every feature has confirmed it does not need. */
 import * as z from 'zod';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -29,7 +30,7 @@ export class Collector {
     return viewsOf(this.#library.records.local.list('').entries, uses);
   }
 
-  async prune(image: string | undefined, dryRun: boolean): Promise<ImageView[]> {
+  async prune(image: string | undefined, dryRun: boolean, by: Principal): Promise<ImageView[]> {
     let chosen = (await this.#unused()).filter((entry) => (image === undefined ? isReplaceable(entry) : true));
     if (image !== undefined) {
       const found = this.#library.find(image);
@@ -43,12 +44,12 @@ export class Collector {
           next: 'Run `robonet image list`.',
         });
     }
-    return viewsOf(dryRun ? chosen : await this.#remove(chosen), []);
+    return viewsOf(dryRun ? chosen : await this.#remove(by, chosen), []);
   }
 
   /** Every node counts how long an image has been unused, and the leader acts. */
   async round(): Promise<void> {
-    const { state, members } = this.#platform;
+    const { state, members, authority } = this.#platform;
     if (this.#library.records.local.list('', { limit: 1 }).entries.length === 0) return;
     const file = state.file({ name: 'unused.json', isCache: true });
     const earlier = file.readJson((json) => z.record(z.string(), z.number()).parse(json)).value ?? {};
@@ -60,6 +61,7 @@ export class Collector {
     if (JSON.stringify(since) !== JSON.stringify(earlier)) file.writeJson(since);
     if (!members.self().leader) return;
     await this.#remove(
+      authority.ofAgent('images'),
       unused.filter((entry) =>
         state.retention.hasExpired(
           { at: entry.value.usedAt, seenAt: since[idOf(entry)] ?? Infinity },
@@ -76,7 +78,7 @@ export class Collector {
   }
 
   /** Purges only what a removed image names and no remaining one does. The store keeps purged data for its grace period. */
-  async #remove(chosen: readonly Entry<ImageRecord>[]): Promise<readonly Entry<ImageRecord>[]> {
+  async #remove(by: Principal, chosen: readonly Entry<ImageRecord>[]): Promise<readonly Entry<ImageRecord>[]> {
     if (chosen.length === 0) return [];
     const { records } = this.#library;
     const objects = await this.#library.objects();
@@ -86,7 +88,8 @@ export class Collector {
       const others = (await records.list('')).entries.filter(({ key }) => key !== entry.key);
       const kept = await this.#blobsOf(objects, others);
       const checks = [{ kind: 'revision', key: entry.key, equals: entry.revision }] as const;
-      if (!(await records.transact({ checks, writes: [{ kind: 'delete', key: entry.key }] })).succeeded) continue;
+      if (!(await records.as(by).transact({ checks, writes: [{ kind: 'delete', key: entry.key }] })).succeeded)
+        continue;
       for (const digest of blobs) if (!kept.has(digest)) await objects.purge(objectOf(digest));
       removed.push(entry);
     }

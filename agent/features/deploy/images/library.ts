@@ -1,4 +1,5 @@
 /** The mesh's images: their content in the object store, by digest, and one record each in the replicated store. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import { systemName } from '#agent/lib/objects/store-types.ts';
 import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
@@ -48,11 +49,19 @@ export class Library {
   readonly records: FeatureStore<ImageRecord>;
   readonly downloads: Downloads;
   readonly #platform: Platform;
+  /** Who asked for the changes. Undefined for the agent's own work. */
+  readonly #by: Principal | undefined;
 
-  constructor(platform: Platform) {
+  constructor(platform: Platform, downloads = new Downloads(platform), by?: Principal) {
     this.#platform = platform;
-    this.downloads = new Downloads(platform);
+    this.#by = by;
+    this.downloads = downloads;
     this.records = platform.store.at(IMAGE_KEYS, imageRecord);
+  }
+
+  /** `sentinel undo` can revert the tags that the returned library sets. */
+  as(principal: Principal): Library {
+    return new Library(this.#platform, this.downloads, principal);
   }
 
   async objects(): Promise<ObjectStore> {
@@ -256,19 +265,24 @@ export class Library {
     const pin = this.#pinOf(digest, variants);
     const bytes = layersOf(variants).reduce((sum, { size }) => sum + size, 0);
     const pushers = pusher === undefined ? {} : { [name]: pusher };
-    await this.#register(digest, {
-      name,
-      tags: target === digest ? [] : [name],
-      architectures: pin.architectures,
-      bytes,
-      isPushed,
-      pushers,
-    });
+    await this.#register(
+      digest,
+      {
+        name,
+        tags: target === digest ? [] : [name],
+        architectures: pin.architectures,
+        bytes,
+        isPushed,
+        pushers,
+      },
+      this.#by,
+    );
     return pin;
   }
 
   /** Moves the tags from other images in the same transaction. */
-  async #register(digest: string, given: Omit<ImageRecord, 'usedAt'>): Promise<void> {
+  async #register(digest: string, given: Omit<ImageRecord, 'usedAt'>, by?: Principal): Promise<void> {
+    const writer = by === undefined ? this.records : this.records.as(by);
     for (;;) {
       const own = await this.records.get(digest);
       const others = this.records.local
@@ -286,7 +300,7 @@ export class Library {
           given.isPushed || (own?.value.isPushed === true && own.value.tags.some((tag) => !given.tags.includes(tag))),
         usedAt: this.#platform.clock.now().wall,
       };
-      const { succeeded } = await this.records.transact({
+      const { succeeded } = await writer.transact({
         checks: [{ key: digest, revision: own?.revision ?? 0 }, ...others].map(({ key, revision }) => ({
           kind: 'revision',
           key,

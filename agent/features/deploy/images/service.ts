@@ -40,7 +40,7 @@ export function start(platform: Platform): Service<'images'> {
       'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),
       'images.newest': ({ images }) => Object.fromEntries(images.map((image) => [image, tags.check(image)])),
       'images.pull': ({ image, ...freshness }, { principal, signal }) =>
-        library.pull(image, freshness, signal, nonAdminOf(principal)),
+        library.as(principal).pull(image, freshness, signal, nonAdminOf(principal)),
       'images.list': () => collector.list(),
       'images.missing': async ({ digests }) => {
         const objects = await library.objects();
@@ -48,7 +48,7 @@ export function start(platform: Platform): Service<'images'> {
       },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
       'images.tag': async ({ image, digest, isPulled }, { principal }) => {
-        const pin = await library.tag(image, digest, nonAdminOf(principal), !isPulled);
+        const pin = await library.as(principal).tag(image, digest, nonAdminOf(principal), !isPulled);
         authority.record(principal, {
           code: 'IMAGE_CHANGED',
           severity: 'info',
@@ -67,7 +67,7 @@ export function start(platform: Platform): Service<'images'> {
         const nonAdmin = nonAdminOf(principal);
         if (nonAdmin !== undefined && image !== undefined)
           await library.requireUnprotected(library.find(image)?.value.tags ?? [], nonAdmin);
-        const removed = await collector.prune(image, dryRun);
+        const removed = await collector.prune(image, dryRun, principal);
         for (const { name, digest } of dryRun ? [] : removed)
           authority.record(principal, {
             code: 'IMAGE_CHANGED',

@@ -2,8 +2,9 @@
 import { restorePurged } from '#agent/lib/objects/restore-purged.ts';
 import type { Reversal, RevertedKey } from '#agent/platform/contract/revert.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { imageRecord, Library, objectOf } from './library.ts';
+import { Library, objectOf } from './library.ts';
 import { variantsOf } from './manifests.ts';
+import { imageRecord } from './records.ts';
 
 export async function reversalOf(platform: Platform, reverted: RevertedKey): Promise<Reversal> {
   const { key: digest, together, dryRun } = reverted;

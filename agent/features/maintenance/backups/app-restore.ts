@@ -32,6 +32,7 @@ export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by
   const { runner, path, at } = source;
   if (dryRun) return { at };
 
+  await (await platform.use('volumes')).keepUndoPoint(name, by);
   const run = (isCheck: boolean): Promise<unknown> =>
     Array.fromAsync(acting.streams.open(runner, 'backups.restore-here', { name, path, dryRun: isCheck }));
   // It would otherwise start between the imports, on data from two times.

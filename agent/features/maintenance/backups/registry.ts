@@ -73,10 +73,11 @@ export class Registry {
   }
 
   /** Also forgets the drills of apps that are not among `apps`. */
-  async recordDrill(name: string, result: Omit<Drill, 'at'>, apps: readonly string[]): Promise<void> {
+  async recordDrill(name: string, result: Omit<Drill, 'at'>, apps: readonly string[], by: Principal): Promise<void> {
     const at = await this.#platform.clock.agreedWall();
-    await this.drills.put(name, { ...result, text: result.text.slice(0, TEXT_CHARACTERS_MAX), at });
-    for (const { key } of this.drills.local.list('').entries) if (!apps.includes(key)) await this.drills.delete(key);
+    await this.drills.as(by).put(name, { ...result, text: result.text.slice(0, TEXT_CHARACTERS_MAX), at });
+    for (const { key } of this.drills.local.list('').entries)
+      if (!apps.includes(key)) await this.drills.as(by).delete(key);
   }
 
   list(): Destination[] {
@@ -131,12 +132,13 @@ export class Registry {
    * A folder in which no run has begun and that has no schedule is a typing mistake, and is not remembered.
    * An unattended run keeps the findings of earlier ones, which nobody may have seen yet.
    */
-  async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean): Promise<void> {
+  async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean, by: Principal): Promise<void> {
     const at = await this.#platform.clock.agreedWall();
     const where = location.parse(place);
     const known = this.find(place);
     if (outcome === undefined) {
-      if (known === undefined) await this.#results.put(keyOf(where), { ...where, lastGood: null, lastFailure: null });
+      if (known === undefined)
+        await this.#results.as(by).put(keyOf(where), { ...where, lastGood: null, lastFailure: null });
     } else if ('good' in outcome) {
       const earlier = isUnattended ? known?.lastGood : undefined;
       const findings = {
@@ -144,7 +146,7 @@ export class Registry {
         vanished: outcome.good.vanished + (earlier?.vanished ?? 0),
         wasEmptied: outcome.good.wasEmptied || earlier?.wasEmptied === true,
       };
-      await this.#results.put(keyOf(where), {
+      await this.#results.as(by).put(keyOf(where), {
         ...where,
         lastGood: { ...outcome.good, ...findings, at },
         lastFailure: null,
@@ -152,13 +154,15 @@ export class Registry {
     } else if (known !== undefined) {
       const cause = outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX);
       const next = outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX);
-      await this.#results.put(keyOf(where), { ...where, lastGood: known.lastGood, lastFailure: { cause, next, at } });
+      await this.#results
+        .as(by)
+        .put(keyOf(where), { ...where, lastGood: known.lastGood, lastFailure: { cause, next, at } });
     }
     const byHand = this.#results.local
       .list('')
       .entries.filter(({ key }) => this.#schedules.local.get(key) === undefined);
     for (const { key } of byHand.toSorted((a, b) => b.revision - a.revision).slice(LIMITS.destinationsMax))
-      await this.#results.delete(key);
+      await this.#results.as(by).delete(key);
   }
 
   /** Returns the request. The node writes as root, so it takes a person's approval, as `file put` does. */
@@ -186,9 +190,13 @@ export class Registry {
   }
 
   /** Returns the request, if there is a schedule to end. */
-  async forget(where: Location): Promise<string | null> {
+  async forget(where: Location, by: Principal): Promise<string | null> {
     const key = keyOf(where);
-    if (this.#schedules.local.get(key) === undefined) return this.#results.delete(key).then(() => null);
+    if (this.#schedules.local.get(key) === undefined)
+      return this.#results
+        .as(by)
+        .delete(key)
+        .then(() => null);
     const writes = [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }) as const);
     return (
       await this.#platform.store.requestApproval({ writes }, `end the backups to ${where.path} on ${where.hostName}`)

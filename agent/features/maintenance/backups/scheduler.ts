@@ -166,7 +166,12 @@ export class Scheduler {
     const isCurrent = this.#registry.schedules().some(({ author }) => author.signature === attempts.signature);
     if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.includes('RN-BACKUP-003'))
       return;
-    await this.#registry.record(schedule, { failure: { cause, next: 'Check the node with `robonet doctor`.' } }, true);
+    await this.#registry.record(
+      schedule,
+      { failure: { cause, next: 'Check the node with `robonet doctor`.' } },
+      true,
+      this.#platform.authority.ofAgent('backups'),
+    );
   }
 
   #isDrillDue({ path, drillEveryMs = 0, everyMs }: Schedule): boolean {

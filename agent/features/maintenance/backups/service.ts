@@ -97,7 +97,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.record-drill': ({ name, ...result }, { principal }) => {
         checkApps(platform, [name], principal, 'record its drill');
-        return registry.recordDrill(name, result, serviceKeys()).then(() => null);
+        return registry.recordDrill(name, result, serviceKeys(), principal).then(() => null);
       },
       'backups.last-restore': () => registry.restore.local.get('')?.value ?? null,
       'backups.record-restore': (result) =>
@@ -106,7 +106,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.record': async ({ outcome, ...place }, { principal }) => {
         const where = locationOf(place);
         const accepted = outcome && acceptedOutcome(platform, registry.find(where), outcome, principal);
-        await registry.record(where, accepted, scheduler.isUnattended(where));
+        await registry.record(where, accepted, scheduler.isUnattended(where), principal);
         if (outcome !== undefined) scheduler.reported(where);
         return null;
       },
@@ -167,7 +167,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           throw new Fault(errors['RN-BACKUP-004'], `no backup to ${where.path} on ${where.hostName} is known`);
         // Ending a schedule waits for approval.
         if (backup.schedule === null) checkBackup(platform, backup, principal, 'forget');
-        return { request: dryRun ? null : await registry.forget(where) };
+        return { request: dryRun ? null : await registry.forget(where, principal) };
       },
     },
     rpc: {
