@@ -178,7 +178,7 @@ export class DefinitionHistory<Value> {
     for (const name of this.#names()) {
       const versions = this.#read(name);
       const last = versions.at(-1);
-      const kept = versions.findLast((each) => !isSuspect(each));
+      const kept = versions.findLast((_each, index) => !isSuspect(causeOf(versions, index)));
       if (last === undefined) continue;
       if (
         !isDeepStrictEqual(last.value, asJson(currentOf(name))) ||
@@ -193,7 +193,8 @@ export class DefinitionHistory<Value> {
         });
       else if (kept === last) {
         const isReverted =
-          versions.slice(0, -1).some((each) => isDeepStrictEqual(each.value, last.value)) || last.value === null;
+          versions.slice(0, -1).some((each) => !isSuspect(each) && isDeepStrictEqual(each.value, last.value)) ||
+          last.value === null;
         if (!isReverted && versions.some(isSuspect))
           skips.push({ name, reason: `${last.by?.name ?? 'another node'} changed it afterwards` });
       } else if (kept === undefined && versions[0]?.isUpdate === true)
@@ -274,10 +275,18 @@ function nodeOf({ writer, by }: Version): string | undefined {
   return writer ?? by?.node;
 }
 
+/** The agent rolls a failed change back by itself. Such a version is accounted to the change before it. */
+function causeOf(versions: readonly Version[], index: number): Version {
+  const untilThen = versions.slice(0, index + 1);
+  return untilThen.findLast(({ by }) => by?.kind !== 'agent') ?? (versions[index] as Version);
+}
+
 /** Drops from the middle of one node's series first, so that a flood of changes cannot displace what they replaced. */
 function thinned(versions: readonly Version[]): readonly Version[] {
   if (versions.length <= VERSIONS_MAX) return versions;
-  const writers = versions.map((each) => (each.isByOperator ? each.by?.key : nodeOf(each)));
+  const writers = versions
+    .map((_each, index) => causeOf(versions, index))
+    .map((each) => (each.isByOperator ? each.by?.key : nodeOf(each)));
   const middle = writers.findIndex(
     (writer, index) =>
       index > 0 && index < writers.length - 1 && writer === writers[index - 1] && writer === writers[index + 1],

@@ -144,6 +144,19 @@ test('a member that erases a service and its history is named, and the service c
   expect((await viewOf('web')).spec).toEqual(spec);
 });
 
+test("the agent's rollbacks to a member's version do not hide that version from an undo", async () => {
+  const since = Date.now();
+  const { spec } = await viewOf('web');
+  const define = (api, program) => api.call('services.apply', { name: 'web', spec: { ...spec, command: [program] } });
+  await define(b.client, 'theirs');
+  for (let count = 0; count < 6; count += 1) {
+    await define(b.client, 'failing');
+    await define(a.platform('services').api, 'theirs');
+  }
+  await a.client.call('services.revert-node', { node: b.node.status().self.aid, since });
+  expect((await viewOf('web')).spec).toEqual(spec);
+});
+
 test('a definition that an older agent stored is listed, and can be adopted and rolled back', async () => {
   const spec = { command: ['old'], replicas: 0, needs: '', on: [], env: {}, secrets: {} };
   await a
