@@ -59,8 +59,12 @@ test('a method that claims an undo or an approval is in test/kit/safeguard-examp
 
 describe('a member without a key', { timeout: 240_000 }, () => {
   /** Histories, and what the agents derive from definitions. */
-  const BOOKKEEPING =
-    /^(store|kv-operator)\/|^\w+\/nodes\/|\/changed-by\/|^services\/trusted\/(histories|placements|deployments)|^plugins\/retained|^alerts\/trusted\/alerts|^pools\/trusted\/(journal|problems)/;
+  const BOOKKEEPING = [
+/^(store|kv-operator)\/|^\w+\/nodes\/|\/changed-by\//,
+/^services\/trusted\/(histories|placements|deployments)/,
+/^workflows\/trusted\/(definitions|cursors|status|removed)/,
+/^plugins\/retained|^alerts\/trusted\/alerts|^pools\/trusted\/(journal|problems)/,
+];
   const registry = createServer(({ url }, response) =>
     response.end(blobs.get(url.split('/').at(-1)) ?? blobs.get(IMAGES.foreign)),
   );
@@ -87,7 +91,7 @@ describe('a member without a key', { timeout: 240_000 }, () => {
   async function state() {
     const found = {};
     for (const { key, value: bytes, lease } of (await a.node.store.list('')).entries) {
-      if (lease !== 0 || BOOKKEEPING.test(key)) continue;
+      if (lease !== 0 || BOOKKEEPING.some((pattern) => pattern.test(key))) continue;
       const value = key.startsWith('kv/') ? Buffer.from(bytes).toString() : unpack(bytes.subarray());
       if (key.startsWith('images/')) for (const tag of value.tags) found[tag] = [key, value.isPushed, value.pushers];
       else found[key] = key.startsWith('services/trusted/definitions') ? value.spec : value;

@@ -93,7 +93,6 @@ export const UNDONE: readonly Call[] = [
   ['images.tag', { image, digest: IMAGES.foreign }],
   ['images.pull', (known) => known['registry']!],
   ['images.prune', { image: 'localhost/spare:1' }],
-  ['autoupdate.run-app', { name: 'wiki', minAgeMs: 0 }],
   ['plugins.install', (known) => known['staged']!],
   ['plugins.rollback', { name: 'greet' }],
   ['plugins.resume', { name: 'greet' }],
@@ -172,7 +171,7 @@ export const NOT_TRIED: Readonly<Record<string, string>> = {
   'they only submit to the approval protocol, which the simulator tests': `approvals.request approvals.endorse answer
     remove-voter forget close bar unbar settle onboarding.set-role act federation-add federation-remove push-agent
     update.finalize add-voter`,
-  'each node checks the approved schedule': 'autoupdate.run-nodes',
+  'they act only within an approved schedule': 'autoupdate.run-app autoupdate.run-nodes',
   'it keeps an undo point as an import does, and needs a scheduled backup': 'backups.restore-app',
   'a revert is an ordinary change of its caller': `sentinel.undo kv.revert-node objects.revert-node alerts.revert-node
     services.revert-node workflows.revert-node`,

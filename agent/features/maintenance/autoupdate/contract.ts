@@ -96,7 +96,7 @@ export const contract = {
       summary: "Install an app's newer images that are old enough and have not failed, and notify the owner.",
       role: 'admin',
       risk: 'write',
-      safeguard: 'undo',
+      safeguard: 'approval',
       timeline: 'update {name}',
       input: z.strictObject({ name: serviceName, minAgeMs: minAgeMs.default(0) }),
       output: runResult,
