@@ -40,7 +40,7 @@ test('every method that changes something declares its safeguard and its entry i
 test('the exceptions are those that docs/reference/security.md names', () => {
   const named = `invite revoke-invitation approve deny access.verify state.dismiss volumes.dismiss services.dismiss
     schedule-dismiss alerts.acknowledge forge.add forge.remove backups.restore-bucket federation-card voice.record
-    volumes.recover volumes.take-over-from`;
+    backups.record-restore volumes.recover volumes.take-over-from`;
   expect(methodsWith(({ safeguard }) => typeof safeguard === 'object').sort()).toEqual(words(named).sort());
 });
 
@@ -60,11 +60,11 @@ test('a method that claims an undo or an approval is in test/kit/safeguard-examp
 describe('a member without a key', { timeout: 240_000 }, () => {
   /** Histories, and what the agents derive from definitions. */
   const BOOKKEEPING = [
-/^(store|kv-operator)\/|^\w+\/nodes\/|\/changed-by\//,
-/^services\/trusted\/(histories|placements|deployments)/,
-/^workflows\/trusted\/(definitions|cursors|status|removed)/,
-/^plugins\/retained|^alerts\/trusted\/alerts|^pools\/trusted\/(journal|problems)/,
-];
+    /^(store|kv-operator)\/|^\w+\/nodes\/|\/changed-by\//,
+    /^services\/trusted\/(histories|placements|deployments)/,
+    /^workflows\/trusted\/(definitions|cursors|status|removed)/,
+    /^plugins\/retained|^alerts\/trusted\/alerts|^pools\/trusted\/(journal|problems)/,
+  ];
   const registry = createServer(({ url }, response) =>
     response.end(blobs.get(url.split('/').at(-1)) ?? blobs.get(IMAGES.foreign)),
   );
@@ -134,11 +134,11 @@ describe('a member without a key', { timeout: 240_000 }, () => {
   test('changes nothing with a method that needs approval, is transient or concerns its own node', async () => {
     for (const each of SET_UP) await call(a, each);
     const before = await state();
-    for (const each of WAITING) {
+    const expectWaiting = async (each) => {
       const result = await call(b, each);
       const request = result?.request ?? result?.change?.request;
       expect.soft(request, each[0]).toEqual(expect.any(String));
-      if (request == null) continue;
+      if (request == null) return;
       const waits = await eventually(async () => {
         const { asksHere, phase } = await a.client.call('request', { request });
         expect(asksHere !== null || phase === 'done', each[0]).toBe(true);
@@ -146,7 +146,9 @@ describe('a member without a key', { timeout: 240_000 }, () => {
       });
       expect.soft(waits, each[0]).toBe(true);
       if (waits) await b.client.call('approvals.cancel', { request });
-    }
+    };
+    // A member may have three open requests.
+    for (const queue = [...WAITING]; queue.length > 0;) await Promise.all(queue.splice(0, 3).map(expectWaiting));
     for (const each of HARMLESS) await call(b, each);
     expect(await state()).toEqual(before);
   });

@@ -84,7 +84,7 @@ test('after a member has done all the damage that it can, one undo returns every
     await expect(read('wiki', 'data/note')).rejects.toThrow('404');
     await member('services.scale', { name: 'wiki', replicas: 0 });
     for (let count = 0; count < IMPORTS; count += 1)
-      await member('volumes.import', { volume: 'wiki/data' }, 'junk.tar');
+      await eventually('the volume is not busy', () => member('volumes.import', { volume: 'wiki/data' }, 'junk.tar'));
     const snapshot = (await resultOf('volumes.snapshots', { volume: 'wiki' })).findLast(
       ({ label }) => label === 'undo',
     ).id;

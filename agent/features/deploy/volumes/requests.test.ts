@@ -14,6 +14,7 @@ function setUp({
   holderWall = NOW,
   logs = 'replicated',
   record = {},
+  isLoneMember = false,
 } = {}) {
   const value = {
     id: '0123456789ab',
@@ -46,14 +47,14 @@ function setUp({
       rpc: { call: async (node) => ({ snapshots: snapshots[node] ?? ['1-1-10'], failure: null, wall: holderWall }) },
       store: { at: () => ({ local: new Map() }), requestApproval: async () => ({ request: sent.push('approval') }) },
       clock: { now: () => ({ wall: NOW }) },
-      authority: { record: vi.fn() },
+      authority: { record: vi.fn(), isLoneMember: () => isLoneMember },
     },
-    sets: { list: vi.fn(), local: { list: () => ({ entries: [entry] }) } },
+    sets: { list: vi.fn(), get: () => entry, local: { get: () => entry, list: () => ({ entries: [entry] }) } },
     demandOf: () => (isUsed ? { candidates: ['a', 'b', 'c'], volumes: { data: {} } } : undefined),
   };
   const handlers = [new Requests(parts, {}), new Removals(parts)];
   const request = (method, input) => handlers.find((each) => method in each)[method](input);
-  return { request, sent };
+  return { request, sent, rpc: parts.platform.rpc };
 }
 
 const move = { volume: 'db', to: 'b' };
@@ -76,6 +77,18 @@ test.each([
   expect(sent).toEqual([]);
   await request(method, input);
   expect(sent).toEqual([expected]);
+});
+
+test.each([
+  ['move', move],
+  ['restore', restore],
+  ['import', { volume: 'db/data' }],
+])('a member without a key cannot %s unless the holder keeps an undo point', async (method, input) => {
+  const { request, sent, rpc } = setUp({ isLoneMember: true });
+  const { call } = rpc;
+  rpc.call = (node, name) => (name === 'volumes.edit-undo-points' ? Promise.reject(new Error('full')) : call(node));
+  await expect(request(method, input)).rejects.toThrow('cannot be kept for an undo');
+  expect(sent).toEqual([]);
 });
 
 test.each([
