@@ -63,13 +63,16 @@ test('after a member has done all the damage that it can, one undo returns every
   for (const [file, text] of Object.entries(pluginFiles('greet', '#!/bin/sh\necho hello')))
     await sh('a', `mkdir -p greet; cat >greet/${file}`, text);
   await sh('a', 'robonet plugin install greet --on a; robonet store s3-key add camera');
-  const lists = () => sh('a', 'robonet store s3-key list --json; robonet name list | cut -d" " -f1');
+  const lists = () => sh('a', 'robonet store s3-key list --json; robonet name list | cut -d" " -f1 | sort');
   const before = {
     lists: await lists(),
     holder: await holderOf('wiki'),
     source: await resultOf('services.source', { name: 'notes' }),
   };
+  // `--since` is rounded, and the command takes time to start.
+  await sh('a', 'sleep 2');
   const since = Date.now();
+  await sh('a', 'sleep 5');
   for (const app of Object.keys(PORTS))
     await sh('a', `robonet app exec ${app} web -- sh -c 'echo ${app} data >/data/note'`);
 
@@ -118,7 +121,6 @@ test('after a member has done all the damage that it can, one undo returns every
     sh('a', `robonet sentinel undo b --since ${Math.ceil((Date.now() - since) / 1_000)}s ${flags}`);
   expect.soft(await undo('--keep-data --dry-run')).not.toContain('return its data');
   const said = await undo('--yes');
-  console.log(said);
   expect.soft(said).not.toContain('not reverted');
   for (const app of Object.keys(PORTS))
     expect([await read(app, 'www/index.html'), await read(app, 'data/note')]).toEqual([app, `${app} data`]);

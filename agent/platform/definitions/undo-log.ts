@@ -12,7 +12,7 @@ import { UNDO_KEPT_MS } from './undo-points.ts';
 /** For each member. It exceeds the quota of all keys, so that one deletion of everything fits. */
 const BYTES_MAX = 10 * 1_024 * 1_024;
 const ROW_BYTES = 32;
-/** One member's changes to a key for one requester within this time share a row. After a crash, the mesh's log supplies them again. */
+/** Changes wait in memory this long. After a crash, the mesh's log supplies them again. */
 const FLUSH_MS = 30_000;
 const PRUNE_MS = 600_000;
 const WRITES_AT_ONCE = 64;
@@ -43,6 +43,8 @@ interface Keys {
 }
 
 interface Followed extends Keys {
+  /** One requester's changes to a key share a row until it is written, so an undo reverts all of them or none. */
+  readonly mergesChanges?: boolean;
   readonly includes?: (key: string) => boolean;
   /** To whom a change is accounted. Undefined leaves it out of the log. */
   readonly attribute?: (change: AppliedChange, requester: Requester | undefined) => Requester | undefined;
@@ -206,10 +208,9 @@ export class UndoLog {
     const operator = requester?.name ?? null;
     const isVerified = Number(requester?.isVerified === true);
     const latest = rows.at(-1);
-    const last =
-      latest?.writer === writer && latest.operator === operator && latest.isVerified === isVerified
-        ? rows.pop()
-        : undefined;
+    const isSameRequester =
+      latest?.writer === writer && latest.operator === operator && latest.isVerified === isVerified;
+    const last = isSameRequester && this.#followed.mergesChanges === true ? rows.pop() : undefined;
     const before = last === undefined ? (isLasting ? previous.value : null) : last.previous;
     rows.push({
       key,

@@ -24,7 +24,7 @@ export function start(platform: Platform): Service<'kv'> {
   // Values can be read and written while this node's disk is full or read-only.
   let opening: Promise<UndoLog> | undefined;
   const undoLog = (): Promise<UndoLog> => {
-    opening ??= UndoLog.open(platform, VALUES).catch((error: unknown) => {
+    opening ??= UndoLog.open(platform, { ...VALUES, mergesChanges: true }).catch((error: unknown) => {
       opening = undefined;
       throw error;
     });
