@@ -29,6 +29,12 @@ const IMPLIED_FIELDS = /^(?:generation|secrets?)$/;
 
 const FIELD_WORDS: Readonly<Record<string, string>> = { environment: 'variable', mounts: 'folder' };
 
+/** For the effects whose own text is a line of a diff. */
+const EFFECT_SENTENCES: Readonly<Record<string, string>> = {
+  author: 'You become its author.',
+  retry: 'Try the version that failed again.',
+};
+
 const TONES: Readonly<Record<string, Tone>> = {
   healthy: 'good',
   running: 'good',
@@ -96,15 +102,20 @@ async function preview(api: ActionContext['api'], { request, summary, warnings =
   if (found.errors.length > 0)
     return { steps: [], errors: found.errors.map(({ file, line, text }) => ({ field: file, line, text })) };
   const plan = await api.call('services.plan', request, { timeoutMs: 0 });
-  const effects = (isWarning: boolean): string[] =>
-    plan.effects.filter(({ level }) => (level === 'confirm') === isWarning).map(({ text }) => text);
+  const effects = (isWarning: boolean): string[] => [
+    ...new Set(
+      plan.effects
+        .filter(({ level }) => (level === 'confirm') === isWarning)
+        .map(({ kind, text }) => EFFECT_SENTENCES[kind] ?? text),
+    ),
+  ];
   const fields = target.kind === 'stop' || target.kind === 'start' ? [] : fieldSentences(plan);
   return {
     id: String(plan.revision),
     steps: plan.lines.length === 0 ? [] : [summary, ...fields, ...effects(false)],
     warnings: [
       ...effects(true),
-      ...(plan.needsApproval ? ["This needs an admin's approval."] : []),
+      ...(plan.needsApproval ? ["This may wait for an admin's approval."] : []),
       ...warnings,
       ...found.warnings.map(({ file, line, text }) => `${file}, line ${line}: ${text}`),
     ],

@@ -193,6 +193,11 @@ test("a manager's grant waits even on the only voter, until an admin device sign
   );
 });
 
+test('an invalid app name is refused without advice for the terminal', async () => {
+  const { error } = await manager.press({ panel: 'apps' }, 'Paste a Compose file', { 'app name': 'Fotos für Oma' });
+  expect(error.next).toContain('letters a to z');
+});
+
 test('a manager rolls a service back, removes it and reinstalls it', async () => {
   for (const seconds of ['1', '2'])
     await attic.client.call('services.apply', { name: 'nap', spec: { command: ['sleep', seconds], replicas: 0 } });

@@ -2,6 +2,7 @@
 import type { Rendered } from '#agent/features/deploy/catalog/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import { deployAction } from '#agent/lib/services/panel-parts.ts';
+import { serviceName } from '#agent/lib/services/spec.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionLook, Field, Values } from '#agent/platform/contract/panel.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -23,6 +24,10 @@ export function installAction(
 ): Action {
   return deployAction(api, { ...look, submit: 'Install', input: {} }, async (values) => {
     const name = (values[NAME_FIELD.name] ?? '').trim().toLowerCase().replace(/\s+/g, '-');
+    if (!serviceName.safeParse(name).success)
+      throw new Fault('RN-CLI-001', `An app cannot be named "${name}".`, {
+        next: 'Use at most 40 of the letters a to z, digits and dashes.',
+      });
     if ((await api.call('services.list', {})).some((each) => each.name === name))
       throw new Fault('RN-CLI-001', `${name} is already installed.`, { next: 'Choose another name.' });
     const { compose, env, warnings } = await filesOf(name, values);
