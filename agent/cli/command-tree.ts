@@ -3,6 +3,7 @@ import { type CommandGroup, HELP_TOPICS } from '#agent/platform/feature.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { HelpTopic, VerbSpec } from '#core/node/command-line/verb.ts';
 import { checkingRights } from './dry-run-rights.ts';
+import { ignoredYesOption } from './options.ts';
 
 export const helpTopics: readonly HelpTopic[] = Object.entries(HELP_TOPICS).map(([heading, name]) => ({
   name,
@@ -56,10 +57,7 @@ function acceptingYes(verb: VerbSpec): VerbSpec {
   return {
     ...verb,
     ...(isAdded && {
-      options: [
-        ...options,
-        { flags: '--yes', text: 'has no effect: this command never asks for confirmation', hidden: true },
-      ],
+      options: [...options, ignoredYesOption],
     }),
     ...(verbs !== undefined && { verbs: verbs.map(acceptingYes) }),
   };

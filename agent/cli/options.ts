@@ -38,6 +38,12 @@ export const machineFailed = [EXIT.failed, 'a node failed, and the remaining nod
 /** The reason given with a request, an approval or a denial. */
 export const reasonOption: OptionSpec = { flags: '--reason <text>', text: 'recorded in the audit log' };
 
+export const ignoredYesOption: OptionSpec = {
+  flags: '--yes',
+  text: 'has no effect: this command never asks for confirmation',
+  hidden: true,
+};
+
 /** The options of a command that calls `runOperation`. */
 export const operationOptions: readonly OptionSpec[] = [
   { flags: '--yes', text: 'do not ask for confirmation' },

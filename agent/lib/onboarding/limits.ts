@@ -1,5 +1,5 @@
 /** Limits of reports. */
-import { MINUTE } from '#core/time/time.ts';
+import { DAY, MINUTE } from '#core/time/time.ts';
 
 /** Longest report; more is cut off. */
 export const REPORT_CHARACTERS_MAX = 400;
@@ -11,3 +11,5 @@ export const CARD_SILENT_MS_MAX = 10 * MINUTE;
 export const AGENT_BYTES_MAX = 128 * 1024 * 1024;
 /** Lines of its activity that `robonet colonize` shows. */
 export const REPORTS_SHOWN = 20;
+/** How long `robonet status` shows a machine that could not be provisioned; longer than the pause between attempts. */
+export const FAILURE_SHOWN_MS = 2 * DAY;

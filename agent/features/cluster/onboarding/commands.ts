@@ -1,5 +1,5 @@
 /** The onboarding commands. Their handlers load only when they run. */
-import { agentSilent, nodeArgument, noStartOption, refused } from '#agent/cli/options.ts';
+import { agentSilent, ignoredYesOption, nodeArgument, noStartOption, refused } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -20,6 +20,7 @@ const colonizeVerb: VerbSpec = {
       ],
       options: [
         { flags: '--on <node>', text: 'the node for the role (default: the one that answers this command)' },
+        ignoredYesOption,
         dryRunOption,
       ],
       examples: [

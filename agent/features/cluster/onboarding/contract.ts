@@ -78,6 +78,7 @@ export const contract = {
     UPDATE_REFUSED:
       'a node refused a release that is for another architecture, truncated or altered; nothing was changed',
     COLONIZE_BEGAN: 'this node watches the LAN and provisions the new machines that its policy allows',
+    COLONIZE_FAILED: 'a new machine accepted the key of the colonize role, but provisioning it failed',
     COLONIZE_ENDED: 'this node no longer provisions new machines: the role was disabled or its service exited',
   },
 } as const satisfies Contract;

@@ -85,7 +85,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
       'report.update': reports.receive('update'),
     },
     ready: () => void newcomer.settle().catch(platform.fatal),
-    problems: () => cards.problems(),
+    problems: () => [...cards.problems(), ...role.problems()],
     stop: async () => {
       newcomer.stop();
       cards.stop();

@@ -1,8 +1,8 @@
 /** This node's part in the colonize role of the mesh: it stands by, or runs `provision --watch`. */
 import { createInterface } from 'node:readline';
-import { REPORTS_SHOWN } from '#agent/lib/onboarding/limits.ts';
 import type { RunningLoop } from '#agent/platform/control/loops.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
 import { type RootUnit, startRootUnit } from '#agent/platform/workloads/root-unit.ts';
@@ -24,10 +24,10 @@ import {
   type RoleView,
 } from './assignment.ts';
 import { isOwn, Materials } from './materials.ts';
+import { WatchLog } from './watch-log.ts';
 
 const CHECK_MS = 5 * SECOND;
 const FETCH_RETRY_MS = 60 * SECOND;
-const REPORT_CHARACTERS_MAX = 500;
 
 export class MeshRole {
   readonly materials: Materials;
@@ -35,7 +35,7 @@ export class MeshRole {
   readonly #announce: (skills: readonly string[]) => void;
   readonly #loop: RunningLoop;
   #watcher: { readonly unit: RootUnit; readonly revision: number; failure?: Error } | undefined;
-  #reports: readonly string[] = [];
+  readonly #log = new WatchLog();
   #fetched = { revision: 0, at: 0 };
 
   constructor(platform: Platform, announce: (skills: readonly string[]) => void) {
@@ -86,8 +86,15 @@ export class MeshRole {
     return {
       revision: this.#watcher?.failure === undefined ? (this.#watcher?.revision ?? null) : null,
       architectures: ARCHITECTURES.filter((arch) => this.materials.has(arch)),
-      reports: [...this.#reports],
+      reports: [...this.#log.reports],
     };
+  }
+
+  problems(): readonly Problem[] {
+    const { clock, members } = this.#platform;
+    const isMember = (host: string): boolean =>
+      members.list().some(({ address, liveness }) => liveness === 'up' && address?.startsWith(`${host}:`) === true);
+    return this.#watcher === undefined ? [] : this.#log.problems(clock.mono(), isMember);
   }
 
   keyFor(aid: string): KeyPair | null {
@@ -176,7 +183,7 @@ export class MeshRole {
     for (const arch of ARCHITECTURES) await materials.packIfOwn(arch);
     const command = [
       ...['/usr/bin/env', 'ROBONET_PROGRAM=provision', `HOME=${this.#platform.directory}`, ...selfCommand()],
-      ...['--watch', '--no-escrow', '--agents', materials.agentsFolder],
+      ...['--watch', '--json', '--no-escrow', '--agents', materials.agentsFolder],
       ...['--identity', materials.writeIdentity(), '--remove-key', publicKey],
       ...options,
     ];
@@ -198,10 +205,8 @@ export class MeshRole {
   }
 
   #report(line: string): void {
-    const text = line.slice(0, REPORT_CHARACTERS_MAX);
-    if (text === this.#reports.at(-1)) return;
-    this.#reports = [...this.#reports, text].slice(-REPORTS_SHOWN);
-    this.#platform.log('info', `colonize: ${text}`);
+    const text = this.#log.add(line, this.#platform.clock.mono());
+    if (text !== undefined) this.#platform.log('info', `colonize: ${text}`);
   }
 }
 

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { describeStep } from '#agent/service/plan.ts';
 import { type ApplianceFacts, OWN_UNIT_PATH, planOff, planOn } from './plan.ts';
+import { WatchLog } from './watch-log.ts';
 
 const PROVISION = '/usr/bin/provision';
 const off: ApplianceFacts = { ownUnit: null, options: null, isPackaged: true, isEnabled: false, isActive: false };
@@ -27,4 +28,18 @@ test('nothing is done twice; other options, or a service that has ended, start i
 
 test.each(['', 'a\nLD_PRELOAD=x', 'a"', "a'", '$HOME', 'a\\'])('%j is no word for a service', (word) => {
   expect(() => planOn(off, PROVISION, [word])).toThrow('cannot be passed to a service');
+});
+
+test('a machine that fails after the login is a problem until it joins', () => {
+  const log = new WatchLog();
+  const add = (address, error) =>
+    log.add(JSON.stringify({ event: 'refused', address, name: null, maker: null, text: 'x', outcome: { error } }), 0);
+  const failed = (member) => log.problems(0, (address) => address === member).map(({ subject }) => subject);
+  add('stranger', { code: 'RN-PROV-006', message: 'refused the login' });
+  for (const address of ['porch', 'shed']) add(address, { code: 'RN-PROV-021', message: 'installing Podman failed' });
+  expect(log.add('a note', 0)).toBe('a note');
+  expect(failed()).toEqual(['porch', 'shed']);
+  add('porch', undefined);
+  expect(failed()).toEqual(['shed']);
+  expect(failed('shed')).toEqual([]);
 });

@@ -1,6 +1,7 @@
 /** Announces whether this node provisions new machines, for the mesh's role or with a service of its own. */
 import { existsSync } from 'node:fs';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
 import type { MeshRole } from './mesh-role.ts';
 
@@ -8,6 +9,8 @@ export class ColonizeRole {
   readonly #platform: Platform;
   readonly #unwatch: () => void;
   #mesh: Promise<MeshRole> | undefined;
+  /** The value of `#mesh`, once it has loaded. */
+  #loaded: MeshRole | undefined;
   #meshSkills: readonly string[] = [];
   #isOn: boolean | undefined;
 
@@ -27,8 +30,15 @@ export class ColonizeRole {
       this.#meshSkills = skills;
       this.check();
     };
-    this.#mesh ??= import('./mesh-role.ts').then((module) => new module.MeshRole(this.#platform, announce));
+    this.#mesh ??= import('./mesh-role.ts').then((module) => {
+      this.#loaded = new module.MeshRole(this.#platform, announce);
+      return this.#loaded;
+    });
     return this.#mesh;
+  }
+
+  problems(): readonly Problem[] {
+    return this.#loaded?.problems() ?? [];
   }
 
   check(): void {

@@ -1,0 +1,84 @@
+/** What `provision --watch --json` has reported: its latest activity, and the machines that it could not finish. Pure. */
+import * as z from 'zod';
+import { FAILURE_SHOWN_MS, REPORTS_SHOWN } from '#agent/lib/onboarding/limits.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import { printable } from '#core/terminal/table.ts';
+
+const REPORT_CHARACTERS_MAX = 500;
+/** The machine did not accept the key, or is in another mesh, so it may not be the owner's. */
+const NOT_OURS = /^RN-PROV-0(?:0[1-6]|17)$/;
+
+const failure = z.object({ code: z.string(), message: z.string() });
+const watchEvent = z.object({
+  event: z.string(),
+  address: z.string().nullable(),
+  name: z.string().nullable(),
+  maker: z.string().nullable(),
+  text: z.string(),
+  outcome: z.object({ error: failure.optional() }).nullable(),
+});
+type WatchEvent = z.infer<typeof watchEvent>;
+
+export class WatchLog {
+  /** Oldest first. */
+  #reports: readonly string[] = [];
+  /** By the machine's address. `at` is a monotonic time. */
+  readonly #failures = new Map<string, { readonly text: string; readonly at: number }>();
+
+  get reports(): readonly string[] {
+    return this.#reports;
+  }
+
+  /** Takes a line of JSON or of plain text. Returns its report, unless that repeats the last one. */
+  add(line: string, now: number): string | undefined {
+    const document = jsonOf(line);
+    const event = watchEvent.safeParse(document).data;
+    if (event !== undefined) this.#recordOutcome(event, now);
+    const error = z.object({ error: failure }).safeParse(document).data?.error;
+    const text = printable(event === undefined ? (error?.message ?? line) : reportOf(event)).slice(
+      0,
+      REPORT_CHARACTERS_MAX,
+    );
+    if (text === this.#reports.at(-1)) return undefined;
+    this.#reports = [...this.#reports, text].slice(-REPORTS_SHOWN);
+    return text;
+  }
+
+  problems(now: number, isMember: (address: string) => boolean): readonly Problem[] {
+    for (const [address, { at }] of this.#failures)
+      if (isMember(address) || now - at > FAILURE_SHOWN_MS) this.#failures.delete(address);
+    return [...this.#failures].map(([address, { text }]) => ({
+      code: 'COLONIZE_FAILED',
+      severity: 'warning',
+      scope: 'mesh',
+      subject: address,
+      text,
+      next: `Fix the cause on that machine. It is retried later; \`provision ${address}\` does not wait.`,
+    }));
+  }
+
+  #recordOutcome({ address, name, outcome }: WatchEvent, now: number): void {
+    if (address === null || outcome === null) return;
+    const { error } = outcome;
+    if (error === undefined) this.#failures.delete(address);
+    else if (!NOT_OURS.test(error.code)) {
+      const text = `the new machine ${name ?? address} has not joined: ${error.message}`;
+      this.#failures.set(address, { text: printable(text).slice(0, REPORT_CHARACTERS_MAX), at: now });
+    }
+  }
+}
+
+function reportOf({ event, address, name, maker, text }: WatchEvent): string {
+  const details = [address, maker].filter((detail) => detail !== null).join(', ');
+  const machine = address === null ? 'this machine' : `${name ?? address} (${details})`;
+  return `${machine}: ${event === 'left' ? 'not provisioned: ' : ''}${text}`;
+}
+
+function jsonOf(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
