@@ -20,6 +20,8 @@ export const QUESTION_LIMITS = {
   failedLoginsMax: 20,
   /** How long a search of the disk or for outdated packages may take. */
   searchMsMax: 45 * SECOND,
+  /** With package lists older than this, a node is not called up to date. */
+  packageListsMsMax: 7 * DAY,
   /** An answer is cached for as long as it took to compute, and at least this long. */
   freshMsMin: SECOND / 2,
   /** How long CPU use is measured. */

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -36,6 +36,26 @@ test.skipIf(!existsSync('/usr/bin/apt-get'))(
     expect(await outdatedPackages(options)).toEqual([{ finding: 'outdated packages', what: 'all', count: 1 }]);
     install(2);
     expect(await outdatedPackages(options)).toEqual([]);
+    utimesSync(join(root, 'lists/partial'), 1, 1);
+    expect(await outdatedPackages(options)).toEqual(unknown('with old package lists; run `apt-get update`'));
+    execFileSync('apt-get', [...options, 'update'], { env, stdio: 'pipe' });
+    expect(await outdatedPackages(options)).toEqual([]);
+
+    // The fix is superseded by a version from another suite, which needs a new package.
+    const file = 'Filename: sample.deb\nSize: 1\n';
+    mkdirSync(join(root, 'source/stable-security'));
+    writeFileSync(join(root, 'source/stable-security/Packages'), record(3) + file);
+    writeFileSync(
+      join(root, 'source/Packages'),
+      `${record(4)}Depends: extra\n${file}\n${record(1).replace('sample', 'extra')}${file}`,
+    );
+    writeFileSync(join(root, 'sources.list'), `deb [trusted=yes] copy:${root}/source stable-security/\n`, {
+      flag: 'a',
+    });
+    execFileSync('apt-get', [...options, 'update'], { env, stdio: 'pipe' });
+    expect(await outdatedPackages(options)).toMatchObject([{ count: 1 }, { finding: 'security updates', count: 1 }]);
+    install(3);
+    expect(await outdatedPackages(options)).toMatchObject([{ finding: 'outdated packages', count: 1 }]);
 
     for (const name of readdirSync(join(root, 'lists')).filter((each) => each.includes('Packages')))
       rmSync(join(root, 'lists', name));

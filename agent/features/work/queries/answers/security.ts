@@ -1,6 +1,6 @@
 /** A scan for weaknesses and tampering. It changes nothing but its own record, with which the next scan is compared. */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { type FactsRoot, openFacts } from '#agent/lib/facts/facts-root.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hasPackageLists } from '#core/node/package-lists.ts';
@@ -150,19 +150,32 @@ export function failedLogins(now: number, path = '/var/log/btmp', arch = process
 export async function outdatedPackages(aptOptions: readonly string[] = []): Promise<readonly Count[]> {
   const aptGet = (words: readonly string[]): Promise<string | null> => outputOf('apt-get', [...aptOptions, ...words]);
   const unknown = (why: string): readonly Count[] => [{ finding: OUTDATED, what: `unknown ${why}`, count: null }];
-  const plan = await aptGet(['-s', '-o', 'Debug::NoLocking=1', 'upgrade']);
+  // As `update-packages` does. A plain upgrade leaves out a new kernel, which is a new package.
+  const plan = await aptGet(['-s', '-o', 'Debug::NoLocking=1', 'upgrade', '--with-new-pkgs']);
   if (plan === null) return unknown('without apt');
-  const upgrades = plan.split('\n').filter((line) => line.startsWith('Inst '));
-  const counts = [
-    { finding: OUTDATED, what: 'all', count: upgrades.length },
-    {
-      finding: SECURITY_UPDATES,
-      what: 'pending',
-      count: upgrades.filter((line) => /\(.*-security/i.test(line)).length,
-    },
-  ];
-  if (upgrades.length > 0) return counts.filter(({ count }) => count > 0);
+  const packages = plan.match(/(?<=^Inst )\S+(?= \[)/gm) ?? [];
+  if (packages.length > 0) {
+    const policy = await outputOf('apt-cache', [...aptOptions, 'policy', ...packages]);
+    return [
+      { finding: OUTDATED, what: 'all', count: packages.length },
+      { finding: SECURITY_UPDATES, what: 'pending', count: policy === null ? null : securityUpdatesIn(policy) },
+    ].filter(({ count }) => count !== 0);
+  }
   const hasSummary = /^\d+ upgraded, /m.test(plan);
   if (!hasSummary) return unknown('because apt failed');
-  return (await hasPackageLists(aptGet)) ? [] : unknown('without package lists; run `apt-get update`');
+  if (!(await hasPackageLists(aptGet))) return unknown('without package lists; run `apt-get update`');
+  const [list = ''] = (await aptGet(['indextargets', '--format', '$(FILENAME)']))?.split('\n') ?? [];
+  // The lists carry the server's times, but a refresh writes to their download folder.
+  const refreshedAt = statSync(join(dirname(list), 'partial'), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const isStale = systemClock.wall() - refreshedAt > LIMITS.packageListsMsMax;
+  return isStale ? unknown('with old package lists; run `apt-get update`') : [];
+}
+
+/**
+ * Counts the packages for which a security suite has a version above the installed one, which `apt-cache policy` marks
+ * with stars. The version to install may come from another suite, as with Raspberry Pi's builds.
+ */
+function securityUpdatesIn(policy: string): number {
+  const newerVersions = policy.split(/^(?=\S)/m).map((table) => table.split('***')[0] ?? '');
+  return newerVersions.filter((versions) => /^ +\d+ \S+ \S+-security\//m.test(versions)).length;
 }
