@@ -28,7 +28,12 @@ async function makeRouter(host, forwarding) {
 }
 
 const lan = useLan(
-  () => NAMES.map((name) => ({ name, programs: { robonet: robonetProgram() } })),
+  () =>
+    NAMES.map((name) => ({
+      name,
+      ...(name === 'barn' && { kind: 'booted' }),
+      programs: { robonet: robonetProgram() },
+    })),
   async () => {
     [hilltop, gate, barn, hillRouter, valleyRouter] = NAMES.map((name) => lan.host(name));
     await lan.lab.split([hilltop], [gate, barn, valleyRouter]);
@@ -46,6 +51,14 @@ const lan = useLan(
     await until('the meshes are linked', isLinked);
   },
 );
+
+test("a task does not see its node's name, and has no capabilities", async () => {
+  const script = 'hostname; cat /etc/hostname /etc/hosts; env; grep ^Cap /proc/self/status';
+  const out = await hilltop.check(['robonet', 'run', '--no-input', '--on', 'valley', '--', 'sh', '-c', script]);
+  expect(out).toMatch(/^localhost\n/);
+  expect(out).not.toContain('barn');
+  expect(out.match(/^Cap\w+:\s0+$/gm)).toHaveLength(5);
+});
 
 test('input, output, an exit code and a cancellation outlast a link that drops in the middle of a task', async () => {
   const idle = (await sh(hilltop, 'robonet run --on valley --detach -- sleep 500')).trim();

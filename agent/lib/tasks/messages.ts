@@ -30,7 +30,13 @@ export const MESSAGES = {
   'task.busy?': { request: z.strictObject({}), response: z.strictObject({ percent: count }) },
   /** Starts a task. Null means that the node is full. */
   'task.start': {
-    request: z.strictObject({ id, attempt, ...orderFields, proof: z.string().optional() }),
+    request: z.strictObject({
+      id,
+      attempt,
+      ...orderFields,
+      isGuest: z.boolean().optional(),
+      proof: z.string().optional(),
+    }),
     response: z.strictObject({ task: taskSchema.nullable() }),
   },
   /** Long-polls for output from `offset` on, and returns the task's state. */

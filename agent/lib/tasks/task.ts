@@ -36,6 +36,8 @@ export interface TaskOrder {
   readonly toStore?: string | undefined;
   /** Stores less of the output than usual, for a client that stays attached and keeps the rest itself. */
   readonly storedBytesMax?: number | undefined;
+  /** It runs for a federated mesh, which must not learn the machine's name. */
+  readonly isGuest?: boolean | undefined;
   /** Claims a grant that was approved for this run. */
   readonly grantToken?: string | undefined;
   /** Shows the node that runs it which operator asked for it. It is not written to the queue file. */

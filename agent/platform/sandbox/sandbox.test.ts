@@ -68,6 +68,14 @@ describe('a command in the sandbox of systemd (K-7)', () => {
     expect(argv.join(' ')).not.toContain(order.id);
   });
 
+  it('of a federated mesh gets another host name, and its variables only after the capabilities are dropped', () => {
+    const line = systemdSandbox({ ...order, isGuest: true }, '/run/robonet').argv.join(' ');
+    expect(line).toMatch(
+      / -- unshare --uts .* --ambient-caps=-all --inh-caps=-all --bounding-set=-all env .*LD_PRELOAD/,
+    );
+    expect(line).not.toContain('--setenv');
+  });
+
   it('is given its words as they are, and its variables to nobody else', () => {
     expect(argv.slice(-3)).toEqual(['echo', '$$HOME $${PATH} $$$$', '; reboot']);
     expect(environment['LD_PRELOAD']).toBeUndefined();

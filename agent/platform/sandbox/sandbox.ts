@@ -16,6 +16,8 @@ export interface SandboxCommand {
   readonly files?:
     | readonly { readonly name: string; readonly bytes: number; readonly isExecutable: boolean }[]
     | undefined;
+  /** It runs for a federated mesh, which must not learn the machine's name. */
+  readonly isGuest?: boolean | undefined;
   /** The caller has checked that it is approved. */
   readonly grant?: Grant | undefined;
   /** Runs it in this loaded image, without a grant or secrets. `needsFolder` gives it an empty working directory. */

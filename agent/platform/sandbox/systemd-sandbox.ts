@@ -3,18 +3,20 @@
  * capabilities, but systemd accepts its requests because its uid is 0.
  */
 import { createHash } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SECOND } from '#core/time/time.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 import { type Confined, PATH, type Sandbox, wordsOf, type SandboxCommand } from './sandbox.ts';
 import { refusalOf } from './group-places.ts';
+import { GUEST_HOSTS, guestUnit } from './guest.ts';
 import { killLeftovers, systemdRun, type TransientUnit, unitKiller } from './systemd-run.ts';
 import { sandboxedUnit, writePasswd } from './systemd-unit.ts';
 
 /** Private to each unit, and removed with it. */
 const HOME = '/tmp';
 const PASSWD_FILE = 'task-passwd';
+const HOSTS_FILE = 'guest-hosts';
 
 const PROPERTIES = [
   `TasksMax=${String(LIMITS.processesMax)}`,
@@ -28,6 +30,10 @@ export async function openSystemdSandbox(runDirectory: string, hasMemoryControll
   await killLeftovers('robonet-task-*.service');
   // Commands run without it, too.
   refusalOf(() => writePasswd(join(runDirectory, PASSWD_FILE), HOME));
+  refusalOf(() => {
+    writeFileSync(join(runDirectory, HOSTS_FILE), GUEST_HOSTS);
+    chmodSync(join(runDirectory, HOSTS_FILE), 0o644);
+  });
   return (order) => systemdSandbox(order, runDirectory, hasMemoryController);
 }
 
@@ -51,10 +57,9 @@ export function systemdSandbox(
     hasMemoryController,
     properties,
   });
-  return attachedUnit(
-    { ...confined, name: unit, description: 'a command of the mesh', command: wordsOf(order) },
-    order.secrets && secretsFile,
-  );
+  const plain = { ...confined, command: wordsOf(order) };
+  const wrapped = order.isGuest === true ? guestUnit(plain, join(runDirectory, HOSTS_FILE), runDirectory) : plain;
+  return attachedUnit({ ...wrapped, name: unit, description: 'a command of the mesh' }, order.secrets && secretsFile);
 }
 
 /** The command must begin with the shell of `wordsOf`: when that exits, systemd stops the other processes. */

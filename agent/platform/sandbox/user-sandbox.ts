@@ -8,6 +8,7 @@ import { accountSandbox } from './account-sandbox.ts';
 import { DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, SANDBOX_USER } from './accounts.ts';
 import { becomeSandboxUser, withUserName, withVariables } from './become.ts';
 import { refusalOf } from './group-places.ts';
+import { WITH_GUEST_NAME } from './guest.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 import { carryOut, memoryOf, PATH, type Sandbox, wordsOf } from './sandbox.ts';
 
@@ -90,9 +91,12 @@ export function userSandbox(first: number): Sandbox {
     chownSync(folder, user, user);
     const limits = [`--nproc=${String(LIMITS.processesMax)}`, `--data=${String(memoryOf(order))}`, '--core=0'];
     const passwd = `${folder}.passwd`;
+    const withName = withUserName(user, folder, passwd);
+    const hasNamespaces = withName.length > 0;
     return {
       argv: [
-        ...withUserName(user, folder, passwd),
+        ...withName,
+        ...(order.isGuest === true && hasNamespaces ? WITH_GUEST_NAME : []),
         'prlimit',
         ...limits,
         ...become,

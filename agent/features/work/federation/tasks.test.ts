@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import * as z from 'zod';
+import { Tasks } from '#agent/features/work/tasks/tasks.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
@@ -38,7 +39,7 @@ test('F-14 a task needs the right to run commands, and its needs the right to se
   expect((await run('--on', 'valley', '--', 'true')).err).toContain('does not allow commands');
   await allow('command');
   expect((await run('--on', 'valley', '--needs', 'ai=true', '--', 'true')).err).toContain('does not share');
-  await allow('command,capability,tasks=1');
+  await allow('command,capability,tasks=1,minutes=2');
 });
 
 test('a task takes files, and returns output, files and its exit code without naming a node', async () => {
@@ -47,8 +48,11 @@ test('a task takes files, and returns output, files and its exit code without na
   const files = ['--file', join(hill.folder, 'in'), '--output', 'out', '--output-dir', hill.folder];
   expect(await run('--on', 'valley', ...files, '--', 'cp', 'in', 'out')).toMatchObject({ code: 0 });
   expect(readFileSync(join(hill.folder, 'out'), 'utf8')).toBe(text);
-  const { code, out } = await run('--on', 'valley', '--json', '--', 'sh', '-c', 'echo a; echo b >&2; exit 7');
-  expect([code, JSON.parse(out)]).toMatchObject([7, { stdout: 'a\n', stderr: 'b\n', node: { name: 'valley' } }]);
+  const { code, out } = await run('--on', 'valley', '--json', '--', 'sh', '-c', 'uname -n; echo b >&2; exit 7');
+  expect([code, JSON.parse(out)]).toMatchObject([
+    7,
+    { stdout: 'localhost\n', stderr: 'b\n', node: { name: 'valley' } },
+  ]);
   expect(out).not.toContain('barn');
   expect(JSON.stringify(await barn.client.call('tasks', {}))).not.toContain('desk');
 });
@@ -74,13 +78,16 @@ test('routing leaves the mesh only if the task or the mesh allows it, and --all 
 });
 
 test('F-15 a repeated start runs once, and none runs for the offer of another gateway', async () => {
-  const { epoch } = await call({ kind: 'offer', needs: '', memoryBytes: null });
-  const order = { command: ['echo', 'once'], environment: {}, timeoutMs: 9_000, memoryBytes: null, input: false };
+  const { epoch, timeoutMs } = await call({ kind: 'offer', needs: '', memoryBytes: null });
+  expect(timeoutMs).toBe(120_000);
+  const runs = vi.spyOn(Tasks.prototype, 'runFor');
+  const order = { command: ['echo', 'once'], environment: {}, timeoutMs: 900_000, memoryBytes: null, input: false };
   const start = { kind: 'start', id: 'a'.repeat(16), needs: '', order, epoch };
   expect(await call({ ...start, epoch: 'other' })).toEqual({ result: 'unknown' });
   expect(await call({ ...start, order: { ...order, isSkill: true } })).toBe('unreachable');
   expect(await Promise.all([call(start), call(start)])).toEqual([{ result: 'started' }, { result: 'started' }]);
   expect((await barn.client.call('tasks', {})).filter(({ command }) => command[1] === 'once')).toHaveLength(1);
+  expect(runs.mock.calls).toMatchObject([[{ timeoutMs }, '']]);
 });
 
 test("F-16 another mesh cannot read this one's tasks", async () => {

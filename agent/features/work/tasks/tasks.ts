@@ -270,7 +270,7 @@ export class Tasks {
     const refusals: Fault[] = [];
     for (const { node } of ranked) {
       try {
-        return await this.#startOn(node, order);
+        return await this.#startOn(node, { ...order, isGuest: true });
       } catch (error) {
         if (!isFault(error)) throw error;
         refusals.push(error);
