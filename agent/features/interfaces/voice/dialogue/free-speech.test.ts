@@ -50,3 +50,10 @@ test.each(["we can't reboot attic", 'who rebooted attic', 'no reboot attic'])(
 test('a personal phrase may sound like anything', async () => {
   expect((await choose('wake up', 'we cup')).confidence).toBe(0.7);
 });
+
+test('asks before it answers a question that other words fit far better', async () => {
+  const decoded = { text: 'load attic', confidence: 0.61, free: { text: 'with attic', confidence: 1 } };
+  const heard = await chooseTranscript(decoded, { settings, phrasebook, isQuestion: async () => false });
+  const { effects } = step(INITIAL_STATE, { type: 'heard', ...heard }, { settings, phrasebook });
+  expect(effects).toMatchObject([{ type: 'say', reply: { kind: 'question' } }]);
+});

@@ -4,7 +4,12 @@ import { COMMANDS, type Request } from './command-table.ts';
 import { CONFIDENCE_LIMITS, type Context } from './machine.ts';
 
 /** Any word order fits a little better than a template. These are the gains in confidence that count. */
-const GAINS = { question: 0.18, noOrder: 0.02, doubt: { lenient: 0.2, normal: 0.12, strict: 0.08 } } as const;
+const GAINS = {
+  question: 0.18,
+  misheard: 0.35,
+  noOrder: 0.02,
+  doubt: { lenient: 0.2, normal: 0.12, strict: 0.08 },
+} as const;
 /** Free word order fits unrelated speech better too, so its confidence is lowered by this much. */
 const PENALTY = 0.2;
 const QUESTION_OR_REPORT =
@@ -52,7 +57,10 @@ export async function chooseTranscript(
       (word) =>
         (word.length < 3 ? !text.split(' ').includes(word) : !letters.includes(word)) && !/^(the|a|my)$/.test(word),
     );
-  if (request === undefined || !phrasebook.isOrder(request) || !hasOtherWords) return { text, confidence };
+  if (request === undefined || !hasOtherWords) return { text, confidence };
+  // Other words fit far better, so a question may be a misheard order that neither decoding found.
+  if (!phrasebook.isOrder(request))
+    return { text, confidence: gain >= GAINS.misheard ? Math.min(confidence, unclear) : confidence };
   if (gain >= GAINS.noOrder && (QUESTION_OR_REPORT.test(freeText) || NEGATION.test(freeText)))
     return { text, confidence: 0 };
   const order = JSON.stringify(request);
