@@ -16,11 +16,12 @@ const named = (...names: readonly string[]): readonly { name: string }[] => name
 
 const ANSWERS: Readonly<Record<string, unknown>> = {
   'status.features': features.map(({ name }) => name),
+  status: { nodes: [{ name: 'pi-attic', liveness: 'down' }] },
   'services.list': [
     { name: 'web', spec: { replicas: 2 } },
     { name: 'mqtt', spec: { replicas: 1, volumes: {} } },
     { name: 'wiki', spec: { replicas: 1, volumes: {}, containers: { server: {}, db: {} } } },
-    { name: 'immich', spec: { replicas: 1, containers: { server: {}, db: {} } } },
+    { name: 'immich', replicas: [{ node: 'nas' }], spec: { replicas: 1, containers: { server: {}, db: {} } } },
   ],
   'services.history': [{ name: 'blog', action: 'stopped' }],
   'catalog.list': named('home'),

@@ -271,6 +271,9 @@ export function optionWords(flag: string, value: string | undefined): readonly s
   return value === undefined ? [] : [flag, value];
 }
 
+export const STOP_VERBS = `stop, shut down, shutdown, shut off, turn off, switch off, take down, take offline, bring down, spin down, kill, halt,
+  terminate, stop running, close, close down, power off, power down, disable, deactivate`;
+
 /** Ways to ask how something is doing. */
 export const STATE_WORDS = `status, state, health, healthy, unhealthy, ok, okay, fine, good, well, all right, alright, up, down, alive, dead, running, working, broken, wrong, problem,
   issue, trouble, fail, failure, crash, stuck, happy, online, offline, active, inactive, going, doing, check, overview, summary, info, information, detail, describe, progress, news,

@@ -8,16 +8,22 @@ import {
   ABOUT_STATE,
   type Answer,
   type AnswerContext,
+  type AnyFrame,
   commandFrame,
   frame,
   LOG_TROUBLE,
   LOG_WORDS,
   type NameType,
+  restatedFrame,
   STATE_WORDS,
+  STOP_VERBS,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 
 const APPS = 'app, application, stack, compose app, compose stack, compose project, docker app';
+
+const START_VERBS = `start, start up, resume, unpause, turn on, switch on, fire up, bring up, bring back up, spin up, launch, wake,
+  wake up, enable, re-enable, reactivate, boot, boot up, power on, power up`;
 
 const isApp = ({ spec }: ServiceView): boolean => spec.containers !== undefined;
 const containersOf = ({ spec }: ServiceView): readonly string[] => Object.keys(spec.containers ?? {});
@@ -85,6 +91,60 @@ function containersAnswer(
     text: rows.length === 0 ? `The state of the containers of ${app} is unknown.` : `In ${app}, ${states}.`,
     rows,
   };
+}
+
+/** "Restart all my apps" is confirmed with their names. */
+function forAllApps(verb: string, verbs: string, method: string): AnyFrame {
+  const wantsStopped = verb === 'start';
+  return restatedFrame({
+    method,
+    commands: [`app ${verb}`],
+    examples: [`${verb} all apps`],
+    verbs,
+    nouns: ['=apps, =applications, =containers, every app, each app'],
+    also: verb === 'update' ? 'all, latest, newest, version' : 'all, again, back',
+    precedes: APP,
+    restate: () => ({
+      sentences: async (api) => {
+        const apps = (await appsOf(api)).filter(
+          ({ spec }) => verb === 'update' || (spec.replicas === 0) === wantsStopped,
+        );
+        return apps.length === 0 ? [] : [`${verb} the app ${apps.map(({ name }) => name).join(' and ')}`];
+      },
+      ifNone: `no app is ${wantsStopped ? 'stopped' : 'running'}`,
+    }),
+  });
+}
+
+/** "Stop the wiki on nas" means the whole app, if it runs nowhere else. */
+function onItsNode(verb: string, verbs: string, method: string): AnyFrame {
+  return restatedFrame({
+    method,
+    commands: [`app ${verb}`],
+    examples: [`${verb} {app} on {node}`],
+    verbs,
+    slots: { app, node: { type: 'node', isRequired: true, after: 'on' } },
+    restate: ({ app, node }) => ({
+      sentences: async (api) => {
+        const replicas = (await appsOf(api)).find(({ name }) => name === app)?.replicas ?? [];
+        const isOnlyThere = replicas.length > 0 && replicas.every((replica) => replica.node === node);
+        return isOnlyThere ? [`${verb} the app ${app}`] : [];
+      },
+      ifNone: `${app} does not run on ${node}, or not only there. "${verb} ${app}" applies wherever it runs`,
+    }),
+  });
+}
+
+async function installedAnswer(
+  all: readonly ServiceView[],
+  { app }: { readonly app: string },
+  { api }: AnswerContext,
+): Promise<Answer> {
+  const found = all.find(({ name }) => name === app);
+  if (found !== undefined) return { text: `${app} is installed, and is ${stateWord(found)}.` };
+  if ((await stoppedServices(api)).includes(app))
+    return { text: `${app} was removed; \`robonet service restore ${app}\` brings it back.` };
+  return { text: `${app} is not installed as an app of the mesh. The nodes' system packages were not checked.` };
 }
 
 export const vocabulary: Vocabulary = {
@@ -174,9 +234,9 @@ export const vocabulary: Vocabulary = {
       method: 'services.apply',
       commands: ['app update'],
       examples: ['pull the latest images of {app}'],
-      verbs: 'pull, get, fetch, deploy, install, switch to, move to',
+      verbs: 'pull, get, fetch, deploy, install, switch to, move to, bump, move, switch, bring, put, take',
       nouns: ['latest, newest, new, newer'],
-      also: 'version, image, its',
+      also: 'version, release, image, its, up',
       slots: { app },
       command: ({ app }) => ['app', 'update', app],
     }),
@@ -203,31 +263,21 @@ export const vocabulary: Vocabulary = {
       commands: ['app list'],
       examples: ['is {app} up to date'],
       nouns: [
-        'up to date, up-to-date, out of date, outdated, newer version, new version, latest version, newer image, new image, updates for',
+        'up to date, up-to-date, out of date, outdated, newer version, new version, latest version, newer image, new image, updates for, =updates, =have update, =has update, update available, need update',
       ],
-      also: 'available, running',
+      also: 'available, running, waiting, pending, out, ready, due',
       slots: { app },
       input: ({ app }) => ({ name: app }),
       answer: (_, { app }) => ({
-        text: `Whether ${app} has newer images is unknown until they are pulled; \`robonet app update ${app}\` does that.`,
+        text: `Whether ${app} has newer images is unknown until its registry is asked; \`robonet app update ${app} --dry-run\` does that.`,
       }),
-    }),
-    commandFrame({
-      method: 'services.scale',
-      commands: ['app stop'],
-      examples: ['pause the app {app}'],
-      verbs: 'pause, suspend, temporarily stop',
-      also: 'for while, for bit, temporarily',
-      slots: { app },
-      command: ({ app }) => ['app', 'stop', app],
     }),
     frame({
       method: 'services.scale',
       commands: ['app stop'],
-      examples: ['stop the app {app} for now'],
-      verbs: 'stop, shut down, shut off, turn off, switch off, take down, take offline',
-      nouns: ['for now, for while, for bit, for moment, for time being, temporarily'],
-      isUnspoken: true,
+      examples: ['stop the app {app}', '(stop|shut down|turn off) [the] {app} [app]'],
+      verbs: `${STOP_VERBS}, pause, suspend, temporarily stop`,
+      also: 'for while, for bit, temporarily, whole, entire, completely, altogether, everywhere, all nodes, server, container, site',
       slots: { app },
       input: ({ app }) => ({ name: app, replicas: 0 }),
       answer: (_, { app }) => ({ text: `${app} stops; \`robonet app start ${app}\` starts it again.` }),
@@ -236,7 +286,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.scale',
       commands: ['app start'],
       examples: ['start the app {app}'],
-      verbs: 'start, start up, resume, unpause, turn on, switch on, fire up, bring up, bring back up, spin up',
+      verbs: START_VERBS,
       also: 'again, back, up',
       slots: { app },
       command: ({ app }) => ['app', 'start', app],
@@ -270,5 +320,57 @@ export const vocabulary: Vocabulary = {
       slots: { app },
       command: ({ app }) => ['app', 'rollback', app, '--with-data'],
     }),
+    frame({
+      method: 'services.stop',
+      commands: ['app down'],
+      examples: ['remove the app {app}'],
+      verbs: 'remove, delete, get rid of, ditch, bin, scrap, throw out',
+      also: 'completely, entirely, for good, permanently',
+      isUnspoken: true,
+      slots: { app },
+      input: ({ app }) => ({ name: app }),
+      answer: ({ unconfirmed }, { app }) => ({
+        text:
+          `${app} is removed, and its volumes are kept; \`robonet service restore ${app}\` brings it back.` +
+          (unconfirmed.length === 0 ? '' : ` It may still run on ${listOf(unconfirmed)}.`),
+      }),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['app list'],
+      examples: ['is {app} installed'],
+      nouns: ['=installed, =set up', '=is, =have, =got'],
+      isUnspoken: true,
+      slots: { app: { ...app, after: 'is, have, got' } },
+      input: () => ({}),
+      answer: installedAnswer,
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['app list'],
+      examples: ['what is installed'],
+      nouns: ['=installed', 'what, list, show'],
+      precedes: APP,
+      isUnspoken: true,
+      input: () => ({}),
+      answer: (all, _, context) => overview(all, { node: undefined }, context),
+    }),
+    restatedFrame({
+      method: 'services.apply',
+      commands: ['app up'],
+      examples: ['install {app}'],
+      verbs: 'install',
+      slots: { app },
+      restate: ({ app }) => ({
+        sentences: () => Promise.resolve([]),
+        ifNone: `${app} is installed already; "update ${app}" gets its newest version`,
+      }),
+    }),
+    onItsNode('restart', 'restart, bounce', 'services.restart'),
+    onItsNode('stop', STOP_VERBS, 'services.scale'),
+    forAllApps('restart', 'restart, bounce, reboot', 'services.restart'),
+    forAllApps('stop', `${STOP_VERBS}, pause`, 'services.scale'),
+    forAllApps('start', START_VERBS, 'services.scale'),
+    forAllApps('update', 'update, upgrade', 'services.apply'),
   ],
 };

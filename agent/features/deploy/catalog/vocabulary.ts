@@ -1,45 +1,69 @@
 /** Sentences about the catalogues of apps. */
-import { counted, listing, listOf } from '#agent/platform/contract/answers.ts';
+import { counted, listing, listOf, withLead } from '#agent/platform/contract/answers.ts';
 import {
   type Answer,
   type AnswerContext,
   commandFrame,
   frame,
   type NameType,
+  restatedFrame,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import type { Listing } from './contract.ts';
 
 const CATALOGUE = 'catalog, catalogue, app store, app catalog, app catalogue';
-const INSTALLABLE = `${CATALOGUE}, =i install, =we install, =apps to install, =available to install, =can be installed, installable`;
+const INSTALLABLE = `${CATALOGUE}, =i install, =we install, =i can install, =i could install, =else could i run, =else can i run, =apps to install, =available to install, =can be installed, installable`;
 const ABOUT = 'app, application, available, offer, search, new, other, else, good';
+const INSTALL = 'install, set up, add, deploy';
+/** A shorter word is a part of too many others. */
+const PARTIAL_WORD_LENGTH_MIN = 4;
+const NAMED_MAX = 6;
+
+/** The apps that are on offer and not installed. */
 const LISTED: NameType = {
   nouns: 'app, application',
-  list: async (api) =>
-    (await api.call('catalog.list', {})).length === 0
-      ? []
-      : (await api.call('catalog.search', {})).apps.map(({ id }) => id),
+  list: async (api) => {
+    if ((await api.call('catalog.list', {})).length === 0) return [];
+    const hasServices = (await api.call('status.features', {})).includes('services');
+    const installed = hasServices ? await api.call('services.list', {}) : [];
+    const { apps } = await api.call('catalog.search', {});
+    return apps.map(({ id }) => id).filter((id) => installed.every(({ name }) => name !== id));
+  },
 };
+const app = { type: LISTED, isRequired: true } as const;
+
+/** The search matches parts of words, so "block" finds both "blocker" and "blocking". */
+function stemsOf(query = ''): readonly string[] {
+  return query
+    .split(' ')
+    .filter((word) => !/^(?:an?|the|my|our|of|for|to|and|with)$/.test(word))
+    .map((word) => word.replace(/(?<=\w{4})(?:ing|ers?)$|(?<=\w\w)s$/, ''));
+}
+
+function offer(apps: readonly Listing[]): Answer {
+  const names = apps.map(({ id }) => id);
+  return {
+    text: `${counted(apps.length, 'app')} can be installed: ${listOf(names, NAMED_MAX)}.`,
+    rows: apps.map(({ id, tagline }) => ({ app: id, about: tagline })),
+  };
+}
 
 async function found(
   { apps }: { readonly apps: readonly Listing[] },
-  _: unknown,
+  { query }: { readonly query: string | undefined },
   { api }: AnswerContext,
 ): Promise<Answer> {
-  if (apps.length > 0)
-    return {
-      text: `${counted(apps.length, 'app')} can be installed: ${listOf(
-        apps.map(({ id }) => id),
-        6,
-      )}.`,
-      rows: apps.map(({ id, tagline }) => ({ app: id, about: tagline })),
-    };
-  const hasCatalogue = (await api.call('catalog.list', {})).length > 0;
-  return {
-    text: hasCatalogue
-      ? 'No catalogue has such an app for these nodes.'
-      : 'The mesh has no catalogue; `robonet app catalog add` adds one.',
-  };
+  if (apps.length > 0) return offer(apps);
+  if ((await api.call('catalog.list', {})).length === 0)
+    return { text: 'The mesh has no catalogue; `robonet app catalog add` adds one.' };
+  const words = stemsOf(query).filter(({ length }) => length >= PARTIAL_WORD_LENGTH_MIN);
+  const searches = await Promise.all(
+    words.map(async (word) => ({ word, ...(await api.call('catalog.search', { query: word })) })),
+  );
+  const [rarest] = searches.filter((search) => search.apps.length > 0).sort((a, b) => a.apps.length - b.apps.length);
+  return rarest === undefined
+    ? { text: 'No catalogue has such an app for these nodes.' }
+    : withLead(offer(rarest.apps), `No app matches all the words, so this is for "${rarest.word}" alone.`);
 }
 
 export const vocabulary: Vocabulary = {
@@ -50,7 +74,7 @@ export const vocabulary: Vocabulary = {
       commands: ['app catalog'],
       examples: ['list the catalogues'],
       nouns: ['=catalogs, =catalogues, =app stores, which catalog, which catalogue'],
-      also: 'app, added, configured, use',
+      also: 'app, added, configured, use, using, set up',
       isUnspoken: true,
       input: () => ({}),
       answer: (all) => ({
@@ -74,7 +98,7 @@ export const vocabulary: Vocabulary = {
           after: 'for, is, there, have, has, any, install, find, search, about, like, which, what',
         },
       },
-      input: ({ query = '' }) => ({ query: query.replace(/s$/, '') }),
+      input: ({ query }) => ({ query: stemsOf(query).join(' ') }),
       answer: found,
     }),
     frame({
@@ -91,17 +115,42 @@ export const vocabulary: Vocabulary = {
           after: 'app for, app like, find, find me, search for, look for, recommend, suggest',
         },
       },
-      input: ({ query }) => ({ query: query.replace(/s$/, '') }),
+      input: ({ query }) => ({ query: stemsOf(query).join(' ') }),
       answer: found,
     }),
     commandFrame({
       method: 'catalog.render',
       commands: ['app install'],
       examples: ['install the app {app}'],
-      verbs: 'install, set up, add, deploy',
+      verbs: INSTALL,
       also: `${CATALOGUE}, from, new, mesh`,
-      slots: { app: { type: LISTED, isRequired: true } },
+      slots: { app },
       command: ({ app }) => ['app', 'install', app],
+    }),
+    restatedFrame({
+      method: 'services.apply',
+      commands: ['app install'],
+      examples: ['install {app} on {node}'],
+      verbs: INSTALL,
+      slots: { app, node: { type: 'node', isRequired: true } },
+      restate: ({ app, node }) => ({
+        sentences: () => Promise.resolve([]),
+        ifNone: `the mesh chooses the node of a new app. Say "install ${app}", and afterwards "move ${app} to ${node}"`,
+      }),
+    }),
+    frame({
+      method: 'catalog.search',
+      commands: ['app search'],
+      examples: ['describe the app {app}'],
+      nouns: [
+        '=installed, =set up, available, describe, about, =what is, =what does, =i have, =we have, =i got, =we got, =you have, offer, search for, look for, find',
+      ],
+      isUnspoken: true,
+      slots: { app },
+      input: ({ app }) => ({ query: app }),
+      answer: ({ apps }, { app }) => ({
+        text: `No app called ${app} is installed. The catalogue has it (${apps.find(({ id }) => id === app)?.tagline ?? ''}); say "install ${app}".`,
+      }),
     }),
   ],
 };

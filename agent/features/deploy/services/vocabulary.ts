@@ -32,6 +32,7 @@ import {
   type Restatement,
   restatedFrame,
   STATE_WORDS,
+  STOP_VERBS,
   type TimeRange,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
@@ -56,6 +57,12 @@ const name = { type: SERVICE, isRequired: true } as const;
 /** Two services cannot share an address. */
 const oneName = { ...name, isSingle: true } as const;
 const STOPPED: NameType = { ...SERVICE, list: stoppedServices };
+/** A stopped app stays defined, so the apps have their own sentence for that. */
+const WITHOUT_CONTAINERS: NameType = {
+  ...SERVICE,
+  list: async (api) =>
+    (await api.call('services.list', {})).filter(({ spec }) => spec.containers === undefined).map(({ name }) => name),
+};
 /** A service with volumes moves with them. */
 const STATELESS: NameType = {
   ...SERVICE,
@@ -323,7 +330,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['what is running [on {node}]'],
       nouns: [
-        '=what is running, =what runs, =anything running, =what is currently running, =what is still running, =what is on, =what lives on, =what is installed on, =what is hosted on, =what depends on',
+        '=what is running, =what runs, =anything running, =what is currently running, =what is still running, =what is on, =what lives on, =what is installed on, =what is hosted on, =what depends on, =what am i running, =what are we running',
       ],
       precedes: SERVICE,
       isUnspoken: true,
@@ -548,7 +555,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['what image does {name} run'],
       nouns: [
-        'what image, which image, what tag, which tag, what command, which command, image of, command of, command line, =version, =tag, what version, which version, what release, which release',
+        'what image, which image, what tag, which tag, what command, which command, image of, command of, command line, =version, =tag, =what version, =which version, what release, which release',
       ],
       also: 'run, use, using, container, docker, start, execute, installed, deployed, number, image',
       slots: { name },
@@ -572,7 +579,7 @@ export const vocabulary: Vocabulary = {
       examples: ['what is the address of {name}', 'how do i reach [the] {name}'],
       nouns: [
         `url, link, address, web address, ip, floating ip, floating address, hostname, host name, domain, dns name, what name, which name, endpoint, published, exposed, accessible, reach, access, browser, by name, https, tls, ssl,
-          i open, i reach, i access, i get to, i connect to, i browse to, i visit, to reach, to open, to access, i type, to type, i find, i use, i go to, i log in, i see,
+          i open, i reach, i access, i get to, i get into, i connect to, i browse to, i visit, to reach, to open, to access, i type, to type, i find, i use, i go to, i log in, i see,
         we open, we reach, we access, get to, web page, web interface, where to go, from lan, from network, from phone, from browser, on lan, have name, has name, its name`,
       ],
       also: `under, name, use, using, local, lan, network, outside, phone, page, point, available, reachable, ui, set up, enabled, open, type, go, enter, bookmark, tablet, tv,
@@ -648,7 +655,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service history'],
       examples: ['when was {name} last updated [{range}]'],
       nouns: [
-        'when, who, was, been',
+        'when, since when, who, was, been',
         'updated, upgraded, deployed, last restarted, last started, created, started, stopped, installed, redeployed, last deploy, last update',
       ],
       also: LATEST_WORDS,
@@ -797,9 +804,18 @@ export const vocabulary: Vocabulary = {
       method: 'services.stop',
       commands: ['service stop', 'app down'],
       examples: ['stop and remove the service {name}', '(stop|shut down|turn off) [the] {name} [service|app]'],
-      verbs: `stop, stop and remove, shut down, shutdown, shut off, turn off, switch off, take down, take offline, bring down, tear down, spin down, kill, halt, terminate, undeploy,
-        stop running, close, close down, power off, power down, disable, deactivate`,
+      verbs: `${STOP_VERBS}, stop and remove`,
       also: `${EVERYWHERE}, all, whole, entire, completely, for good, permanently, altogether`,
+      slots: { name: { type: WITHOUT_CONTAINERS, isRequired: true } },
+      input: ({ name }) => ({ name }),
+      answer: stopped,
+    }),
+    frame({
+      method: 'services.stop',
+      commands: ['service stop', 'app down'],
+      examples: ['stop and remove the service {name}'],
+      verbs: 'stop and remove, tear down, undeploy, uninstall',
+      also: `${EVERYWHERE}, all, whole, entire, completely, for good, permanently, altogether, from mesh, from cluster`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: stopped,
@@ -808,7 +824,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.stop',
       commands: ['service stop', 'app down'],
       examples: ['stop and remove the service {name}', 'remove the {name} service'],
-      verbs: 'remove, delete, uninstall, get rid of',
+      verbs: 'remove, delete, get rid of',
       nouns: ['service, app, application, stack, from mesh, from cluster'],
       slots: { name },
       also: 'completely, entirely, from',
@@ -935,7 +951,7 @@ export const vocabulary: Vocabulary = {
         `=dies, =died, =fails, =failed, =breaks, =broke, =crashes, goes down, went down, goes offline, i unplug, i lose, i lost`,
         '=if',
       ],
-      also: 'happen, will, lose, lost, data, app, service, survive, keep running, keep working, work, safe, ok, affected, sd card, disk, tomorrow',
+      also: 'happen, will, lose, lost, data, app, service, survive, keep running, keep working, work, safe, ok, affected, sd card, card, disk, tomorrow',
       isUnspoken: true,
       coversPast: true,
       slots: { node: { type: 'node', isRequired: true }, name: { type: SERVICE } },

@@ -158,7 +158,11 @@ export const vocabulary: Vocabulary = {
       examples: ['move {volume} to {node}'],
       verbs: 'move, migrate, relocate, transfer, shift, fail over, switch, hand over, rehome',
       also: 'over, back, across, and its data, with its data, and its volume, with its volume, together, along with its data, including its data, all, its',
-      slots: { volume, node: { type: 'node', isRequired: true, after: 'to, onto' } },
+      slots: {
+        volume,
+        from: { type: 'node', after: 'from, off' },
+        node: { type: 'node', isRequired: true, after: 'to, onto' },
+      },
       input: ({ volume, node }) => ({ volume, to: node }),
       answer: ({ service, from, to }) => ({ text: `${service} moves with its volumes from ${from} to ${to}.` }),
     }),

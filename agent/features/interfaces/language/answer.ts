@@ -42,11 +42,15 @@ export function answerOf(
   ];
   const text = clauses.join('; ');
   // A node's name keeps its case.
-  return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.${coverageOf(stage)}`;
+  return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.${coverageOf(stage, conclusion)}`;
 }
 
-/** Processes and systemd units are easily taken for the mesh's services. */
-function coverageOf(stage: Graph): string {
+/** Packages, processes and systemd units are easily taken for the mesh's services. */
+function coverageOf(stage: Graph, { found }: Conclusion): string {
+  const updates = conditionsOf(stage).find(({ match }) => match?.['finding'] === OUTDATED);
+  const mayReassure = updates !== undefined && (updates.rows === 'none' || found?.length === 0);
+  if (mayReassure && stepOf(stage, 'query')?.on.length === 0 && stepOf(stage, 'act') === undefined)
+    return ' These are system packages; for apps, ask "which apps have updates?".';
   const listed =
     stepOf(stage, 'scatter')?.questions.filter(
       (name) => !conditionsOf(stage).some(({ question }) => question === name),

@@ -60,8 +60,39 @@ test.each(['install Uptime Kuma', "I'd like to try uptime-kuma, can you set it u
   },
 );
 
-test('an update of all apps asks for an app, not for nodes', async () => {
-  expect((await readOnNamedMesh('update all my apps')).message).toContain('name one app');
+test.each([
+  ['stop immich', 'scale immich to 0'],
+  ['stop immich on nas', 'scale immich to 0'],
+  ['take immich offline until I say so', 'scale immich to 0'],
+  ['uninstall immich', 'remove the immich app'],
+  ['I never use immich, get rid of it', 'remove the immich app'],
+  ['update all my apps', 'update wiki and immich'],
+  ['get immich updated', 'update immich'],
+  ['hi, I need immich back on', 'start immich'],
+  ['let immich update on its own', 'turn on automatic updates for immich'],
+  ['attic is never coming back, remove it', 'remove pi-attic from the mesh'],
+  ['I need an ad blocker', 'find an app for "ad block"'],
+  ['what port did I put immich on', 'what port does immich use'],
+  ['how many days has nas been on', 'uptime of nas'],
+])('"%s" is "%s"', async (sentence, plain) => {
+  expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });
+});
+
+test.each([
+  'stop immich on the laptop',
+  'remove nas',
+  'remove attic temporarily',
+  'remove the wiki volume but keep the data',
+  'get immich updated?',
+  'is my phone backed up',
+  'which plugins are not set up',
+  'how do I put immich away',
+])('no rewording changes what is meant: %s', async (sentence) => {
+  expect((await readOnNamedMesh(sentence)).kind).not.toBe('graph');
+});
+
+test('a question that begins with "do" is no order', async () => {
+  expect((await readOnNamedMesh('do my apps update')).intent.isReadOnly).toBe(true);
 });
 
 test('a name that cannot be loaded is not called meaningless', async () => {
@@ -75,7 +106,7 @@ test.each([
   ["what is the wiki's password", undefined],
   ['repaint the attic pi', undefined],
   ['turn up the heating', undefined],
-  ['stop the wiki gently', 'service stop'],
+  ['stop the wiki gently', 'app stop'],
 ])('suggests only a related command: %s', async (sentence, command) => {
   expect((await readOnNamedMesh(sentence)).command).toBe(command);
 });
@@ -92,6 +123,13 @@ test('answers with the port, and with the time when a node was last seen', async
   const nodes = [{ name: 'nas', liveness: 'down', lastSeen: NOW }];
   for (const sentence of ['is the nas dead', 'since when is nas offline'])
     expect(await answerTo(sentence, { nodes })).toMatch(/^nas is offline; it was last seen on .*14:30/);
+});
+
+test('says whether an app is installed', async () => {
+  const wiki = { name: 'wiki', state: 'healthy', spec: { replicas: 0 }, replicas: [] };
+  expect(await answerTo('is the wiki installed', [wiki])).toMatch(/^wiki is installed/);
+  const apps = [{ id: 'mealie', tagline: 'Recipes' }];
+  expect(await answerTo('is mealie installed', { apps })).toMatch(/^No app called mealie is installed.*Recipes/);
 });
 
 test('an app without replicas counts as stopped', async () => {

@@ -7,7 +7,7 @@ import { textOf } from './tokenize.ts';
 const PERIODIC =
   /\b(nightly|daily|weekly|hourly|schedules?|scheduled|recurring|planned|(every|each) (\d+ )?(night|morning|evening|minute|hour|week|\w*day)s?)\b/;
 const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn off|get rid of)\b/;
-const PIS = /^(r?pis?|raspis?|raspberry|raspberries)$/;
+export const PIS = /^(r?pis?|raspis?|raspberry|raspberries)$/;
 
 /** All patterns of a reason must match. */
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
@@ -39,11 +39,15 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
     'no query reports whether a node needs a reboot. `robonet update-packages` says so after it has updated a node',
   ],
   [
-    [/^(update|upgrade) ((all|of|my|the|our|every) )*(apps?|applications?)$/],
-    'name one app to update, as in "update the wiki". `robonet app list` shows them',
+    [/^(install|apply) .*\bsecurity (updates|patches|fixes)\b/],
+    'security updates are installed together with the others: say "update the packages on all nodes"',
   ],
   [
-    [/\b(wear|wearing|worn|lifespan)\b/],
+    [/^(update|upgrade) (?!.*\b(packages|nodes)\b)/, PERIODIC],
+    'updates have their own schedule: see `robonet auto-update --help`, or say "update APP automatically"',
+  ],
+  [
+    [/\b(wear|wearing|worn|lifespan)\b|\b(card|disk|drive)s? .*\b(dying|failing)\b/],
     'no query measures the wear of a disk or SD card. "Any errors in the logs?" shows the read and write errors of the last hour',
   ],
   [
@@ -56,16 +60,30 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   ],
 ];
 
+function limitOf(text: string): string | undefined {
+  return REASONS.find(([patterns]) => patterns.every((pattern) => pattern.test(text)))?.[1];
+}
+
+/** Whether the sentence asks for something that sentences are known not to do. */
+export function hasKnownLimit(sentence: string, lexicon: Lexicon): boolean {
+  return limitOf(textOf(utteranceOf(sentence, lexicon)?.words ?? [])) !== undefined;
+}
+
 export function explained(rejection: Rejection, sentence: string, lexicon: Lexicon): Rejection {
   const words = utteranceOf(sentence, lexicon)?.words ?? [];
   const text = textOf(words);
   if (/^how (?:to|(?:do|can|should) (?:i|we)) /.test(text) && rejection.command !== undefined)
     return { ...rejection, message: `see \`robonet ${rejection.command} --help\``, choices: [], command: undefined };
+  const app = /^install ([a-z][\w-]+)$/.exec(text)?.[1];
+  if (app !== undefined && rejection.choices.length === 0 && rejection.lacksNames !== true)
+    return { ...rejection, message: `no catalogue of the mesh has an app called "${app}"`, command: 'app search' };
+  // A command would suggest that something is to be done.
+  if (rejection.isNotAnOrder === true && limitOf(text) === undefined) return { ...rejection, command: undefined };
   const lacksPis =
     lexicon.get('pis') === undefined &&
     lexicon.tag(words).tokens.some((token) => token.kind === 'unknown' && PIS.test(token.text));
   const message =
-    REASONS.find(([patterns]) => patterns.every((pattern) => pattern.test(text)))?.[1] ??
+    limitOf(text) ??
     (lacksPis && rejection.kind !== 'refused'
       ? 'no node reports a Raspberry Pi as its model or has "pi" in its name. Say "nodes", or name them'
       : undefined);

@@ -171,6 +171,8 @@ function secondPartsOf(verbs: ReadonlySet<string>, { grams, utterance }: Said): 
     // In "turn debug on nas", "on" belongs to the node.
     if (PARTICLE.test(word))
       return verbs.has(`${first} ${word}`) && (word !== 'on' || /^(|on|for|again|now)$/.test(wordAt(at + 1)));
+    // "Do my apps update" is a question.
+    if (first === 'do' && at > 1 && !/^an?$/.test(utterance.words[1]?.text ?? '')) return false;
     // "Give an update on wiki" is a question.
     return LIGHT_VERB.test(first) && verbs.has(word) && `${first} ${word}` !== 'give update';
   });
@@ -397,7 +399,8 @@ function valueAt(
   const isUnlisted =
     length === 1 &&
     isFree &&
-    (type.unlisted?.test(text) === true || (isMarked() && !/\w\ws$/.test(previous) && lexicon.get(text) === undefined));
+    (type.unlisted?.test(text) === true ||
+      (isMarked() && !/\w\ws$/.test(previous) && (lexicon.get(text)?.kind ?? 'service') === 'service'));
   // The key "garden/pump" is no stored file, unless the sentence calls it one.
   const isOtherThing = (): boolean =>
     !slot.words.has(stemOf(previous)) &&
@@ -405,7 +408,7 @@ function valueAt(
       ([other, all]) =>
         other.isExact === true &&
         other.unlisted === undefined &&
-        other.nouns !== type.nouns &&
+        other.nouns.split(',')[0] !== type.nouns.split(',')[0] &&
         all.includes(gram.typed),
     );
   return isUnlisted && !isOtherThing() ? wordAt(gram, at, said) : undefined;

@@ -61,11 +61,12 @@ test('an order that is restated shows the sentence that will run, and has no pla
   });
 });
 
-test('a mesh without Pis says so', async () => {
+test('a mesh without Pis says so in an order, and answers a question for its nodes', async () => {
   const mesh = { lexicon: new Lexicon({ names: ['attic', 'shed'], skills: [] }), now: NOW };
-  expect((await interpret('how much ram is free on every pi except attic', mesh, features, namesApi)).message).toMatch(
+  expect((await interpret('reboot every pi except attic', mesh, features, namesApi)).message).toMatch(
     /^no node reports a Raspberry Pi/,
   );
+  expect((await interpret('which pi is hot', mesh, features, namesApi)).sentence).toBe('which node is hot');
   expect((await interpret('how hot is the attic pi', mesh, features, namesApi)).graph[0].on).toEqual(['attic']);
 });
 
@@ -114,8 +115,11 @@ test('an unknown word leaves no plan, and a prohibition or a doubt no change', a
       clauses.map((clause) => clause.replace(/^(, )?/, '$1xyzzy ')),
       clauses.map((clause) => `${clause} xyzzy`),
     ];
-    for (const said of variants.map((parts) => parts.join(' ')))
-      if ((await readOnNamedMesh(said)).kind === 'graph') wrong.push(said);
+    for (const said of variants.map((parts) => parts.join(' '))) {
+      const { kind, graph } = await readOnNamedMesh(said);
+      const isSearchedFor = sentence.startsWith('is there an app for') && graph?.[0].input.query.includes('xyzzy');
+      if (kind === 'graph' && !isSearchedFor) wrong.push(said);
+    }
     const reading = await readOnNamedMesh(sentence);
     if (reading.kind !== 'graph' || !changesSomething(reading)) continue;
     for (const said of ["don't #", 'never #', 'should we #', 'maybe #', '#, or not'].map((form) =>

@@ -24,6 +24,9 @@ export const SENTENCE_LIMITS = {
   typosMax: 4,
   /** Corrected sentences that are tried. */
   correctionsMax: 4,
+  /** Phrases of a question without a plan that may be replaced or left out, and the rewordings that are tried. */
+  rewordedPhrasesMax: 3,
+  rewordingsMax: 64,
   /** Characters of a sentence that a correction is applied to. */
   correctedCharactersMax: 200,
   /** How long a sentence in a terminal can be corrected. */

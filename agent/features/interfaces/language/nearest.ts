@@ -102,8 +102,16 @@ export function nearestCommand(
       const hasOnlyNames = covered.every((word) => isWithin(word, named));
       return { command: frame.commands[0], covered: lacksName || hasOnlyNames ? 0 : covered.length };
     });
-  const kindsOf = ({ text, typed }: (typeof words)[number]): readonly string[] =>
-    isNode(text) ? [keyOf('node')] : typesOf(typed).map(({ nouns }) => keyOf(nouns.split(',')[0] ?? ''));
+  const kindsOf = ({ text, typed }: (typeof words)[number]): readonly string[] => {
+    if (isNode(text)) return [keyOf('node')];
+    const kinds = typesOf(typed).map(({ nouns }) => keyOf(nouns.split(',')[0] ?? ''));
+    // `service stop` would remove an app.
+    const isApp = frames.some(
+      ({ frame, slots }) =>
+        frame.commands[0] === 'app stop' && slots.some(({ type }) => isNameType(type) && typesOf(typed).includes(type)),
+    );
+    return isApp ? kinds.filter((kind) => kind !== keyOf('service')) : kinds;
+  };
   const meanings = content.map((word) => [word.key, ...kindsOf(word)]);
   const ofCommands = formsOf(commands)
     .filter(({ words: parts }) => parts.every((forms) => meanings.flat().some((key) => forms.includes(key))))

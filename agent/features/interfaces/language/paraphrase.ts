@@ -48,7 +48,7 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/^(df|free|ls|du|ps) -[a-z]+\b/i, '$1'],
   [/^(?:free|vmstat)\b(?= on\b|$)/i, 'memory'],
   [/^h?top\b(?= on\b| \S+$|$)/i, 'processes'],
-  [/^(?:app|service) down (?=\S)/i, 'stop '],
+  [/^(?:app|service) down (?=\S)/i, 'stop and remove '],
   [
     /^(service|app|volume|pool|plugin|workflow|node|image|alerts?) (restart|stop|update|rollback|scale|restore|retry|cancel|drain|remove|resume|silence|prune) (?=\S)/i,
     '$2 $1 ',
@@ -67,6 +67,7 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   ],
   [/(?<!\b(?:what|who|it|that|there|here|how|where|when|let))'s(?= \w)/gi, ''],
   [/^(ai|llm|model)[,:] (?=\S)/i, 'ask $1 '],
+  [/\b(?:raspberry pi os|pi os|raspbian)\b/i, 'the os'],
   [/\b(?:software|system|os) (updates?|upgrades?|patches)\b/i, '$1'],
   [/(?<=\b(?:is|are) (?:\S+ ){0,4})(?:switched|turned|powered) off\b/i, 'offline'],
   [/\bhow many (?:gigs?|gb|gigabytes) (?:are|is) (free|left)\b/i, 'how much disk space is $1'],

@@ -8,10 +8,11 @@ import { membersOf } from '#agent/platform/peers/selection.ts';
 import type { AnyProgress, NameType } from '#agent/platform/contract/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { correctionIn } from './correction.ts';
-import { explained } from './explain.ts';
+import { explained, hasKnownLimit, PIS } from './explain.ts';
 import { saidOf } from './fill-frame.ts';
 import { compileFrame, type Names } from './frame-words.ts';
 import { changeVerbsOf } from './frames.ts';
+import { directRequests } from './indirect.ts';
 import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
 import { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
@@ -19,7 +20,7 @@ import { loadNames, type Unavailable } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
 import { withNodeNames } from './node-set.ts';
 import { paraphrase } from './paraphrase.ts';
-import { hasUnknownWord, readSentence, utteranceOf } from './read-sentence.ts';
+import { hasUnknownWord, readExactly, readSentence, utteranceOf } from './read-sentence.ts';
 import {
   applyEdits,
   changesSomething,
@@ -29,8 +30,9 @@ import {
   type Reading,
   type Rejection,
 } from './reading.ts';
-import { mayHaveReason, withoutReason } from './reason.ts';
+import { type Known, mayHaveReason, withoutReason } from './reason.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
+import { rewordedQuestion } from './rewording.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
 import { type Declared, Loading, NamesNeeded, nameTypesOf } from './vocabularies.ts';
 
@@ -66,13 +68,9 @@ export async function interpret(
   api: ApiCaller,
   previous?: string,
 ): Promise<Reading> {
-  const reading = await inItsTense(
-    await readInAnyWording(sentence, mesh, features, api, previous),
-    sentence,
-    mesh,
-    features,
-    api,
-  );
+  const direct = await readInAnyWording(sentence, mesh, features, api, previous);
+  const dated = await inItsTense(direct, sentence, mesh, features, api);
+  const reading = dated.kind === 'graph' ? dated : await readReworded(dated, sentence, mesh, features, api);
   return reading.kind === 'graph'
     ? readRestated(reading, sentence, mesh, features, api)
     : explained(reading, sentence, mesh.lexicon);
@@ -170,18 +168,7 @@ async function readInAnyWording(
     skills: mesh.lexicon.skills,
     status: mesh.status,
   });
-  const bare = withoutReason(sentence, {
-    isName: (word) =>
-      (mesh.lexicon.get(word)?.kind === 'name' && !/^pis?$/.test(word)) ||
-      [...names].some(
-        ([type, list]) =>
-          list.includes(word) ||
-          list.includes(word.replace('-', '')) ||
-          (word.includes('.') && type.unlisted?.test(word) === true),
-      ),
-    isVerbOfChange: (word) =>
-      changeVerbsOf(frames).has(word) || (mesh.lexicon.get(word)?.kind === 'change' && !/(?:ing|s)$/.test(word)),
-  });
+  const bare = withoutReason(sentence, knownWords(mesh.lexicon, frames, names));
   const requests = [
     ...(plain === undefined ? [] : [{ sentence: plain, mayChange: true }]),
     ...requestsIn(plain ?? sentence, { ...mesh, frames, names }),
@@ -195,6 +182,55 @@ async function readInAnyWording(
       return { ...plan, sentence: plan.sentence ?? request.sentence };
   }
   return reading;
+}
+
+/** Combines the ways to simplify a sentence: without its reason, as a direct request, and with other or fewer words. */
+async function readReworded(
+  rejection: Rejection,
+  sentence: string,
+  mesh: KnownMesh,
+  features: readonly Feature[],
+  api: ApiCaller,
+): Promise<Reading> {
+  const { lexicon, now, status } = mesh;
+  if (rejection.lacksNames === true || sentence.length > LIMITS.correctedCharactersMax) return rejection;
+  if (hasKnownLimit(sentence, lexicon)) return rejection;
+  const { frames, intents } = await loadVocabularies(features);
+  const unavailable: Unavailable = new Set();
+  const names = await loadNames(nameTypesOf(frames), api, { skills: lexicon.skills, status }, unavailable);
+  if (unavailable.size > 0) return rejection;
+  const declared = { frames, intents, names, now };
+  const known = knownWords(lexicon, frames, names);
+  const bare = [sentence, ...withoutReason(sentence, known)];
+  const requests = bare
+    .flatMap((text) => utteranceOf(text, lexicon) ?? [])
+    .flatMap((utterance) => directRequests(utterance, known))
+    .flatMap((text) => [text, paraphrase(text) ?? text]);
+  const reworded =
+    [...new Set(requests)].find((text) => readExactly(text, lexicon, declared).kind === 'graph') ??
+    bare
+      .values()
+      .map((text) => rewordedQuestion(text, lexicon, declared, (word) => known.isName(word)))
+      .find((text) => text !== undefined);
+  if (reworded === undefined) return rejection;
+  const plan = await readWithNames(reworded, mesh, features, api, undefined);
+  return plan.kind === 'graph' ? inItsTense({ ...plan, sentence: reworded }, reworded, mesh, features, api) : rejection;
+}
+
+function knownWords(lexicon: Lexicon, frames: Declared['frames'], names: Names): Known {
+  const isNode = (word: string): boolean => lexicon.isName(word) && !PIS.test(word);
+  const typesOf = (word: string): readonly NameType[] =>
+    [...names].flatMap(([type, list]) => {
+      const isListed = list.includes(word) || list.includes(word.replace('-', ''));
+      const isPath = word.includes('.') && type.unlisted?.test(word) === true;
+      return isListed || isPath ? [type] : [];
+    });
+  return {
+    isName: (word) => isNode(word) || typesOf(word).length > 0,
+    isRunning: (word) => isNode(word) || typesOf(word).some(({ isProgram }) => isProgram === true),
+    isVerbOfChange: (word) =>
+      changeVerbsOf(frames).has(word) || (lexicon.get(word)?.kind === 'change' && !/(?:ing|s)$/.test(word)),
+  };
 }
 
 /** Loads only the names that could change the reading, and puts the names of nodes in place of a node set. */

@@ -2,9 +2,7 @@
  * Finds the request in a sentence that also gives a reason: "shut down the shed pi, I have to move it". A reason is
  * recognised by its grammar, so it may have any content words. Pure.
  */
-import { phrases } from '#agent/lib/queries/question.ts';
-
-const anyOf = (list: string): string => `(?:${phrases(list).join('|')})`;
+import { anyOf } from './word-classes.ts';
 
 const CONJUNCTION =
   anyOf(`because of, because, 'cause, cause, cos, coz, cuz, since, as, seeing as, given that, now that,
@@ -20,7 +18,7 @@ const FINITE_VERB =
 /** A subject and a verb, or a statement without its "I" or "it". */
 const STATEMENT = new RegExp(
   `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s \\w+ing\\b|` +
-    `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|seems|looks|keeps|too|can'?t) |(?:\\w+ )?\\w{2,}ing\\b)`,
+    `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|been|seems|looks|keeps|too|can'?t) |(?:\\w+ )?\\w{2,}ing\\b)`,
   'i',
 );
 const PURPOSE = new RegExp(
@@ -41,21 +39,24 @@ const QUALIFIER = new RegExp(
     perhaps, sure, wonder, wondering, idea, hypothetically, pretend, example, dry run, already, myself, mistake to, forbid\\w*,
     not to, not (?:allowed|supposed), wrong (?:one|node|pi|app), would (?!like|love|help|be (?:great|nice|good|lovely))\\w+,
     (?:has|have|needs?) to (?:finish|complete|end), must (?:finish|complete|end),
-    never, must not, mustn'?t, should not, shouldn'?t, (?:not|\\w+n'?t) (?:want|need) (?:you|that|to), not (?:now|needed|necessary)`)}\\b` +
+    (?<!\\b(?:i|we|it|they|is) )never, never (?:said|asked|want\\w*|told|do), must not, mustn'?t, should not, shouldn'?t, (?:not|\\w+n'?t) (?:want|need) (?:you|that|to), not (?:now|needed|necessary)`)}\\b` +
     `|^(?:no(?! one)|not|don'?t|do not|and|or|after)\\b|\\b(?:said|says?|typed|wrote|asked|told \\w+|not|\\w+n't)$`,
   'i',
 );
 const SEVERAL = /\b(?:all|every\w*|each|both|nodes|machines|pis|apps|services)\b/i;
-const REFERENCE = /\b(?:it|its|them|that one)\b/i;
+const REFERENCE = /\b(?:it|its|them|that one|th(?:e|at) (?:app|thing))\b/i;
 const DOUBT = /^(?:is (?:it|that (?:true|right|so))|(?:can|could) you (?:check|look)|any ideas?(?: why)?|why)\??$/i;
 /** Circumstances that do not change what a question about the present asks. */
 const CIRCUMSTANCE =
   /(?<=^(?:is|are|how is|how are) .*) (?:(?:after|despite|following) (?:the|that|this|all|my) [a-z ]+|(?:in|with) this [a-z]+|for (?:my|the) (?:wife|husband|partner|kids|family|son|daughter|parents|guests))(?=\??$)/i;
+const OPENER_WORDS_MAX = 3;
 const BOUNDARIES_MAX = 6;
 
 export interface Known {
   /** Whether the word names a node, an app or another thing of this mesh. */
   isName(word: string): boolean;
+  /** Whether it names a node, an app or a service. */
+  isRunning(word: string): boolean;
   isVerbOfChange(word: string): boolean;
 }
 
@@ -72,7 +73,8 @@ export function withoutReason(sentence: string, known: Known): readonly string[]
     conjunction: (match[1] ?? match[2])?.toLowerCase(),
   }));
   const openings = boundaries.filter(
-    ({ start, conjunction = 'so' }) => conjunction === 'so' && isReason(text.slice(0, start), undefined, known),
+    ({ start, conjunction = 'so' }) =>
+      conjunction === 'so' && (isReason(text.slice(0, start), undefined, known) || isOpener(text, start, known)),
   );
   const endings = boundaries.filter(({ end, conjunction }) => isReason(text.slice(end), conjunction, known));
   if (CIRCUMSTANCE.test(text)) return [text.replace(CIRCUMSTANCE, '')];
@@ -85,6 +87,18 @@ export function withoutReason(sentence: string, known: Known): readonly string[]
       }),
     )
     .sort((a, b) => b.length - a.length);
+}
+
+/** A few words that set the scene: an exclamation, or a heading before a question. */
+function isOpener(text: string, end: number, known: Known): boolean {
+  const opener = text.slice(0, end);
+  const words = wordsIn(opener);
+  const isSetOff = text[end] === '!' || (text[end] === ':' && text.endsWith('?'));
+  const hasMeaning =
+    QUALIFIER.test(opener) ||
+    /\d|day\b|\blast\b/i.test(opener) ||
+    words.some((word) => known.isName(word) || known.isVerbOfChange(word));
+  return isSetOff && words.length <= OPENER_WORDS_MAX && !hasMeaning;
 }
 
 function isReason(text: string, conjunction: string | undefined, known: Known): boolean {
@@ -107,7 +121,7 @@ function isReason(text: string, conjunction: string | undefined, known: Known): 
     /^\w+ (?:was|were|\w{2,}[^e]ed|broke|left|went|last)\b/.test(text)
   )
     return false;
-  if (/^(?:before|while)$/.test(conjunction ?? '')) return /^(?:i|we)\b/i.test(text);
+  if (/^(?:before|while)$/.test(conjunction ?? '')) return /^(?:i|we)\b|\b(?:is|are) being\b/i.test(text);
   return (
     /^(?:because|due to)/.test(conjunction ?? '') || /^just (?:in case|to be safe)$/i.test(text) || STATEMENT.test(text)
   );
@@ -121,6 +135,9 @@ function complete(request: string, reason: string, known: Known): string | undef
   const topic =
     own.length === 0 && other !== undefined && others.length === 1 && isTopic(other, reason) ? other : undefined;
   if (topic !== undefined && DOUBT.test(request)) return `status of ${topic}`;
+  // "The wiki update went badly, undo it".
+  const isOfUpdate = topic !== undefined && /\b(?:update|upgrade|new version)\b/i.test(reason);
+  if (isOfUpdate && /\b(?:undo|install) it\b/i.test(request)) return request.replace(REFERENCE, `the ${topic} update`);
   if (own.length === 0 && REFERENCE.test(request)) return topic && request.replace(REFERENCE, topic);
   // "The nas makes a noise, is the disk ok?"
   if (topic !== undefined && !SEVERAL.test(request) && (QUESTION.test(request) || /\b(?:back|undo)\b/i.test(request)))
@@ -128,19 +145,22 @@ function complete(request: string, reason: string, known: Known): string | undef
   if (other === undefined) return request;
   // "Reboot all nodes, the nas is busy" may exclude it, and "restart web, mqtt is stuck too" may include it.
   const mayChangeTargets =
-    own.length === 0 || SEVERAL.test(request) || /\btoo$|\b(?:needs?|wants?|should)\b/i.test(reason);
+    (own.length === 0 && (QUESTION.test(request) || others.some((word) => known.isRunning(word)))) ||
+    SEVERAL.test(request) ||
+    /\btoo$|\b(?:needs?|wants?|should)\b/i.test(reason);
   return mayChangeTargets ? undefined : request;
 }
 
 /** Whether the name is the subject or object itself. In "the light in the kitchen is on", it is neither. */
 function isTopic(name: string, reason: string): boolean {
   const words = wordsIn(reason).filter(
-    (word) => !/^(?:the|my|our|pi|app|node|service|think|new|version|update)$/.test(word),
+    (word) => !/^(?:the|my|our|pi|app|node|service|think|new|version|update|upgrade)$/.test(word),
   );
   const at = words.indexOf(name);
   const before = words[at - 1] ?? '';
   const after = words[at + 1];
-  const endsPhrase = after === undefined || new RegExp(`^(?:${FINITE_VERB}|to|by|any|anymore|now|again)$`).test(after);
+  const endsPhrase =
+    after === undefined || new RegExp(`^(?:${FINITE_VERB}|should|to|by|any|anymore|now|again)$`).test(after);
   return endsPhrase && !/^(?:in|on|of|at|to|from|by|near|for|behind|under)$/.test(before);
 }
 

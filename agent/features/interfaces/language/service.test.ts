@@ -41,6 +41,10 @@ const run = (sentence: string, confirm?: string) => attic().client.call('languag
 const idOf = async (sentence: string) => ((await plan(sentence)) as SentencePlan).id;
 
 describe('the sentence API', () => {
+  it('finds the drain of a node by its name', async () => {
+    expect((await run('can I safely unplug shed')).answer).toMatch(/^shed is in service/);
+  });
+
   it('gives a plan, choices or a refusal', async () => {
     expect(await plan('reboot all nodes except attic')).toMatchObject({
       summary: 'Reboot shed.',

@@ -1,13 +1,15 @@
 /** Sentences about unattended updates. */
-import { listOf, momentWords } from '#agent/platform/contract/answers.ts';
+import { isWithin, listOf, momentWords, rangeWords } from '#agent/platform/contract/answers.ts';
 import {
   ABOUT_STATE,
   type Answer,
+  type AnswerContext,
   type AnyFrame,
   commandFrame,
   frame,
   LATEST_WORDS,
   type NameType,
+  type TimeRange,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import type { Overview } from './contract.ts';
@@ -37,7 +39,7 @@ function appsAnswer({ apps }: Overview, { app }: { readonly app?: string | undef
   const sentences = apps.filter(({ name }) => name === (app ?? name)).map(appWords);
   if (app === undefined)
     return {
-      text: `${sentences.join(' ') || 'No app updates automatically.'} Newer images of an app without a schedule are unknown.`,
+      text: `${sentences.join(' ') || 'No app updates automatically.'} Newer images of an app without a schedule are unknown; \`robonet app update APP --dry-run\` looks for them.`,
     };
   return {
     text:
@@ -52,6 +54,31 @@ function nodesWords({ nodes }: Overview): string {
     ({ node, last }) => `${node}: ${last === null ? 'not run yet' : `${last.phase} on ${momentWords(last.at)}`}`,
   );
   return `The nodes' packages update automatically (${nodes.schedule}); ${listOf(results)}.`;
+}
+
+/** The versions that were deployed in the period, by a person or a schedule. */
+async function updatesAnswer(
+  overview: Overview,
+  { app, range }: { readonly app: string | undefined; readonly range: TimeRange | undefined },
+  { api }: AnswerContext,
+): Promise<Answer> {
+  const names = app === undefined ? await APP.list(api) : [app];
+  const histories = await Promise.all(names.map((name) => api.call('services.history', { name })));
+  const updates = histories
+    .flat()
+    .flatMap(({ name, at, action, outcome }) =>
+      action === 'updated' && at !== null && isWithin(at, range) ? [{ name, at, outcome }] : [],
+    )
+    .sort((a, b) => Number(b.outcome === 'failed') - Number(a.outcome === 'failed') || b.at - a.at)
+    .map(({ name, at, outcome }) => `${name} on ${momentWords(at)} (${outcome ?? 'result unknown'})`);
+  const sentences = [
+    updates.length === 0
+      ? `No update of ${app ?? 'an app'} is on record${rangeWords(range)}.`
+      : `Updated or restarted: ${listOf(updates)}.`,
+    ...overview.apps.filter(({ name }) => names.includes(name)).map(appWords),
+    ...(app === undefined ? [nodesWords(overview)] : []),
+  ];
+  return { text: sentences.join(' ') };
 }
 
 function switches(state: 'on' | 'off', verbs: string): readonly AnyFrame[] {
@@ -86,9 +113,9 @@ export const vocabulary: Vocabulary = {
       commands: ['auto-update list'],
       examples: ['show the automatic updates [of {app}]'],
       nouns: [
-        `${AUTOMATIC}, update automatically, automatically updated, update itself, update themselves, update by itself`,
+        `${AUTOMATIC}, update automatically, automatically updated, update itself, update themselves, update by itself, next update, updated automatically`,
       ],
-      also: `${ABOUT_STATE}, ${LATEST_WORDS}, next, run, was, go, set up, turned on, off, pi, package, succeed`,
+      also: `${ABOUT_STATE}, ${LATEST_WORDS}, next, run, was, go, set up, set to, will, turned on, off, pi, package, succeed`,
       coversNegation: true,
       coversPast: true,
       isUnspoken: true,
@@ -112,6 +139,28 @@ export const vocabulary: Vocabulary = {
       isUnspoken: true,
       input: () => ({}),
       answer: (all) => appsAnswer(all, {}),
+    }),
+    frame({
+      method: 'autoupdate.list',
+      commands: ['auto-update list'],
+      examples: ['did the updates [of {app}] succeed [{range}]'],
+      nouns: [
+        'update, upgrade, =patched',
+        '=did anything, =what was, =what got, =were, =get, =been, fail, succeed, successful, work, go, went, break, broke',
+      ],
+      also: 'why, when, last, latest, recent, well, ok, okay, wrong, smoothly',
+      isUnspoken: true,
+      slots: { app: { type: APP }, range: { type: 'range' } },
+      input: () => ({}),
+      answer: updatesAnswer,
+    }),
+    commandFrame({
+      method: 'autoupdate.schedule-app',
+      commands: ['auto-update app'],
+      examples: ['auto-update {app}'],
+      verbs: 'auto-update, auto update, autoupdate, automatically update',
+      slots: { app },
+      command: ({ app }) => ['auto-update', 'app', app],
     }),
     ...switches('on', 'turn on, switch on, enable, activate, set up'),
     ...switches('off', 'turn off, switch off, disable, deactivate, stop'),

@@ -40,6 +40,12 @@ const APP: NameType = {
   takesPrecedence: true,
 };
 const app = { type: APP, isRequired: true } as const;
+const STORED: NameType = {
+  nouns: 'file, folder',
+  list: async (api) => (await api.call('objects.list', { delimiter: '/' })).folders.map((name) => name.slice(0, -1)),
+  isExact: true,
+  unlisted: /^[^/.:][^:]*[/.]\w/,
+};
 const IN_BACKUP =
   'backup, back-up, backed up, in backup, last backup, latest backup, have backup, backup include, backup cover, backup contain, backup of';
 const ABOUT_APPS = `${ABOUT_STATE}, ${LATEST_WORDS}, include, cover, contain, part, missing, left out, data, database, volume, photo, file, was, were, made, saved, nightly, usb, disk, restore, i restore, safe`;
@@ -115,6 +121,30 @@ function scopeOf(
   ];
 }
 
+/** A backup holds the whole store as it was when its run began. */
+async function storedAnswer(
+  backups: readonly Destination[],
+  { path }: { readonly path: string },
+  context: AnswerContext,
+): Promise<Answer> {
+  let changedAt: number | undefined;
+  for await (const { name, storedAt, deleted } of context.api.stream('objects.versions', {
+    name: path,
+    isPrefix: true,
+  })) {
+    const isMeant = name === path || name.startsWith(`${path}/`);
+    if (isMeant && !deleted) changedAt = Math.max(changedAt ?? 0, storedAt);
+  }
+  const answer = await overview(backups, context);
+  if (changedAt === undefined) return withLead(answer, `The store has nothing called ${path}.`);
+  const backedUpAt = Math.max(0, ...backups.map(({ lastGood }) => lastGood?.at ?? 0));
+  const verdict =
+    changedAt < backedUpAt
+      ? 'before the last good backup ended, which covers all stored files'
+      : 'and no backup has that version';
+  return withLead(answer, `${path} was last written on ${momentWords(changedAt)}, ${verdict}.`);
+}
+
 function destinationOf({ backup }: { readonly backup: string }): { node: string; path: string } {
   return { node: backup.slice(0, backup.indexOf(':')), path: backup.slice(backup.indexOf(':') + 1) };
 }
@@ -148,7 +178,7 @@ export const vocabulary: Vocabulary = {
       ],
       nouns: [
         `backup, back-up, backed up, last backup, latest backup, newest backup, recent backup, successful backup, good backup, working backup, valid backup, usable backup, have backup, store backup, any backup, backup of store, last back up,
-          i back up, backup status, backup state, backup health, backup overdue, scheduled backup, backup up to date, backup recent, backup current`,
+          i back up, =did it back up, backing up, backup status, backup state, backup health, backup overdue, scheduled backup, backup up to date, backup recent, backup current`,
       ],
       coversNegation: true,
       also: `${ABOUT_STATE}, ${LATEST_WORDS}, ${CONTENTS}, old, ran, succeed, successful, successfully, finish, complete, done, up to date, fresh, stale, overdue, late, go, went, made, taken, next, due,
@@ -186,7 +216,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store backup'],
       examples: ['back up the store'],
       verbs: BACK_UP,
-      nouns: ['store, data, file, everything, now'],
+      nouns: ['store, data, file, everything, now, =apps, stuff, mesh, usb'],
       also: `${CONTENTS}, usb, usb disk, usb drive, backup disk, external disk, external drive`,
       restate: toEachDestination,
     }),
@@ -235,20 +265,26 @@ export const vocabulary: Vocabulary = {
       examples: ['which apps are backed up'],
       nouns: [
         IN_BACKUP,
-        'app, application, service, =what is in, =what is not, missing, left out, include, cover, contain',
+        'app, application, service, =what is in, =what is not, =no backup, =without backup, missing, left out, include, cover, contain',
       ],
       also: ABOUT_APPS,
       coversNegation: true,
       coversPast: true,
       input: () => ({}),
-      answer: (all) => appsAnswer(all, { app: undefined }),
+      answer: async (all, _, { api }) => {
+        const gaps = (await api.call('backups.list', {})).flatMap(({ path, lastGood }) => {
+          const omitted = [...(lastGood?.omitted ?? []), ...(lastGood?.lacksSecrets === true ? ['the secrets'] : [])];
+          return omitted.length === 0 ? [] : [`The backup in ${path} leaves out ${listOf(omitted)}.`];
+        });
+        return withLead(appsAnswer(all, { app: undefined }), ...gaps);
+      },
     }),
     frame({
       method: 'backups.apps',
       commands: ['store backups'],
       examples: ['did the restore test [of {app}] pass'],
       nouns: [
-        'restore test, restore drill, backup test, backup drill, test restore, last drill, backup tested, been tested, last tested, ever tested',
+        'restore test, restore drill, backup test, backup drill, test restore, last drill, backup tested, been tested, last tested, ever tested, be restored, restorable, =backup restores, =i restore from',
       ],
       also: `${ABOUT_APPS}, backup, pass, succeed, go, went, result, run`,
       coversPast: true,
@@ -261,9 +297,10 @@ export const vocabulary: Vocabulary = {
       method: 'backups.run',
       commands: ['store drill'],
       examples: ['test the backup'],
-      verbs: 'test, drill, rehearse, test-restore',
+      verbs: 'test, drill, rehearse, test-restore, verify, validate, prove',
       nouns: ['backup, restore'],
       also: 'that, whether, if, can be, really, actually, work, last, latest, from',
+      slots: { app: { type: APP, isSingle: true } },
       command: () => ['store', 'drill'],
     }),
     commandFrame({
@@ -278,7 +315,8 @@ export const vocabulary: Vocabulary = {
       method: 'backups.run',
       commands: ['store backup'],
       examples: ['back up {app}'],
-      verbs: 'back up, backup, make backup of, take backup of, run backup of',
+      verbs:
+        'back up, backup, make backup of, take backup of, run backup of, do backup of, create backup of, start backup of',
       also: 'data',
       slots: { app: { ...app, isSingle: true } },
       restate: toEachDestination,
@@ -291,6 +329,33 @@ export const vocabulary: Vocabulary = {
       also: 'from, backup, at',
       slots: { app, folder },
       command: ({ app, folder }) => ['store', 'restore', '--from', folder, '--app', app],
+    }),
+    frame({
+      method: 'backups.list',
+      commands: ['store backups'],
+      examples: ['is the file {path} backed up'],
+      nouns: [IN_BACKUP],
+      also: ABOUT_APPS,
+      coversPast: true,
+      isUnspoken: true,
+      slots: { path: { type: STORED, isRequired: true } },
+      input: () => ({}),
+      answer: storedAnswer,
+    }),
+    frame({
+      method: 'backups.recovery-key',
+      commands: ['store recovery-key'],
+      examples: ['where is the recovery key'],
+      nouns: ['recovery key, backup key'],
+      also: 'kept, saved, stored, set up',
+      isUnspoken: true,
+      input: () => ({}),
+      answer: ({ key }) => ({
+        text:
+          key === null
+            ? 'The mesh has no recovery key; `robonet store recovery-key` creates one.'
+            : 'The recovery key is a file on the computer that created it; `robonet store recovery-key` shows its path there.',
+      }),
     }),
   ],
   progress: {

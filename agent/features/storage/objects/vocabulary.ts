@@ -47,6 +47,7 @@ const FOLDER: NameType = {
   isExact: true,
   unlisted: /^[^/.].*\/$|^[^/.][^.]*\/[^.]*$/,
 };
+const TOP_FOLDER: NameType = { nouns: FOLDER.nouns, list: (api) => FOLDER.list(api), isExact: true };
 const STORE =
   'store, object store, stored, mesh storage, object storage, shared storage, file store, file storage, distributed storage, cluster storage, storage pool, data store';
 const DATA = 'data, file, object, document, stuff, photo, picture, paper, family photos, videos';
@@ -253,8 +254,8 @@ export const vocabulary: Vocabulary = {
       method: 'objects.list',
       commands: ['store ls'],
       examples: ['what is in {folder}'],
-      nouns: ['in, under, inside, list, show, browse, look, see, open'],
-      also: `${STORE}, saved, kept, stuff`,
+      nouns: ['in, under, inside, list, show, browse, look, see, open, how many, much space, much room'],
+      also: `${STORE}, saved, kept, stuff, use, using, take, take up`,
       slots: { folder: { type: FOLDER, isRequired: true } },
       input: listInput,
       answer: listAnswer,
@@ -373,14 +374,14 @@ export const vocabulary: Vocabulary = {
       method: 'objects.versions',
       isStream: true,
       commands: ['store versions'],
-      examples: ['which stored files were deleted [{range}]'],
+      examples: ['which stored files were deleted [from {folder}] [{range}]'],
       nouns: [
         '=deleted, =removed, anyone delete, someone delete, anybody delete, i delete, we delete, i remove, =erased, =deletions, in trash, in bin, in recycle bin',
         `was, were, did, who, which, what, has, have, got, any, anything, show, list`,
       ],
       also: `${STORE}, from, file, object, document, recently, lately, last, latest, recent, accidentally, by accident, by mistake`,
-      slots: { range: { type: 'range' } },
-      input: () => ({ name: '', isPrefix: true }),
+      slots: { range: { type: 'range' }, folder: { type: TOP_FOLDER } },
+      input: ({ folder }) => ({ name: listInput({ folder }).prefix, isPrefix: true }),
       answer: (versions, { range }) => {
         const deletions = versions
           .filter(({ deleted, storedAt }) => deleted && isWithin(storedAt, range))

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ApiHandlers } from '#agent/platform/contract/contract.ts';
 import type { WireHandler } from '#agent/platform/feature.ts';
+import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -144,8 +145,7 @@ export class Drains {
 
   async #view(who: string): Promise<DrainView> {
     const { nodes, self } = this.#options.node.status();
-    const member = nodes.find(({ aid }) => aid === who);
-    if (member === undefined) throw new Fault('RN-AGENT-019', `no node has the identity '${who}'`);
+    const member = nodes.find(({ aid }) => aid === who) ?? findMember(membersOf({ nodes, self }), who);
     const { aid, name, fingerprint } = member;
     if (aid === self.aid)
       return {

@@ -88,16 +88,16 @@ export const vocabulary: Vocabulary = {
     }),
     drain(false, {
       examples: ['drain {node}'],
-      verbs: 'drain, evacuate, cordon',
+      verbs: 'drain, evacuate, cordon, vacate',
       also: 'node, maintenance, so i can unplug it, so that i can unplug it',
     }),
     drain(false, {
       examples: ['take {node} out of service'],
       verbs: 'take, put, move, get, prepare, set',
       nouns: [
-        'out of service, for removal, for unplugging, all work off, jobs off, services off, workloads off, offline for maintenance, out of rotation, maintenance, work off, everything off',
+        'out of service, for removal, for unplugging, all work off, jobs off, apps off, services off, workloads off, offline for maintenance, out of rotation, maintenance, work off, everything off',
       ],
-      also: 'node, into, mode, all, ready',
+      also: 'node, into, mode, all, ready, first',
     }),
     drain(true, { examples: ['undrain {node}'], verbs: 'undrain, uncordon, stop draining', also: 'node' }),
     drain(true, {

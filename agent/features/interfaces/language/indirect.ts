@@ -1,0 +1,148 @@
+/** The direct request behind a wish, a complaint or an order with words of manner. Pure. */
+import type { Utterance } from './courtesy.ts';
+import type { Known } from './reason.ts';
+import { anyOf, BYSTANDERS, MANNERS, TEMPORARY } from './word-classes.ts';
+
+const MANNER = new RegExp(
+  `(?:,? (?:${anyOf(MANNERS)}|for (?:my|our|the) ${anyOf(BYSTANDERS)}))+$|(?<=^|\\ba )(?:quick|manual|clean|proper|little) `,
+  'g',
+);
+const WANTED = '(?:i want|get|have|make|put|bring)';
+const KIND_OF_APP =
+  anyOf(`server, manager, blocker, gallery, player, reader, client, tracker, dashboard, library, editor, monitor,
+  downloader, planner, organizer, organiser, viewer`);
+const SEEKING =
+  anyOf(`is there, are there, do you have, have you got, do you know, got, find, find me, recommend, suggest, search for,
+  look for, looking for, i am looking for, i am after, i want, what is, what can i use as, show me`);
+const GOOD = '(?:(?:an?|any|some|good|decent|nice|simple|self-hosted) )*';
+const CATALOGUE = '(?:the )?(?:app )?(?:catalog|catalogue|app store)';
+const IN_CATALOGUE = `(?: (?:in|from) ${CATALOGUE}| (?:that )?i (?:can|could) (?:install|use|run)| available| to install)?`;
+const NO_PURPOSE = anyOf('me, us, i, we, is, are, has, have, be, do, needs?, looks?, worry, deal, sort out');
+const PASSIVES = [
+  /^get (?<object>.+?)(?<! be) (?<verb>\w+ed)(?<rest> .+)?$/,
+  /^(?<object>(?:the |my )?(?!(?:any|every|some|no)(?:thing|body|one))[\w-]+(?: pi)?) needs (?:to be )?(?<verb>\w+(?:ed|ing))(?<rest> .+)?$/,
+];
+const TAKING_DOWN = '(?:reboot|restart|unplug|pull the plug on|(?:turn|switch|power|shut) (?:off|down))';
+const TROUBLE = new RegExp(
+  `\\b${anyOf(`50\\d, 404, bad gateway, blank page, white screen, error page, an error, timing out, times out, timed out, spinning, spins,
+    refus\\w+, not (?:get|log) (?:in|into|on|onto|to), not (?:load|open|respond|answer|work|sync|connect|reach|access)\\w*`)}\\b`,
+);
+
+/** Each sees the sentence without courtesy and contractions. A wish begins with "i want". */
+const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = [
+  // The state that is wanted.
+  [`${WANTED} (.+?) (?:back on|back up|back online|running|switched on|turned on|up and running)`, 'start $1'],
+  ['i want (.+?) (?:(?:switched|turned|powered) off|off|shut down|offline)', 'shut down $1'],
+  ['bring (\\S+|the \\S+) back', 'start $1'],
+  ['(?:take|get) (.+) off (?:the|my) (?:mesh|cluster)', 'remove $1'],
+  ['time for (an? (?:\\w+ )?backup)', 'make $1'],
+  ['put (.+) on (?:hold|pause|ice)', 'pause $1'],
+  ['i want (?:rid of (.+)|(.+) gone)', 'uninstall $1$2'],
+  ['(?:i want|give me) (.+) back', 'bring back $1'],
+  ['(?:get|make) (.+) ready (?:to (?:be )?|for )(?:unplug|remov|mov)\\w*', 'drain $1'],
+  ['(?:let|have) (.+) (?:take|accept|get|do) (?:work|tasks|jobs|apps)', 'undrain $1'],
+  [
+    '(?:i want (?:try |try out |use )?|try out |get me |download and install )(\\S+)|give (\\S+) a (?:try|go|spin|shot)',
+    'install $1$2',
+  ],
+  ['(?:put|run|host) (.+) (?:on|onto) (.+)', 'move $1 to $2'],
+  // An order as a noun, a permission or a need.
+  ['(?:an? )?(restart|reboot|update|upgrade|rollback|shutdown) of (.+)', '$1 $2'],
+  ['(?:you (?:can|may)|go on,?|go and) (.+)', '$1'],
+  [
+    '(?:install|apply|run) (?:the )?(?:(.+) (?:update|upgrade)s?|(?:update|upgrade)s? (?:for|to|of) (.+))',
+    'update $1$2',
+  ],
+  // What the order does anyway.
+  [`((?:stop|pause|disable|shut|turn|switch|take) .+?),? ${anyOf(TEMPORARY)}`, '$1'],
+  ['(stop|remove|delete|uninstall|update) (?:the )?([\\w-]+),? (?:but|and) keep (?:its|the|my) data', '$1 the app $2'],
+  // Standing orders.
+  [
+    '(?:i want|make|let|have|set) (.+?) (?:to )?(?:auto.?update|(?:update|(?:stay|be kept) (?:up to date|updated)) (?:itself|themselves|automatically|on its own|by itself))',
+    'turn on automatic updates for $1',
+  ],
+  ['keep (.+) (?:patched|updated|up to date)(?: automatically)?', 'turn on automatic updates for $1'],
+  ['(?:no more|i want no|i do not want(?: any)?) (auto\\S* ?update\\S* .+)', 'turn off $1'],
+  [
+    '(?:stop|keep|prevent) (.+?) (?:from )?(?:auto.?updating|updating (?:itself|automatically|on its own|by itself))',
+    'turn off automatic updates for $1',
+  ],
+  // What a change would affect.
+  [`(?:is it|would it be) (?:safe|ok|okay|fine|alright) (?:to|if i) ${TAKING_DOWN} (.+)`, 'what happens if $1 fails'],
+  [`can (?:i|we) ${TAKING_DOWN} (.+) without \\w+ing(?: \\w+)?`, 'what happens if $1 fails'],
+  [
+    'what (?:(?:would|will) )?(?:stops?|breaks?|go(?:es)? down)(?: working)? (?:if i (?:pull(?:ed)? the plug on|unplug(?:ged)?|lose|lost)|without) (.+)',
+    'what happens if $1 fails',
+  ],
+  [
+    `(?:will|would|does) (.+) (?:stay up|keep (?:running|working)|survive|still work|be ok) (?:if|when|while) i ${TAKING_DOWN} (.+)`,
+    'will $1 survive if $2 fails',
+  ],
+  ['(?:did|have) (?:i|we) (?:remove|uninstall|delete)d? (.+)|was (.+?)(?: ever)? installed', 'is $1$2 installed'],
+  ['when (?:will|does|is) (.+?) (?:next )?(?:be |get )?updated?(?: next)?', 'show the automatic updates of $1'],
+  ['can (.+) be (?:recovered|restored|undeleted)', 'versions of the file $1'],
+  ['(?:has|is) (?:there )?a new(?:er)? (.+?) (?:come out|been released|out|available)', 'is $1 up to date'],
+  ['why (?:can not i|can i not) (?:log in|get in|connect|get on) to (.+)', 'status of $1'],
+  [
+    'can (?:i|we) (?:still )?(?:roll back|downgrade) (.+)|what version was (.+?) (?:on |running )?before',
+    'list the versions of $1$2',
+  ],
+  ['(?:would|will|does) (?:a |the )?restore (?:\\w+ly )?work', 'did the restore test pass'],
+  ['(?:do (?:i|we) have|have (?:i|we) got) ([\\w-]+[^s\\W])', 'is $1 installed'],
+  // A need that an app may meet.
+  [
+    `(?:${SEEKING} )?${GOOD}(?:apps?|something|anything|tools?|software|alternatives?|replacement) (?:for|(?<!anything )to(?= \\S+ )|(?<=alternatives? )to|like|that can|that|which) (?!${NO_PURPOSE}\\b)([a-z -]+?)${IN_CATALOGUE}`,
+    'find an app for "$1"',
+  ],
+  [
+    `${SEEKING} (?=an? |any |some )${GOOD}(?:([a-z -]+) (?:apps?|tools?)|([a-z -]+ ${KIND_OF_APP}s?))${IN_CATALOGUE}`,
+    'find an app for "$1$2"',
+  ],
+  [`(?:does ${CATALOGUE} (?:have|offer|list)|search ${CATALOGUE} for) ${GOOD}([a-z -]+)`, 'find an app for "$1"'],
+  [`(?:${SEEKING}|is) ${GOOD}([a-z -]+?) (?:in ${CATALOGUE}|available to install)`, 'find an app for "$1"'],
+  [
+    `(?:what|which) (?:([a-z -]+) apps|([a-z -]+ ${KIND_OF_APP}s)) (?:are there|are available|can i install|do you have)`,
+    'find an app for "$1$2"',
+  ],
+  // A worry without a subject.
+  [
+    '(?:(?:is there )?(?:anything|something)(?: that)? (?:(?:i|we) (?:should|need to|have to|ought to)|to|for me to)|should (?:i|we)|do (?:i|we) (?:need|have) to) (?:be )?(?:look at|looking at|worr\\w+|concerned|fix|deal with|sort out|check|know|report)(?: about)?(?: anything)?',
+    'is everything ok',
+  ],
+  ['(?:is|are) (.+) (?:all )?there|(?:see|any (?:sign of|word from|news of)) (.+)', 'is $1$2 online'],
+];
+const PATTERNS = CONSTRUCTIONS.map(([pattern, request]) => [new RegExp(`^(?:${pattern})$`), request] as const);
+
+/** The likeliest is first. A question keeps its question mark, and so never becomes an order. */
+export function directRequests(
+  { words, isQuestion, isWish, allowsGerund }: Utterance,
+  known: Known,
+): readonly string[] {
+  const [first = '', ...rest] = words.map(({ text, raw }) => (/\w[./]\w|\//.test(text) ? raw : text));
+  const whole = [allowsGerund ? baseFormOf(first, known) : first, ...rest].join(' ').replaceAll(' ,', ',');
+  const plain = activeOf(whole.replaceAll(MANNER, ''), known);
+  const requests = [plain, ...(isWish ? [`i want ${plain}`] : [])].flatMap((text) => [
+    ...PATTERNS.filter(([pattern]) => pattern.test(text)).map(([pattern, request]) => text.replace(pattern, request)),
+    text,
+  ]);
+  const names = words.filter(({ text }) => known.isName(text));
+  const hasVerb = words.some(({ text }) => !/^(?:get|log|connect|sync|give)$/.test(text) && known.isVerbOfChange(text));
+  const isComplaint = names.length === 1 && TROUBLE.test(whole) && !hasVerb && !/^(?:wh[aeio]\w*|do not)\b/.test(whole);
+  const searchesForName = (request: string): boolean =>
+    names.some(({ text }) => known.isRunning(text)) && request.startsWith('find an app');
+  return [...requests, ...(isComplaint ? [`status of the service ${names[0]?.text ?? ''}`] : [])]
+    .filter((request) => !searchesForName(request))
+    .map((request) => (isQuestion ? `${request}?` : request));
+}
+
+/** "Get the wiki updated" and "the wiki needs updating" are "update the wiki". */
+function activeOf(text: string, known: Known): string {
+  const { object, verb = '', rest = '' } = PASSIVES.map((pattern) => pattern.exec(text)?.groups).find(Boolean) ?? {};
+  const base = baseFormOf(verb, known);
+  return object === undefined || base === verb ? text : `${base} ${object}${rest}`;
+}
+
+function baseFormOf(inflected: string, known: Known): string {
+  const stem = inflected.replace(/(?:ing|ed)$/, '');
+  return [stem, `${stem}e`, stem.slice(0, -1)].find((verb) => known.isVerbOfChange(verb)) ?? inflected;
+}
