@@ -52,14 +52,6 @@ const lan = useLan(
   },
 );
 
-test("a task does not see its node's name, and has no capabilities", async () => {
-  const script = 'hostname; cat /etc/hostname /etc/hosts; env; grep ^Cap /proc/self/status';
-  const out = await hilltop.check(['robonet', 'run', '--no-input', '--on', 'valley', '--', 'sh', '-c', script]);
-  expect(out).toMatch(/^localhost\n/);
-  expect(out).not.toContain('barn');
-  expect(out.match(/^Cap\w+:\s0+$/gm)).toHaveLength(5);
-});
-
 test('input, output, an exit code and a cancellation outlast a link that drops in the middle of a task', async () => {
   const idle = (await sh(hilltop, 'robonet run --on valley --detach -- sleep 500')).trim();
   const input = '{ seq 1 50000; until [ -e /tmp/cut ]; do sleep 0.2; done; seq 50001 100000; }';
@@ -90,3 +82,11 @@ test('a task outlasts a restart of the submitting agent and of the gateway', asy
   for (const host of [gate, hilltop]) await sh(host, 'robonet agent stop; robonet agent start');
   expect(await sh(hilltop, `robonet task ${id}`)).toBe('late\n');
 }, 300_000);
+
+test("a task does not see its node's name, and has no capabilities", async () => {
+  const script = 'hostname; cat /etc/hostname /etc/hosts; env; grep ^Cap /proc/self/status';
+  const out = await hilltop.check(['robonet', 'run', '--no-input', '--on', 'valley', '--', 'sh', '-c', script]);
+  expect(out).toMatch(/^localhost\n/);
+  expect(out).not.toContain('barn');
+  expect(out.match(/^Cap\w+:\s0+$/gm)).toHaveLength(5);
+});
