@@ -39,6 +39,7 @@ declare module '#core/node/command-line/invocation.ts' {
     jsonInput: true;
     jsonLines: true;
     keep: true;
+    keepData: true;
     keysOnly: true;
     local: true;
     microphoneOnly: true;

@@ -77,7 +77,7 @@ describe('a member without a key', { timeout: 240_000 }, () => {
     const result = specs[method].streams
       ? Array.fromAsync(client.stream(method, input, options))
       : client.call(method, input, options);
-    known[method] = await result.catch((error) => void expect.soft(error.message, method).toBeUndefined());
+    known[method] = await result.catch((error) => expect.soft(error.message, method).toBeUndefined());
     if (method === 'services.deploy')
       await eventually(async () =>
         expect((await client.call('services.deployment', { name: input.name, id: known[method].id })).phase).toBe(

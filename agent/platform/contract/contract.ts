@@ -51,7 +51,7 @@ export interface ApiMethodSpec extends Recorded {
 }
 
 /** A method that members call on each other. Both ends validate; use `z.object`, which ignores fields added by newer agents. */
-export interface RpcMethodSpec {
+export interface RpcMethodSpec extends Recorded {
   readonly summary: string;
   readonly input: z.ZodType;
   readonly output: z.ZodType;

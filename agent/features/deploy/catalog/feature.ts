@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const catalog: Feature = {
   name: 'catalog',
-  requires: ['apps', 'objects', 'services'],
+  requires: ['apps', 'objects', 'services', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -125,7 +125,10 @@ async function countUpTo(bytesMax: number, tar: Bytes): Promise<number> {
   for await (const chunk of tar) {
     const isParsed = bytes < parseUntil && !entries.destroyed;
     bytes += chunk.length;
-    if (isParsed && !entries.write(chunk)) await new Promise<void>((resolve) => (resume = resolve));
+    if (isParsed && !entries.write(chunk))
+      await new Promise<void>((resolve) => {
+        resume = resolve;
+      });
     if (bytes + sparseBytes > bytesMax) break;
   }
   return bytes + sparseBytes;

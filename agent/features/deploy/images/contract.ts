@@ -6,8 +6,18 @@ import { nothing } from '#agent/platform/contract/inputs.ts';
 import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { errors } from './errors.ts';
 import { parseMirrors } from './mirrors.ts';
+import { IMAGE_KEYS, imageRecord } from './records.ts';
+import { tagsFor } from './reference.ts';
 
-export { doubtAbout } from './records.ts';
+/** Why an approver should doubt that `digest` is what the name `image` suggests. `read` takes a full key. */
+export function doubtAbout(image: string, digest: string, read: (key: string) => unknown): string | undefined {
+  const record = imageRecord.safeParse(read(`images/${IMAGE_KEYS}${digest}`)).data;
+  if (record === undefined) return 'the mesh does not have yet';
+  const { name, tags, pushers = {} } = record;
+  const tag = tagsFor(image).find((each) => each === name || tags.includes(each));
+  if (tag === undefined) return `is stored as ${name}`;
+  return pushers[tag] && `${pushers[tag]} pushed without an admin's key`;
+}
 
 export const bundle = z
   .array(

@@ -1,6 +1,5 @@
 /** The record of an image in the replicated store. Pure. */
 import * as z from 'zod';
-import { tagsFor } from './reference.ts';
 
 /** Followed by the digest. */
 export const IMAGE_KEYS = 'trusted/images/';
@@ -18,13 +17,3 @@ export const imageRecord = z.object({
   usedAt: z.number(),
 });
 export type ImageRecord = z.infer<typeof imageRecord>;
-
-/** Why an approver should doubt that `digest` is what the name `image` suggests. `read` takes a full key. */
-export function doubtAbout(image: string, digest: string, read: (key: string) => unknown): string | undefined {
-  const record = imageRecord.safeParse(read(`images/${IMAGE_KEYS}${digest}`)).data;
-  if (record === undefined) return 'the mesh does not have yet';
-  const { name, tags, pushers = {} } = record;
-  const tag = tagsFor(image).find((each) => each === name || tags.includes(each));
-  if (tag === undefined) return `is stored as ${name}`;
-  return pushers[tag] && `${pushers[tag]} pushed without an admin's key`;
-}

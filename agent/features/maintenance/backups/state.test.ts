@@ -19,7 +19,7 @@ import { LocalStorage } from './storage/local-storage.ts';
 
 const machine = vi.hoisted(() => ({ arch: process.arch }));
 vi.mock('#agent/lib/facts/machine.ts', async (original) => {
-  const real = await original<any>();
+  const real = await original();
   return { ...real, readRecord: (root) => ({ ...real.readRecord(root), ...machine }) };
 });
 
