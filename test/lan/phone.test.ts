@@ -86,7 +86,7 @@ const visit = async (route, on = page) => {
   await on.locator('.blocks').waitFor({ state: 'attached' });
 };
 
-// `SCREENSHOTS=FOLDER` saves the pages, to look at them. docs/ui.png is the top of desktop-light-apps.png.
+// `SCREENSHOTS=FOLDER` saves the pages, to look at them.
 async function inspect(name) {
   if (process.env.SCREENSHOTS)
     await page.screenshot({
@@ -172,7 +172,7 @@ test('a snapshot is restored', async () => {
   await serves('hello\nwelcome');
 });
 
-test('a backup is run, and an app is restored from it', async () => {
+test('an app is restored from a backup, and a drill reports its result', async () => {
   await sh(`mkdir -p /srv/backup; robonet store backup /srv/backup --on ${NODES[0]} --every 1d --system-disk --yes`);
   await visit('backups');
   await shows('succeeded');
@@ -181,9 +181,9 @@ test('a backup is run, and an app is restored from it', async () => {
   await confirmPlan('Restore');
   await reports('back from the backup');
   await serves('hello\nwelcome');
-  await click('Back up now /srv/backup');
-  await click('Back up now', dialog());
-  await reports('backup is running');
+  await click('Run a drill /srv/backup');
+  await click('Run a drill', dialog());
+  await reports('notes passed the drill');
 });
 
 test('an app is rolled back with its data', async () => {

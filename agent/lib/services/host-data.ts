@@ -10,3 +10,8 @@ export function dataPathsOf({ containers = {}, grant }: ServiceSpec): string[] {
   const paths = [...mounts.flatMap((mount) => (mount.type === 'host' ? [mount.source] : [])), ...(grant?.write ?? [])];
   return [...new Set(paths)].filter((path) => !OF_THE_SYSTEM.test(path)).sort();
 }
+
+/** For the plan of a restore that covers only volumes. */
+export function hostPathWarnings(spec: ServiceSpec): string[] {
+  return dataPathsOf(spec).map((path) => `${path} is a folder of the node, and stays as it is.`);
+}

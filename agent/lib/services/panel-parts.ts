@@ -22,17 +22,18 @@ import { stateWord } from './state-words.ts';
 import type { ServiceView } from './view.ts';
 
 const POLL_MS = 700;
-/** What the plan of a new app lists of its containers. Grants are among its effects. */
-const MAIN_FIELDS = /^(?:image|ports?|mounts?)$/;
 /** The plan's first sentence says what these mean. */
 const IMPLIED_FIELDS = /^(?:generation|secrets?)$/;
 
 const FIELD_WORDS: Readonly<Record<string, string>> = { environment: 'variable', mounts: 'folder' };
 
-/** For the effects whose own text is a line of a diff. */
+/** For the effects whose own text is a line of a diff, or written for a terminal. */
 const EFFECT_SENTENCES: Readonly<Record<string, string>> = {
   author: 'You become its author.',
   retry: 'Try the version that failed again.',
+  'private-values': 'Its private values are stored encrypted.',
+  restore: 'Its volumes return to a snapshot.',
+  'writes-set-aside': 'What it has written since then is set aside as a snapshot, so you can undo this.',
 };
 
 const TONES: Readonly<Record<string, Tone>> = {
@@ -123,9 +124,16 @@ async function preview(api: ActionContext['api'], { request, summary, warnings =
 }
 
 function fieldSentences({ change, fields }: DeploymentPlan): string[] {
-  return fields
-    .filter(({ field }) => (change === 'created' ? MAIN_FIELDS.test(field) : !IMPLIED_FIELDS.test(field)))
-    .map(fieldSentence);
+  if (change === 'created') return fields.flatMap((each) => newFieldSentence(each) ?? []);
+  return fields.filter(({ field }) => !IMPLIED_FIELDS.test(field)).map(fieldSentence);
+}
+
+/** The plan of a new app lists only its main fields. Grants are among its effects. */
+function newFieldSentence({ container, field, key, after }: FieldDiff): string | undefined {
+  if (container == null || after === null) return undefined;
+  if (field === 'image') return `Container ${container} runs ${after}.`;
+  if (field === 'ports') return `Container ${container} publishes ${after}.`;
+  return field === 'mounts' ? `Container ${container} gets ${key} from ${after}.` : undefined;
 }
 
 function fieldSentence({ container, field, key, before, after }: FieldDiff): string {

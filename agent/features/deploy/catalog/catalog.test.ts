@@ -67,6 +67,10 @@ test('paths under /DATA become volumes, port 80 moves, and a default password is
   expect(render({ MEDIA_FOLDER: '/mnt/usb' }).compose).toContain('/mnt/usb:/media:ro');
 });
 
+test('a folder named with one letter does not become a Windows drive', () => {
+  expect(render({}, WIKI.replace('$AppID/config', '$AppID/w')).compose).toContain('w-data:/config');
+});
+
 test('any typed value reaches the containers unchanged, and a password stays out of the Compose file', () => {
   fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'a $"\'\\#{}:@\nü'.split('')) }), (typed) => {

@@ -240,8 +240,10 @@ export class Template {
     const label = slugOf(isAppData === undefined ? path.replace(/^\/DATA/, '') || 'files' : inner) || 'data';
     const folder = isAppData === undefined ? this.#sharedFolder(path, label) : '';
     if (folder !== '') return escaped(`${folder}:${this.#resolve(rest)}`);
+    // Compose reads one letter before a colon as a Windows drive.
+    const wanted = label.length === 1 ? `${label}-data` : label;
     const volume =
-      this.#volumes.get(path) ?? unique(label, '-', [...Object.keys(this.#entry.volumes), ...this.#volumes.values()]);
+      this.#volumes.get(path) ?? unique(wanted, '-', [...Object.keys(this.#entry.volumes), ...this.#volumes.values()]);
     this.#volumes.set(path, volume);
     return escaped(`${volume}:${this.#resolve(rest)}`);
   }

@@ -1,4 +1,5 @@
 /** What volumes add to the mesh-wide list of problems, and to a drain. */
+import { isInScheduledBackup } from '#agent/lib/volumes/scheduled-backup.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
@@ -174,10 +175,11 @@ export class Problems {
     const names = single.map(([name]) => `${service}/${name}`).join(', ');
     const text = `${nameOf(this.#parts, record.holder)} has the only copy of ${names}: ${whyPinned(this.#parts, service, record) ?? ''}`;
     const allowed = this.#parts.platform.members.list().filter(({ aid }) => demand.allows(aid));
-    const next =
-      allowed.length > 1 && demand.isRunning
-        ? `Install btrfs-progs on at least two nodes that may run it, and run \`robonet service update ${service} --restart\`.`
-        : 'Let a second node run the service, or schedule a backup with `robonet store backup`.';
+    const canGetStandby = allowed.length > 1 && demand.isRunning;
+    if (!canGetStandby && isInScheduledBackup(this.#parts.platform, service)) return [];
+    const next = canGetStandby
+      ? `Install btrfs-progs on at least two nodes that may run it, and run \`robonet service update ${service} --restart\`.`
+      : 'No scheduled backup holds it yet. Schedule or run one with `robonet store backup`, or let a second node run the service.';
     return [{ code: 'VOLUME_UNPROTECTED', severity: 'notice', text, next }];
   }
 

@@ -147,6 +147,25 @@ test("a login needs the device's signature of a fresh challenge of this node, fr
   lifetime.mockRestore();
 });
 
+test("a device's key cannot be exported", async () => {
+  await expect(crypto.subtle.exportKey('pkcs8', manager.keys.privateKey)).rejects.toThrow('not extractable');
+});
+
+test("a button's id is of no use to a lesser role, or after the app has changed", async () => {
+  const route = { panel: 'nodes' };
+  const { id } = (await admin.buttons(route)).find(({ label }) => label === 'Create an invitation');
+  expect((await manager.post('preview', { route, id })).error.message).toContain('has changed');
+
+  const apply = (word) =>
+    attic.client.call('services.apply', { name: 'raced', spec: { command: [word], replicas: 0 } });
+  await apply('true');
+  const start = { route: { panel: 'apps', item: 'raced' } };
+  start.id = (await manager.buttons(start.route)).find(({ label }) => label === 'Start').id;
+  const { id: plan } = await manager.post('preview', start);
+  await apply('false');
+  expect((await manager.post('action', { ...start, plan })).error.message).toContain('changed');
+});
+
 test('a manager calls only the admin methods that can be undone', async () => {
   await expect(manager.api.call('services.restart', { name: 'none' })).rejects.toThrow(/no service/);
   for (const method of ['invite', 'objects.key', 'volumes.remove', 'services.exec', 'approvals.endorse', 'catalog.add'])

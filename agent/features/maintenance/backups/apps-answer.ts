@@ -3,12 +3,12 @@ import { momentWords } from '#agent/platform/contract/answers.ts';
 import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 import type { AppBackup } from './contract.ts';
 
-function wordsOf({ name, backedUpAt, target, drill }: AppBackup): string {
+function wordsOf({ name, backedUpAt, target, isPartial, drill }: AppBackup): string {
   if (backedUpAt === null) return `${name} is in no backup.`;
   const result = drill?.ok === true ? 'passed' : `failed: ${drill?.text ?? ''}`;
   const tested =
     drill === null ? 'no restore has been tested' : `its restore test on ${momentWords(drill.at)} ${result}`;
-  return `${name} was last backed up on ${momentWords(backedUpAt)}${target === null ? '' : `, to ${target}`}; ${tested}.`;
+  return `${name} was last backed up${isPartial ? ', only in part,' : ''} on ${momentWords(backedUpAt)}${target === null ? '' : `, to ${target}`}; ${tested}.`;
 }
 
 /** Apps without a backup come first. */

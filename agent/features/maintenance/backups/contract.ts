@@ -46,6 +46,7 @@ export const good = z.object({
   bytes: count,
   keep: count.optional().describe('the generations that the backup keeps'),
   apps: z.array(z.string()).readonly().optional().describe('the apps and services that can be restored from it'),
+  partialApps: z.array(z.string()).readonly().optional().describe('those with a part in `omitted`'),
   omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
   lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
@@ -99,6 +100,7 @@ const appBackup = z.strictObject({
   hasData: z.boolean().describe('it has volumes or host paths'),
   backedUpAt: time.nullable(),
   target: z.string().nullable().describe('of that backup'),
+  isPartial: z.boolean().describe('that backup leaves out a part of it, such as a host path'),
   drill: drill.nullable(),
 });
 export type AppBackup = z.infer<typeof appBackup>;

@@ -24,6 +24,7 @@ export function appBackupOf(
     hasData,
     backedUpAt: newest?.lastGood?.at ?? null,
     target: newest?.path ?? null,
+    isPartial: newest?.lastGood?.partialApps?.includes(name) === true,
     drill: drill ?? null,
   };
 }
@@ -31,10 +32,12 @@ export function appBackupOf(
 export function coverageOf(apps: readonly AppBackup[], backups: readonly Destination[], now: Millis): OverviewItem[] {
   const ago = (at: Millis): string =>
     ageOf(at, now) === Infinity ? 'in the future' : `${formatDuration(ageOf(at, now))} ago`;
-  const describe = ({ name, backedUpAt, drill }: AppBackup): string[] => {
+  const describe = ({ name, backedUpAt, isPartial, drill }: AppBackup): string[] => {
     const drilled =
       drill === null ? 'never restored in a drill' : `${drill.ok ? 'restored in' : 'FAILED'} a drill ${ago(drill.at)}`;
-    return backedUpAt === null ? [] : [`${name}: backed up ${ago(backedUpAt)}, ${drilled}`];
+    return backedUpAt === null
+      ? []
+      : [`${name}: ${isPartial ? 'partly ' : ''}backed up ${ago(backedUpAt)}, ${drilled}`];
   };
   const without = apps.filter(({ hasData, backedUpAt }) => hasData && backedUpAt === null);
   const lists = backups.flatMap(({ lastGood }) => (lastGood?.omitted === undefined ? [] : [lastGood.omitted]));

@@ -5,7 +5,6 @@ import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
 import { patient } from '#agent/lib/objects/transfer.ts';
 import { joinParts } from '#agent/lib/services/parts-stream.ts';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -13,8 +12,8 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { SECOND } from '#core/time/time.ts';
 import type { BackupFolder } from './backup-folder.ts';
+import { type DrillResult, followRun } from './follow-run.ts';
 import { ANY_NODE } from './keys.ts';
 import { errors, isTargetFault } from './storage/errors.ts';
 import { withBackup } from './open-backup.ts';
@@ -26,18 +25,12 @@ import { SavedState } from './saved-state.ts';
 import { placeOf } from './target.ts';
 import { VolumeRestore } from './volume-restore.ts';
 
-interface Result {
-  readonly name: string;
-  readonly ok: boolean;
-  readonly text: string;
-}
-
 const savedApp = z.object({ spec: serviceSpec });
 
 export async function drill(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output } = context;
   const typed = invocation.argument(0);
-  const drillHere = async (target: string): Promise<Result[]> => {
+  const drillHere = async (target: string): Promise<DrillResult[]> => {
     const { path } = await placeOf(clientFor(invocation), target);
     return withBackup(target, invocation, context, ({ folder, keys }) =>
       drillBackup(folder, keys.secretsKeys, path, invocation, context),
@@ -58,7 +51,7 @@ export async function drillBackup(
   target: string,
   invocation: Invocation,
   context: VerbContext,
-): Promise<Result[]> {
+): Promise<DrillResult[]> {
   const client = clientFor(invocation);
   const damage: { name: string; error: string }[] = [];
   const saved = await SavedState.open(folder, undefined, damage);
@@ -85,7 +78,7 @@ export async function drillBackup(
   const opensSecrets = secretsKeys.length > 0 || invocation.text('keyFile') !== undefined;
   const proof = { saved, current, recoveryKey, secretsKeys: opensSecrets ? secretsKeys : undefined };
 
-  const start = async (app: (typeof apps)[number]): Promise<Omit<Result, 'name'>> => {
+  const start = async (app: (typeof apps)[number]): Promise<Omit<DrillResult, 'name'>> => {
     if (damage[0] !== undefined) return { ok: false, text: `${damage[0].name}: ${damage[0].error}` };
     const caveats = await checkNeeds(app, proof);
     const { spec } = savedApp.parse(app.value);
@@ -117,7 +110,7 @@ export async function drillBackup(
 }
 
 /** A disk is preferred, because a provider may bill the download. */
-async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<Result[]> {
+async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<DrillResult[]> {
   const client = clientFor(invocation);
   const { signal } = context;
   if ((invocation.text('app') ?? invocation.text('keyFile')) !== undefined)
@@ -128,28 +121,14 @@ async function drillScheduled(invocation: Invocation, context: VerbContext): Pro
     throw new Fault(errors['RN-BACKUP-004'], 'no backup is scheduled', {
       next: 'Name one: `robonet store drill TARGET`.',
     });
-  const place = { node: backup.host, path: backup.path };
   if (invocation.flag('dryRun')) {
     sayWould(context, `back up to ${backup.path}, and start each app from that backup`);
     return [];
   }
-  const awaitEnd = async (): Promise<void> => {
-    while ((await client.call('backups.run', { ...place, dryRun: true }, { signal })).isRunning)
-      await systemClock.sleep(SECOND, { signal });
-  };
   context.output.note(
     printable(`backing up to ${backup.path}, then starting each app from it; Ctrl-C leaves that going`),
   );
-  await awaitEnd();
-  const before = new Map((await client.call('backups.apps', {})).map((app) => [app.name, app.drill?.at]));
-  await client.call('backups.run', { ...place, drill: true });
-  await awaitEnd();
-  const after = (await client.call('backups.list', {})).find(
-    ({ host, path }) => host === place.node && path === place.path,
-  );
-  if (after?.lastFailure != null)
-    return [{ name: backup.path, ok: false, text: `${after.lastFailure.cause}. ${after.lastFailure.next}` }];
-  return (await client.call('backups.apps', {})).flatMap(({ name, drill: last }) =>
-    last === null || last.at === before.get(name) ? [] : [{ name, ok: last.ok, text: last.text }],
-  );
+  const result = await followRun(client, backup, { drill: true, signal });
+  if ('good' in result) return [...result.drills];
+  return [{ name: backup.path, ok: false, text: `${result.failure.cause}. ${result.failure.next}` }];
 }

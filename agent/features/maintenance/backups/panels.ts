@@ -1,7 +1,16 @@
 /** Backups on the web page. */
-import type { Action, Cell, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
+import { hostPathWarnings } from '#agent/lib/services/host-data.ts';
+import type {
+  Action,
+  ActionContext,
+  ActionResult,
+  Cell,
+  Panel,
+  PanelRequest,
+  Row,
+} from '#agent/platform/contract/panel.ts';
 import type { AppBackup, Destination } from './contract.ts';
-import { ANY_NODE } from './keys.ts';
+import { followRun } from './follow-run.ts';
 
 const NEVER: Cell = { text: 'never', tone: 'warning' };
 
@@ -34,13 +43,12 @@ export const panels: readonly Panel[] = [
 ];
 
 function targetRow({ host, path, schedule, lastGood, lastFailure }: Destination): Row {
-  const input = { node: host === ANY_NODE ? undefined : host, path };
   const start = (label: string, drill: boolean, confirm: string): Action => ({
     label,
     method: 'backups.run',
-    input: { ...input, drill },
+    input: { node: host, path, drill },
     confirm,
-    done: 'The backup is running. Its result will appear on this page.',
+    run: (context) => runBackup(context, { host, path }, drill),
   });
   const omitted = (lastGood?.omitted ?? []).join('; ');
   const outcome: Cell =
@@ -69,7 +77,30 @@ function targetRow({ host, path, schedule, lastGood, lastFailure }: Destination)
   };
 }
 
-function appRow(request: PanelRequest, { name, hasData, backedUpAt, drill }: AppBackup): Row {
+async function runBackup(
+  { api, progress }: ActionContext,
+  target: Pick<Destination, 'host' | 'path'>,
+  drill: boolean,
+): Promise<ActionResult> {
+  const result = await followRun(api, target, { drill, progress });
+  if ('failure' in result)
+    return { message: `The backup failed: ${result.failure.cause}. ${result.failure.next}`, tone: 'critical' };
+  const { drills, good } = result;
+  const omitted = good.omitted ?? [];
+  const sentences = [
+    `The backup to ${target.path} has finished.`,
+    ...drills.map(({ name, ok, text }) => `${name} ${ok ? 'passed' : 'failed'} the drill: ${text}.`),
+    ...(drill && drills.length === 0 ? ['It holds no app that a drill can start.'] : []),
+    ...(omitted.length > 0 ? [`Not included: ${omitted.join('; ')}.`] : []),
+  ];
+  const message = sentences.join(' ');
+  if (drills.some(({ ok }) => !ok)) return { message, tone: 'critical' };
+  const lacksData = good.lacksSecrets === true || (good.partialApps ?? []).length > 0;
+  return { message, tone: lacksData ? 'warning' : 'good' };
+}
+
+function appRow(request: PanelRequest, { name, hasData, backedUpAt, isPartial, drill }: AppBackup): Row {
+  const omission: Cell = isPartial ? { text: 'Backed up only in part', tone: 'warning' } : null;
   return {
     cells: [
       { text: name, link: { panel: 'apps', item: name } },
@@ -80,7 +111,7 @@ function appRow(request: PanelRequest, { name, hasData, backedUpAt, drill }: App
             text: `${drill.ok ? 'passed' : 'failed'} ${request.formatDate(drill.at)}`,
             tone: drill.ok ? 'good' : 'critical',
           },
-      drill?.ok === false ? drill.text : null,
+      drill?.ok === false ? drill.text : omission,
     ],
     actions: backedUpAt === null || !hasData ? [] : [restoreAction(request, name)],
   };
@@ -94,7 +125,9 @@ function restoreAction({ api, formatDate }: PanelRequest, name: string): Action 
     done: `${name}'s data is back from the backup.`,
     async preview() {
       const { at } = await api.call('backups.restore-app', { name, dryRun: true });
+      const [app] = await api.call('services.list', { name });
       return {
+        warnings: app === undefined ? [] : hostPathWarnings(app.spec),
         steps: [
           `Return ${name}'s data to the backup of ${formatDate(at)}.`,
           `${name} is stopped meanwhile, and its present data is kept.`,

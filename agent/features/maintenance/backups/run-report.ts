@@ -45,9 +45,11 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
     volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0] ??
     stateFailureOf(state);
   const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0) + (state?.bytes ?? 0);
+  const apps = state?.items.filter(({ kind }) => kind === SERVICE);
   const good = {
     mountPoint,
-    apps: state?.items.filter(({ kind }) => kind === SERVICE).map(({ name }) => name),
+    apps: apps?.map(({ name }) => name),
+    partialApps: apps?.filter((app) => app.omitted.length > 0).map(({ name }) => name),
     omitted,
     lacksSecrets: state?.lacksSecrets,
     generation: generation.number,

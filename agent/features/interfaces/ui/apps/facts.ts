@@ -13,6 +13,7 @@ export interface Facts {
 }
 
 const UNKNOWN: Cell = { text: 'unknown', tone: 'muted' };
+const PARTIAL: Cell = { text: 'only in part', tone: 'warning', link: { panel: 'backups' } };
 
 const containersOf = ({ spec }: ServiceView): readonly ContainerSpec[] => Object.values(spec.containers ?? {});
 
@@ -49,6 +50,7 @@ export async function readFacts(api: ApiCaller, apps: readonly ServiceView[]): P
     entriesOf: (app) => [
       ['Link', linkOf(app)],
       ['Last backup', backupOf(app)],
+      ['Backed up', backups?.find(({ name }) => name === app.name)?.isPartial === true ? PARTIAL : null],
       ['Runs on', app.replicas.map(({ node }) => node).join(', ')],
       ['Update', updateOf(app)],
     ],

@@ -2,6 +2,7 @@
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
 import type { DeployRequest } from '#agent/lib/services/deployment.ts';
+import { hostPathWarnings } from '#agent/lib/services/host-data.ts';
 import { deployAction } from '#agent/lib/services/panel-parts.ts';
 import type { Action, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
@@ -75,7 +76,7 @@ export async function versionsTable({ api, formatDate }: PanelRequest, { name }:
   };
 }
 
-export async function snapshotsTable({ api, formatDate }: PanelRequest, { name }: ServiceView): Promise<Table> {
+export async function snapshotsTable({ api, formatDate }: PanelRequest, { name, spec }: ServiceView): Promise<Table> {
   const snapshots = await api.call('volumes.snapshots', { volume: name });
   const rows = snapshots.toReversed().map((snapshot): Row => {
     const input = { volume: name, snapshot: snapshot.id };
@@ -90,6 +91,7 @@ export async function snapshotsTable({ api, formatDate }: PanelRequest, { name }
         await api.call('volumes.restore', { ...input, dryRun: true });
         return {
           steps: [`${name} is stopped meanwhile.`, 'Its present data is kept as a snapshot, so you can undo this.'],
+          warnings: hostPathWarnings(spec),
         };
       },
     };

@@ -11,9 +11,11 @@ export async function removedAppsTable(api: ApiCaller): Promise<Table> {
     const removal = changes.at(-1);
     const spec = changes.findLast((change) => change.spec !== null)?.spec;
     if (removal?.spec !== null || spec == null) return [];
+    // The page removes only a stopped app.
+    const replicas = changes.findLast((change) => (change.spec?.replicas ?? 0) > 0)?.spec?.replicas ?? 0;
     const reinstall = deployAction(api, { label: 'Reinstall', input: { name } }, () => ({
-      request: { name, target: { kind: 'spec', spec }, ifRevision: 0 },
-      summary: `Reinstall ${name} with the settings that it had.`,
+      request: { name, target: { kind: 'spec', spec: { ...spec, replicas } }, ifRevision: 0 },
+      summary: `Reinstall ${name} with the settings that it had${replicas > 0 ? ', and start it' : ''}.`,
       link: { panel: START_PANEL, item: name },
     }));
     return [{ cells: [name, time(removal.at), removal.author], actions: [reinstall] }];

@@ -9,6 +9,8 @@ import { NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
 
 const MESSAGE_MS = 8_000;
+/** A longer message stays until it is dismissed. */
+const BRIEF_CHARACTERS_MAX = 80;
 
 /** Shows the progress and the outcome of some work. False if it failed. */
 type Track = (text: string, work: (progress: (text: string) => void) => Promise<Outcome>) => Promise<boolean>;
@@ -63,7 +65,8 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
     if (message !== undefined && document.activeElement === document.body) onFocusLost();
   });
   useEffect(() => {
-    const isBrief = message?.tone === 'good' && message.code === undefined;
+    const isBrief =
+      message?.tone === 'good' && message.code === undefined && message.text.length <= BRIEF_CHARACTERS_MAX;
     const timer = isBrief ? setTimeout(() => setMessage(undefined), MESSAGE_MS) : undefined;
     return () => clearTimeout(timer);
   }, [message]);
@@ -108,7 +111,6 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
         <ActionDialog
           route={route}
           {...asking}
-
           onConfirm={(values, plan) => void run(asking.button, values, plan)}
           onClose={() => setAsking(undefined)}
         />

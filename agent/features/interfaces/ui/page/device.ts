@@ -65,7 +65,7 @@ export async function offerOf(pair: CryptoKeyPair, code: string): Promise<object
   };
 }
 
-/** The second header is a session token, as agent/platform/session.ts reads it. */
+/** The second header is a session token, as agent/platform/authority/session.ts reads it. */
 export async function loginHeaders(
   pair: CryptoKeyPair,
   { text, node, expiresAt }: Challenge,
