@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
-import { witnessUpdate } from './delegate-updates.ts';
+import { confirmUpdate, witnessUpdate } from './delegate-updates.ts';
 import { Permissions } from './permissions.ts';
 import { removedVersion } from './removed-version.ts';
 
@@ -100,14 +100,25 @@ test('a later app of the same name does not inherit it', () => {
 test('a witness must find the same digest in the registry', async () => {
   const parts = setUp(['b']);
   const pinOf = (digit) => specOf(digit).containers.web.pin;
-  parts.platform.use = () => ({ pusherOf: () => undefined });
+  const pusherOf = vi.fn().mockReturnValueOnce('c');
+  parts.platform.use = () => ({ pusherOf });
   parts.platform.api = { call: (_, { replace }) => pinOf(replace ? '2' : '3') };
   parts.claim('a', specOf('2'));
   expect(parts.mayRun(specOf('2'))).toBe(false);
   await expect(witnessUpdate(parts, 'a', 'shop', { web: pinOf('3') })).rejects.toThrow('another image');
   await expect(witnessUpdate(parts, 'c', 'shop', { web: pinOf('2') })).rejects.toThrow('no approval');
+  await expect(witnessUpdate(parts, 'a', 'shop', { web: pinOf('2') })).rejects.toThrow("without an admin's key");
   await witnessUpdate(parts, 'a', 'shop', { web: pinOf('2') });
   expect(parts.mayRun(specOf('2'))).toBe(true);
+});
+
+test('the delegate asks each witness in turn, and stops if none confirms', async () => {
+  const parts = { ...setUp(['b', 'c']), nodes: { nameOf: (node) => node } };
+  const call = vi.fn().mockRejectedValue(new Error('offline'));
+  parts.platform.rpc = { call };
+  await expect(confirmUpdate(parts, 'shop', specOf('2'))).rejects.toThrow('b: offline; c: offline');
+  call.mockRejectedValueOnce(new Error('offline')).mockResolvedValue(null);
+  await expect(confirmUpdate(parts, 'shop', specOf('2'))).resolves.toBeUndefined();
 });
 
 test('a dropped grant stays approved for an undo until the probation ends', () => {

@@ -57,3 +57,16 @@ test('a difference uses the names of the options', () => {
     'restart: all replicas',
   ]);
 });
+
+test('the undo of a change of nodes waits until the replica has moved back', () => {
+  const phaseOn = (node) => {
+    const view = {
+      name: 'web',
+      spec: { ...spec, on: ['a'] },
+      version,
+      replicas: [{ node, version, state: 'failing' }],
+    };
+    return judgeRollout({ version: 'bad', undo: { version, reason: 'it exited' } }, view, false).phase;
+  };
+  expect(['b', 'a'].map(phaseOn)).toEqual(['undoing', 'failed']);
+});

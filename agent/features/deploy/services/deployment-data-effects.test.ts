@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
 import { dataEffects } from './deployment-data-effects.ts';
+import { planRestoredData } from './rollback-data.ts';
 
 const specOf = (image, source, volume = {}) =>
   serviceSpec.parse({
@@ -18,4 +19,21 @@ test.each([
   const draft = { name: 'shop', acting: { api }, current: specOf('db:1', 'old'), imports: [] };
   const effects = await dataEffects(draft, { spec, source: { directory }, earlierSource: { directory: '/a' } });
   expect(effects.map(({ level, kind }) => `${level} ${kind}`)).toEqual(expected);
+});
+
+test("a rollback with data needs that version's snapshot, and the owner's confirmation", async () => {
+  const snapshots = ['one', 'one', 'two'].map((from, at) => ({ id: `1-${at}-0`, at, updates: [{ from }] }));
+  const spec = specOf('db:1', 'old');
+  const parts = {
+    platform: { api: { call: async () => snapshots } },
+    records: { find: () => ({ value: { spec } }), historyOf: () => [] },
+  };
+  const acting = { use: () => ({ versionsOf: () => ({ committed: 'three' }) }) };
+  const draft = { name: 'shop', parts, acting, effects: [] };
+  await expect(planRestoredData(draft, 'zero', spec)).rejects.toThrow('no reachable node has a snapshot');
+  await planRestoredData(draft, 'one', spec);
+  expect(draft).toMatchObject({
+    restore: '1-1-0',
+    effects: [{ level: 'confirm', text: expect.stringContaining('rollback shop three --with-data') }],
+  });
 });

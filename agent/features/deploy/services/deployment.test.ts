@@ -10,6 +10,7 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { addOperator } from '#test/kit/operators.ts';
 import { Nodes } from './nodes.ts';
+import { Permissions } from './permissions.ts';
 import { Records } from './records.ts';
 import { Registry } from './registry.ts';
 import { loadSource, unsealHere } from './stored-source.ts';
@@ -305,6 +306,18 @@ test('the leader undoes a failed update; `update` does not retry it, and a rollb
   expect(await run('app', 'rollback', name)).toContain('undone already');
   expect((await viewOf(name)).version).toBe(good.version);
   expect(problems()).not.toContain('was undone');
+});
+
+test("a standing approval does not cover an image that was pushed without an admin's key", async () => {
+  const image = 'localhost/followed:1';
+  await push(image, 'old');
+  await deploy('followed', compose({ image }));
+  const { digest, architectures } = await push(image, 'new');
+  vi.spyOn(Permissions.prototype, 'isProtected').mockReturnValue(true);
+  vi.spyOn(Permissions.prototype, 'delegatedUpdate').mockReturnValue([]);
+  vi.spyOn(Library.prototype, 'pusherOf').mockReturnValue('b');
+  const request = { name: 'followed', target: { kind: 'update', pins: { web: { digest, architectures } } } };
+  await expect(b.client.call('services.plan', request)).rejects.toThrow("was pushed without an admin's key");
 });
 
 test('a rollback names the version whose data can return, and a change after `app down` that none returns', async () => {

@@ -92,7 +92,7 @@ function update(given) {
     }
     return steps;
   };
-  return { node, replica, settle };
+  return { node, replica, callbacks, settle };
 }
 
 const STARTED = ['hold new', 'stop', 'hold all', 'mark', 'start new'];
@@ -121,6 +121,16 @@ test('data that clients could reach is not restored', async () => {
   const { replica, settle } = update({ web: 'failed', hasNft: false });
   expect(await settle()).not.toContain('undo');
   expect(replica.status.detail).toContain('its data was not restored');
+});
+
+test('a stale trial is committed, not undone, if clients have reached what is running', async () => {
+  expect(await update({ running: 'new', onTrial: 'other' }).settle()).toEqual(['commit']);
+});
+
+test('clients stay held while the new version cannot start after the snapshot', async () => {
+  const { callbacks, settle } = update({});
+  callbacks.attachVolumes.mockRejectedValue(new Error('the disk is full'));
+  expect(await settle()).toEqual(['hold new', 'stop', 'hold all', 'mark', 'undo']);
 });
 
 test('a trial continues after a restart of the agent, and is undone after a power cut', async () => {

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { deleteFolders, replaceFolder, unpackBeside } from './folders.ts';
 import { Holder } from './holder.ts';
+import { keptSnapshots } from './records.ts';
 
 vi.mock('./folders.ts', () => ({
   STAGING: '.incoming',
@@ -121,6 +122,32 @@ test('a committed update is never undone, even if the local record still shows i
   await holder.commitUpdate('new');
   await holder.undoUpdate();
   expect(record).toMatchObject({ epoch: 2, version: 'new' });
+});
+
+test("a node that took over neither commits the former holder's trial nor returns to its snapshot", async () => {
+  const { holder, record } = restarted(['2-3-30'], []);
+  record.trial = { ...update, epoch: 1, snapshot: '1-5-0' };
+  await expect(holder.commitUpdate('new')).rejects.toThrow('from before this update');
+  await holder.undoUpdate();
+  expect([record.base, record.trial]).toEqual(['1-9-0', undefined]);
+});
+
+test('a restore keeps the data that it replaces', async () => {
+  const { holder, record } = restarted(['2-3-30'], []);
+  expect([await holder.restore('2-3-30'), record.base]).toEqual(['2-7-90', '2-3-30']);
+});
+
+test('a rollback with data marks the data that it replaces', async () => {
+  const { holder, record } = restarted(['2-3-30'], []);
+  await holder.beginUpdate({ ...update, restore: '2-3-30' });
+  expect(record).toMatchObject({ base: '2-3-30', marks: [{ snapshot: '2-7-90' }], trial: { epoch: 3 } });
+});
+
+test("failing updates push out no earlier version's snapshot", async () => {
+  const { holder, record } = restarted(['2-3-30'], []);
+  record.marks = [{ snapshot: '1-1-0', from: 'oldest', to: 'old' }];
+  for (let attempt = 0; attempt < 20; attempt += 1) await holder.beginUpdate(update);
+  expect(keptSnapshots(record, 0)).toEqual(['1-1-0', '2-7-90']);
 });
 
 test("a holder begins an epoch after its standby's, if that one's takeover was undone", async () => {

@@ -3,6 +3,7 @@ import { LocalSet } from './local-set.ts';
 
 const clock = vi.hoisted(() => ({ now: 0 }));
 vi.mock('#agent/platform/workloads/root-unit.ts', () => ({ hasSystemd: () => true }));
+vi.mock('#agent/platform/workloads/root-script.ts', () => ({ runAsRoot: async () => 'taken' }));
 vi.mock('#agent/platform/workloads/fence.ts', () => ({
   sinceBoot: () => clock.now,
   Fence: class {
@@ -97,4 +98,22 @@ test('a pinned holder that was replaced keeps its subvolume until it has reporte
   await set.retireLives();
   expect(swap.mock.lastCall[1].loss).toMatchObject({ node: 'a', since: 100_000, until: 903_000 });
   expect(set.copy.retire).toHaveBeenCalledOnce();
+});
+
+test("neither thinning nor a full disk deletes the last update's snapshot", async () => {
+  const platform = {
+    members: { self: () => ({ aid: 'a' }) },
+    state: { file: () => ({}), retention: { cutoff: () => 0 } },
+    store: { at: () => ({ local: new Map() }) },
+    node: { record: vi.fn() },
+    runDirectory: '/run/robonet',
+  };
+  const sets = { local: new Map([['db', { value: { id: '1', marks: [{ snapshot: '1-2-0' }] } }]]) };
+  const set = new LocalSet({ platform, sets, pool: { space: { isCrowded: true } } }, 'db', '1');
+  const thin = () => set.copy.snapshot({ epoch: 1, wall: 0, volumes: [], needed: [] });
+  for (const prune of [thin, () => set.makeRoom([])]) {
+    set.copy.snapshots = Array.from({ length: 20 }, (_, index) => `1-${index}-0`);
+    await prune();
+    expect(['1-2-0', '1-3-0'].map((id) => set.copy.snapshots.includes(id))).toEqual([true, false]);
+  }
 });

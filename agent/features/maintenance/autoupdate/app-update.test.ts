@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
 import { DAY } from '#core/time/time.ts';
 import { reportLateFailures, updateApp } from './app-update.ts';
+import { Schedules } from './schedules.ts';
 
 const NOW = Date.UTC(2026, 0);
 
@@ -11,22 +12,24 @@ function setUp({ createdAt = NOW - 4 * DAY, message = 'it exited', state = 'fail
     'services.list': [{ name: 'shop', state: 'healthy', updatedBy: 'a', spec: { replicas: 1, containers } }],
     'images.inspect': { digest: 'new', createdAt },
     'services.versions': [{ version: '2', state, snapshot: null, images: [{ digest: 'new' }] }],
-    'workflows.list': { workflows: [{ name: 'auto-update-app-shop' }] },
+    'workflows.list': { workflows: [{ name: 'auto-update-app-shop', triggers: ['daily'], nextAt: NOW }] },
     'services.deploy': { id: '1' },
     'services.deployment': { phase, version: '2', error: { message } },
   };
   const call = vi.fn(async (method) => responses[method]);
-  const platform = { api: { call }, clock: { agreedWall: () => NOW, wall: () => NOW, sleep: vi.fn() } };
+  const members = { self: () => ({ name: 'a' }), online: () => [{ name: 'a' }] };
+  const platform = { api: { call }, members, clock: { agreedWall: () => NOW, wall: () => NOW, sleep: vi.fn() } };
   const stored = new Map();
   const apps = {
     get: (key) => stored.get(key),
     put: (key, value) => stored.set(key, { key, value }),
     delete: (key) => stored.delete(key),
-    local: { list: () => ({ entries: [...stored.values()] }) },
+    local: { get: (key) => stored.get(key), list: () => ({ entries: [...stored.values()] }) },
   };
   const run = () => updateApp(platform, { apps }, { name: 'shop', minAgeMs: 3 * DAY });
   const count = (method) => call.mock.calls.filter(([each]) => each === method).length;
-  return { responses, run, count, review: () => reportLateFailures(platform, { apps }) };
+  const list = () => new Schedules(platform, { apps, nodePolicy: { local: new Map() } }).list();
+  return { responses, run, list, count, review: () => reportLateFailures(platform, { apps }) };
 }
 
 /** Two scheduled runs, while the tag stands for an image that is undone. Returns the number of deployments. */
@@ -66,4 +69,21 @@ test('a schedule does nothing without its approval, and ends with its app', asyn
   responses['services.list'] = [];
   await run();
   expect(['services.deploy', 'workflows.remove'].map(count)).toEqual([0, 1]);
+});
+
+test('an unhealthy or stopped app is not updated', async () => {
+  const { responses, run, count } = setUp({});
+  const [view] = responses['services.list'];
+  view.state = 'degraded';
+  await expect(run()).rejects.toThrow('not healthy');
+  view.spec.replicas = 0;
+  expect([await run(), count('services.deploy')]).toEqual([{ text: 'shop is not running' }, 0]);
+});
+
+test('a schedule whose node is offline shows no next run, and no other node runs it', async () => {
+  const { responses, run, list } = setUp({});
+  expect((await list()).apps).toMatchObject([{ schedule: 'daily', nextAt: NOW }]);
+  responses['services.list'][0].updatedBy = 'b';
+  expect((await list()).apps).toMatchObject([{ schedule: expect.stringContaining('b is offline'), nextAt: null }]);
+  await expect(run()).rejects.toThrow('not approved for a');
 });

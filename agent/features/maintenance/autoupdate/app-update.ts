@@ -26,7 +26,7 @@ export async function updateApp(
   { name, minAgeMs }: ParsedInputOf<Api['autoupdate.run-app']>,
   signal: AbortSignal,
 ): Promise<RunResult> {
-  const { api, clock } = platform;
+  const { api, clock, members } = platform;
   const { apps } = records;
   const before = (await apps.get(name))?.value ?? UNCHECKED;
   const view = (await api.call('services.list', {})).find((each) => each.name === name);
@@ -34,9 +34,9 @@ export async function updateApp(
     await new Schedules(platform, records).ofRemovedApp(name);
     return { text: `${name} was removed, so its schedule has ended` };
   }
-  if (view.updatedBy === undefined)
+  if (view.updatedBy !== members.self().name)
     throw stopped(
-      `the schedule of ${name} is not approved, as after \`app down\`; run \`robonet auto-update app ${name}\`, or end it with --off`,
+      `the schedule of ${name} is not approved for ${members.self().name}; run \`robonet auto-update app ${name}\`, or end it with --off`,
     );
   if (view.spec.replicas === 0) return { text: `${name} is not running` };
   const now = await clock.agreedWall();

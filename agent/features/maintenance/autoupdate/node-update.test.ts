@@ -3,6 +3,9 @@ import { DAY, HOUR } from '#core/time/time.ts';
 import { updateNodes } from './node-rollout.ts';
 import { NodeUpdate } from './node-update.ts';
 
+// The node has apt, and its packages need a reboot.
+vi.mock('node:fs', async (original) => ({ ...(await original()), existsSync: () => true, readdirSync: () => [] }));
+
 const POLICY = { cron: '0 2 * * *', timezone: 'UTC', on: [], mayReboot: true, setAt: 0 };
 const DUE = 10 * DAY + 2 * HOUR;
 const nodes = ['a', 'b', 'c'].map((name) => ({ aid: name, name, self: name === 'a', voter: true }));
@@ -44,4 +47,35 @@ test('no node is asked after the first failure', async () => {
     updateNodes(platform, { nodePolicy: { local: { get: () => ({ value: POLICY }) } } }, 'run'),
   ).rejects.toThrow('stopped at b');
   expect(call.mock.calls.map(([node]) => node)).toEqual(['a', 'b']);
+});
+
+test.each([
+  ['drains, updates and reboots', {}, ['drain', 'update-packages', 'reboot', 'done']],
+  ['does not reboot unless it may', { mayReboot: false }, ['drain', 'update-packages', 'done']],
+  ['moves no service away from its data', { folder: '/home' }, ['update-packages', 'reboot', 'done']],
+  ['installs nothing if the drain breaks a service', { breaksAt: 'drain' }, ['drain', 'failed']],
+  ['fails if a service does not return', { breaksAt: 'reboot' }, ['drain', 'update-packages', 'reboot', 'failed']],
+])('a node %s', async (_, { mayReboot = true, folder, breaksAt }, expected) => {
+  const steps = new Set();
+  const saved = { at: 0, phase: 'draining', text: '', mayReboot, healthy: ['db'], kernels: [] };
+  const run = vi.fn((work) => work());
+  const sleep = vi.fn();
+  const perform = (action) => {
+    steps.add(action);
+    return action;
+  };
+  const update = new NodeUpdate({
+    members: { self: () => nodes[0], online: () => nodes },
+    clock: { mono: () => sleep.mock.calls.length * HOUR, sleep },
+    api: { call: () => [{ name: 'db', state: steps.has(breaksAt) ? 'degraded' : 'healthy' }] },
+    workloads: { holdings: () => [{ kind: 'service', name: 'db', folder, blocks: !steps.has('drain') }] },
+    announce: ({ skills }) => skills.length > 0 && steps.add('drain'),
+    use: () => ({ perform }),
+    state: { file: () => ({ readJson: () => ({ value: saved }), writeJson: vi.fn() }) },
+    health: { loop: () => ({ run }) },
+    signal: new AbortController().signal,
+  });
+  update.resume();
+  await run.mock.results[0].value;
+  expect([...steps, update.progress.phase]).toEqual(expected);
 });

@@ -119,8 +119,8 @@ export class Schedules {
         const name = saved.workflow.slice(APP_PREFIX.length);
         const app = services.find((each) => each.name === name);
         if (app === undefined) return [];
-        const unapproved = `suspended until \`robonet auto-update app ${name}\` is approved`;
-        const schedule = app.updatedBy === undefined ? { ...saved, schedule: unapproved, nextAt: null } : saved;
+        const suspension = this.#suspension(name, app.updatedBy);
+        const schedule = suspension === undefined ? saved : { ...saved, schedule: suspension, nextAt: null };
         const { minAgeMs, checkedAt, available, last } = this.#records.apps.local.get(name)?.value ?? UNCHECKED;
         return { name, ...schedule, minAgeMs, checkedAt, available, last };
       });
@@ -137,6 +137,13 @@ export class Schedules {
       })),
     );
     return { apps, nodes: { ...schedule, progress } };
+  }
+
+  #suspension(app: string, updatedBy: string | undefined): string | undefined {
+    const command = `\`robonet auto-update app ${app}\``;
+    if (updatedBy === undefined) return `suspended until ${command} is approved`;
+    const isOnline = this.#platform.members.online().some(({ name }) => name === updatedBy);
+    return isOnline ? undefined : `suspended while ${updatedBy} is offline (${command} moves it to this node)`;
   }
 
   async #save(definition: Workflow, dryRun: boolean): Promise<Pick<Scheduled, 'description' | 'nextAt' | 'workflow'>> {
