@@ -142,6 +142,7 @@ const ROUTES = {
   ],
   backups: [
     ['backups.run', { node: 'b', path: scheduled }, 'refused'],
+    ['backups.run', { node: 'b', path: scheduled, dryRun: true }, 'refused'],
     ['backups.lock', { path: scheduled }, 'refused'],
     ['backups.record', { path: scheduled, outcome: { good } }, 'refused'],
     ['backups.record', { ...byHand, outcome: { good } }, 'refused'],
@@ -169,7 +170,7 @@ const ROUTES = {
 const WITHOUT_ROUTE = {
   'autoupdate.run-app': "it calls services.deploy with its caller's rights",
   'autoupdate.run-nodes': 'each node checks the approved schedule',
-  'backups.record-restore': 'it changes only a warning, and no backup',
+  'backups.record-restore': 'backups/state.test.ts covers it',
   'backups.restore-bucket': 'no app depends on a bucket',
   'images.put-files': 'a bundle is named by its content',
   'ingress.remove': 'it removes no name of a service',

@@ -178,9 +178,22 @@ test(
 );
 
 test(
+  "a drill requests the health path, and starts the copy with the backup's secret",
+  async () => {
+    await laptop(`robonet app down copy --yes; robonet app down feeds --yes; echo first | robonet secret set word
+robonet service run films --image localhost/tiny:1 --port 8090 --health /film --start-period 40s --secret WORD=word \\
+  --write /srv/media --yes -- sh -c '[ $WORD = first ] && exec httpd -f -p 8090 -h /srv/media'
+robonet store backup disk; echo second | robonet secret set word`);
+    // The copy has an empty folder there.
+    expect(await laptop('! robonet store drill disk --app films')).toContain('GET /film returned 404');
+    await laptop('robonet service stop films --yes');
+  },
+  TIMEOUT_MS,
+);
+
+test(
   'nodes that are added later take over the schedule',
   async () => {
-    await laptop('robonet app down copy --yes; robonet app down feeds --yes');
     const added = await lan.lab.addHosts(['b', 'c'].map(blankNode));
     await laptop(`provision ${added.map(({ address }) => `admin@${address}`).join(' ')} --accept-new --yes`);
     await eventually(lan.host('laptop'), `robonet voters | grep '3 voters'`);

@@ -146,6 +146,12 @@ export class ContainerDriver
     else if (failing.length > 0) await this.#stopContainers(service, failing);
   }
 
+  addressOf(service: string, container: string): string | undefined {
+    const folder = this.#folderOf(service);
+    const hostNumber = folder.readPlan().containers.find(({ name }) => name === container)?.hostNumber;
+    return hostNumber === undefined ? undefined : folder.read('gateway')?.replace(/\d+$/, String(hostNumber));
+  }
+
   async setPeers(service: string, peers: readonly Peer[]): Promise<void> {
     const folder = this.#folderOf(service);
     if (folder.read('peers.applied') === digestOf(peers) || folder.readPlan().version === undefined) return;

@@ -57,10 +57,10 @@ export function createNetwork(service: string, isOffline = false): string {
   const loopback =
     'chain loopback { type filter hook prerouting priority -300; ' +
     'iifname $bridge ip daddr 127.0.0.0/8 drop; iifname $bridge ip saddr 127.0.0.0/8 drop; }';
-  // Containers find each other through Podman's DNS server on the node.
+  // Containers find each other through Podman's DNS server on the node, and answer the node's health checks.
   const offline =
     'chain offline_forward { type filter hook forward priority -2; iifname $bridge oifname != $bridge reject; }; ' +
-    'chain offline_input { type filter hook input priority -2; ' +
+    'chain offline_input { type filter hook input priority -2; ct direction reply accept; ' +
     'iifname $bridge ip daddr $1 udp dport { 53, 10053 } accept; iifname $bridge reject; }';
   const disconnect = `error=$(nft "table ${table} { ${offline}; }" 2>&1) || fail "it cannot be disconnected: $error"\n`;
   const allow = FORWARDING.map((rule) => `{ iptables -w -C FORWARD ${rule} || iptables -w -A FORWARD ${rule}; }`);

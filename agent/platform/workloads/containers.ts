@@ -105,6 +105,8 @@ export interface ContainerEngine {
   /** `container` may be left out if the service has only one. */
   attach(service: string, container: string | undefined, command: readonly string[], options?: ExecOptions): Spawned;
   restart(service: string, container: string | undefined): Promise<void>;
+  /** On the service's private network. Undefined if it has none there. */
+  addressOf(service: string, container: string): string | undefined;
   /** Applies them to the running containers. It costs nothing if they are unchanged. */
   setPeers(service: string, peers: readonly Peer[]): Promise<void>;
   /** Closes to sandboxes the unpublished ports of services that release 0.2 started. */

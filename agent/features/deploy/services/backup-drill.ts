@@ -4,10 +4,11 @@ import { mkdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { startPeriodOf } from '#agent/lib/services/containers.ts';
+import { drillCopy, type DrillCopy, drillLabel } from '#agent/lib/services/drill-copy.ts';
 import { dataPathsOf } from '#agent/lib/services/host-data.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
 import { PartReader } from '#agent/lib/services/parts-stream.ts';
-import { serviceSpec, type ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { ServiceSpec } from '#agent/lib/services/spec.ts';
 import { versionOf } from '#agent/lib/services/versions.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
@@ -23,13 +24,14 @@ import { SECOND } from '#core/time/time.ts';
 import { Health } from './health.ts';
 import { prepareGroup } from './local-containers.ts';
 import type { Parts } from './parts.ts';
+import { checkPort } from './probe.ts';
 import { workloadOf } from './supervisor.ts';
 import { unpack } from './backup-host-paths.ts';
-import { isolated } from './saved-service.ts';
+import { endpointsOf, isolated } from './saved-service.ts';
 
 /** Longer than any service's name may be. */
 const COPY = 'temporary-copy-of-an-app-in-a-backup-drill';
-const SPEC_BYTES_MAX = 1024 ** 2;
+const DEFINITION_BYTES_MAX = 4 * 1024 ** 2;
 /** A drill must not fill the disk under the running apps. */
 const SPARE_BYTES = 512 * 1024 ** 2;
 
@@ -89,8 +91,9 @@ export class Drills {
 
   async #startAndCheck({ name, bytes }: Request, upload: PartReader, signal: AbortSignal): Promise<string> {
     const { platform } = this.#parts;
-    const saved = validate(serviceSpec, await json(upload.next(SPEC_BYTES_MAX)));
-    const secrets = await this.#secretsOf(name, saved);
+    const copy = validate(drillCopy, await json(upload.next(DEFINITION_BYTES_MAX)));
+    const saved = copy.spec;
+    const secrets = await this.#secretsOf(name, copy);
     const refusal = saved.containers === undefined ? 'it has no containers' : platform.workloads.refusal();
     if (refusal !== null) throw new Error(refusal);
     const paths = await this.#unpackVolumes(Object.keys(saved.volumes ?? {}), bytes, upload);
@@ -105,13 +108,13 @@ export class Drills {
     const group = await prepareGroup(platform, assignment);
     const workload = { ...workloadOf(assignment, secrets), group, volumes: { paths }, isOffline: true };
     await platform.workloads.services.start(workload);
-    await this.#awaitHealth(workload, spec, signal);
+    await this.#awaitHealth(workload, saved, signal);
     const without = hostPaths.length === 0 ? '' : `, without ${hostPaths.join(', ')}`;
     return `healthy on ${platform.members.self().name} with ${formatBytes(bytes)} from the backup${without}`;
   }
 
   /** Any member could have written the backup, so only a version that is approved gets secrets or grants. */
-  async #secretsOf(name: string, saved: ServiceSpec): Promise<Record<string, string>> {
+  async #secretsOf(name: string, { spec: saved, secrets: sealed }: DrillCopy): Promise<Record<string, string>> {
     const { platform, permissions } = this.#parts;
     const members = platform.members.list();
     const on = saved.on.map((node) => members.find((member) => member.name === node)?.aid ?? node);
@@ -119,8 +122,16 @@ export class Drills {
       throw new Error('the backup has a version that is no longer approved; back up again');
     const service = await platform.use('secrets');
     const values: Record<string, string> = {};
-    for (const [variable, secret] of Object.entries(saved.secrets))
-      values[variable] = await service.read(secret, 'the drill', { isUse: false });
+    for (const [variable, secret] of Object.entries(saved.secrets)) {
+      const envelope = sealed?.[secret];
+      const value =
+        sealed === undefined
+          ? await service.read(secret, 'the drill', { isUse: false })
+          : envelope && service.open(drillLabel(secret), envelope);
+      if (value === undefined) throw new Error(`${platform.members.self().name} may not read the secret ${secret}`);
+      platform.redactor.add(value);
+      values[variable] = value;
+    }
     return values;
   }
 
@@ -151,12 +162,26 @@ export class Drills {
       await clock.sleep(SECOND, { signal });
       const state = await workloads.services.inspect(COPY);
       if (state === undefined) throw new Error('its containers were stopped');
-      const hasFailed = health.observe(state, state.unready ?? (await runCommand(spec.healthCommand)), clock.mono());
+      const failure = state.unready ?? (await this.#checkPort(spec)) ?? (await runCommand(spec.healthCommand));
+      const hasFailed = health.observe(state, failure, clock.mono());
       const { status } = health;
       if (hasFailed || state.containers?.some((each) => each.state === 'failed') === true)
         throw new Error(status.detail ?? 'it is not healthy');
       if (status.state === 'healthy' && status.isOnTrial === false) return;
     }
+  }
+
+  /** The copy publishes no port, so the request goes to the container. Returns why it failed. */
+  async #checkPort(spec: ServiceSpec): Promise<string | null> {
+    if (spec.port === undefined) return null;
+    const engine = await this.#parts.platform.workloads.containers();
+    let failure: string | null = `no container has port ${spec.port}`;
+    for (const { container, port } of endpointsOf(spec, spec.port)) {
+      const host = engine.addressOf(COPY, container);
+      if (host !== undefined) failure = await checkPort(spec.port, spec.health, { host, port });
+      if (failure === null) break;
+    }
+    return failure;
   }
 
   #folder(): string | undefined {

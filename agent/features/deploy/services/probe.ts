@@ -1,4 +1,4 @@
-/** Health checks. They connect only to this machine's loopback address. */
+/** Health checks. They connect only to this machine and its containers. */
 import { get } from 'node:http';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { describeFailure, probePort } from '#mesh/transport/probe.ts';
@@ -37,13 +37,19 @@ export async function probe(
   return `the health command ${code === null ? 'did not finish' : `exited with code ${String(code)}`}${shown === '' ? '' : `: ${shown}`}`;
 }
 
-async function checkPort(port: number, health: ServiceSpec['health']): Promise<string | null> {
+/** The request is the same whichever `address` serves the node's `port`. */
+export async function checkPort(
+  port: number,
+  health: ServiceSpec['health'],
+  address: { readonly host: string; readonly port: number } = { host: '127.0.0.1', port },
+): Promise<string | null> {
   const silent = (why: string): string => `port ${String(port)} does not respond (${why})`;
   if (health === undefined) {
-    const why = describeFailure(await probePort({ host: '127.0.0.1', port }, { connectMs: LIMITS.responseMsMax }));
+    const why = describeFailure(await probePort(address, { connectMs: LIMITS.responseMsMax }));
     return why === null ? null : silent(why);
   }
-  const target = { host: '127.0.0.1', port, signal: AbortSignal.timeout(LIMITS.responseMsMax) };
+  const headers = { host: new URL(`http://127.0.0.1:${port}`).host };
+  const target = { ...address, headers, signal: AbortSignal.timeout(LIMITS.responseMsMax) };
   try {
     const status = await new Promise<number>((resolve, reject) => {
       get({ ...target, path: health, agent: false }, (response) => resolve(response.resume().statusCode ?? 0)).on(

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { effectiveContainers } from '#agent/lib/services/containers.ts';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
 import { containerGrants, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
-import { copyOf, isolated } from './saved-service.ts';
+import { copyOf, endpointsOf, isolated } from './saved-service.ts';
 
 const web = {
   image: 'web',
@@ -19,6 +19,13 @@ test("a copy takes nothing from the original, and cannot write the original's fi
   expect(publishedPorts(spec.containers)).toMatchObject([{ port: 20_001 }]);
   expect(containerGrants(spec.containers)).toEqual(['host path /srv/media (read-only)']);
   expect(() => copyOf({ ...original, grant: { write: ['/srv'] } }, copy, [])).toThrow('would share /srv');
+});
+
+test("a drill's health check goes to the container behind the service's port", () => {
+  const range = { image: 'range', ports: [{ host: 90, container: 8_000, count: 3 }] };
+  const spec = serviceSpec.parse({ containers: { web, range } });
+  expect(endpointsOf(spec, 92)).toEqual([{ container: 'range', port: 8_002 }]);
+  expect(endpointsOf(spec, 93)).toEqual([]);
 });
 
 test('the copy in a drill has no grant and no port', () => {

@@ -81,6 +81,17 @@ export function copyOf(
   };
 }
 
+/** Where a TCP port of the node may lead. Any container with the host's network could listen on it. */
+export function endpointsOf(spec: ServiceSpec, port: number): { readonly container: string; readonly port: number }[] {
+  return Object.entries(effectiveContainers(spec)).flatMap(([container, { network, ports = [] }]) => {
+    if (network === 'host') return [{ container, port }];
+    return ports.flatMap(({ host, container: first, count = 1, protocol }) => {
+      const isMapped = host !== undefined && protocol !== 'udp' && port >= host && port < host + count;
+      return isMapped ? [{ container, port: first + port - host }] : [];
+    });
+  });
+}
+
 /** For a drill: nothing of the node is within its reach. Each of `folders` is replaced by an empty volume. */
 export function isolated(spec: ServiceSpec, folders: readonly string[]): ServiceSpec {
   const standIn = (mount: ContainerMount): ContainerMount[] => {

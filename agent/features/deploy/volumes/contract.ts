@@ -493,8 +493,11 @@ export const contract = {
     'volumes.pack': {
       summary: 'A volume on this node as a tar archive.',
       access: 'work',
-      activity: 'files',
-      input: ofVolume.extend({ snapshot: snapshotId.optional(), path: entryPath.optional() }),
+      input: ofVolume.extend({
+        snapshot: snapshotId.optional(),
+        path: entryPath.optional(),
+        isScheduledBackup: z.boolean().optional(),
+      }),
       output: 'bytes',
     },
   },

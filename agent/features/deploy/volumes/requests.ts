@@ -151,11 +151,12 @@ export class Requests {
       if (!dryRun) snapshot = await this.checkpoint({ volume });
     }
     const node = snapshot === undefined ? this.#holderOf(found) : await this.#nodeWith(found, snapshot);
+    const isScheduledBackup = this.#principal.kind === 'agent' && this.#principal.name === 'backups';
     if (!dryRun)
       yield* this.#peers.streams.open(
         node,
         'volumes.pack',
-        { service, name, snapshot, path },
+        { service, name, snapshot, path, isScheduledBackup },
         { signal: this.#signal },
       );
   }

@@ -1,5 +1,7 @@
 /** The volumes feature inside the running agent. */
 import { join } from 'node:path';
+import { mayRunScheduledBackup } from '#agent/lib/volumes/scheduled-backup.ts';
+import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -157,7 +159,9 @@ export function start(platform: Platform): Service<'volumes'> {
       async *'volumes.recover-here'({ service, dryRun }, { principal }) {
         yield* await recovery.recover(service, dryRun, principal);
       },
-      async *'volumes.pack'({ service, name, snapshot, path }) {
+      async *'volumes.pack'({ service, name, snapshot, path, isScheduledBackup }, { from, principal }) {
+        const isApproved = isScheduledBackup === true && mayRunScheduledBackup(platform, from);
+        if (!isApproved) platform.activity.record(from, 'files', accountedTo(principal));
         const { set, holder } = local.get(service);
         if (snapshot === undefined) yield* local.holder(service).pack(name);
         else

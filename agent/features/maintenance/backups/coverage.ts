@@ -52,8 +52,9 @@ export function coverageOf(apps: readonly AppBackup[], backups: readonly Destina
     .map(([name, lines]) => ({ name, value: lines.length, text: lines.join('; '), lines }));
 }
 
-export function drillProblem(name: string, { ok, text, target }: Drill): Problem[] {
-  if (ok) return [];
+export function drillProblem(name: string, drill: Drill | undefined): Problem[] {
+  if (drill === undefined || drill.ok) return [];
+  const { text, target } = drill;
   return [
     {
       code: 'BACKUP_DRILL_FAILED',

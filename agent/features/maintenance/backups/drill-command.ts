@@ -76,14 +76,15 @@ export async function drillBackup(
   const current = (await stateOfMesh(client, [], context))?.items ?? [];
   const { key: recoveryKey } = await client.call('backups.recovery-key', {});
   const opensSecrets = secretsKeys.length > 0 || invocation.text('keyFile') !== undefined;
-  const proof = { saved, current, recoveryKey, secretsKeys: opensSecrets ? secretsKeys : undefined };
+  const sources = { client, saved, current, recoveryKey, secretsKeys: opensSecrets ? secretsKeys : undefined };
 
   const start = async (app: (typeof apps)[number]): Promise<Omit<DrillResult, 'name'>> => {
     if (damage[0] !== undefined) return { ok: false, text: `${damage[0].name}: ${damage[0].error}` };
-    const caveats = await checkNeeds(app, proof);
+    const { secrets, caveats } = await checkNeeds(app, sources);
     const { spec } = savedApp.parse(app.value);
     const names = Object.keys(spec.volumes ?? {}).map((volume) => `${app.name}/${volume}`);
-    const body = joinParts([[Buffer.from(JSON.stringify(spec))], ...names.map((name) => volumes.read(name))]);
+    const copy = Buffer.from(JSON.stringify({ spec, secrets }));
+    const body = joinParts([[copy], ...names.map((name) => volumes.read(name))]);
     const { ok, text } = await client.call(
       'services.drill',
       { name: app.name, bytes: volumes.bytesOf(names) },

@@ -14,7 +14,6 @@ import {
   failure,
   good,
   lastRestore,
-  type LastRestore,
   type Outcome,
   scheduleOptions,
   scheduleSettings,
@@ -37,6 +36,7 @@ const result = location.extend({
   lastGood: good.extend({ at: z.number() }).nullable(),
   lastFailure: failure.extend({ at: z.number() }).nullable(),
 });
+const restore = lastRestore.extend({ isByAdmin: z.boolean().optional() });
 
 /** A remote target is the same backup from every node. */
 export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =>
@@ -48,10 +48,10 @@ const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): str
   `backup ${keyOf({ host, path })} ${everyMs} ${keep}`;
 
 export class Registry {
-  /** By app. */
+  /** By `APP/TARGET_ID`, so that the drills of one schedule do not replace those of another. */
   readonly drills: FeatureStore<Drill>;
   /** Under the empty key. */
-  readonly restore: FeatureStore<LastRestore>;
+  readonly restore: FeatureStore<z.infer<typeof restore>>;
   readonly #platform: Platform;
   readonly #schedules: FeatureStore<Schedule>;
   readonly #results: FeatureStore<z.infer<typeof result>>;
@@ -59,7 +59,7 @@ export class Registry {
   constructor(platform: Platform) {
     this.#platform = platform;
     this.drills = platform.store.at('trusted/drills/', drill);
-    this.restore = platform.store.at('trusted/restore', lastRestore);
+    this.restore = platform.store.at('trusted/restore', restore);
     this.#schedules = platform.store.at(SCHEDULES, schedule);
     this.#results = platform.store.at(RESULTS, result);
   }
@@ -72,12 +72,23 @@ export class Registry {
     return this.#platform.store.at(RECOVERY_KEY, z.string()).local.get('')?.value ?? null;
   }
 
-  /** Also forgets the drills of apps that are not among `apps`. */
+  /** The last drill, unless that of a scheduled target has failed. */
+  drillOf(app: string): Drill | undefined {
+    const { entries } = this.drills.local.list(`${app}/`);
+    const drills = entries.toSorted((a, b) => b.revision - a.revision).map(({ value }) => value);
+    return drills.find(({ ok, target }) => !ok && this.#isScheduled(target)) ?? drills[0];
+  }
+
+  /** Forgets the drills of apps that are not among `apps`, and this app's earlier ones of targets without a schedule. */
   async recordDrill(name: string, result: Omit<Drill, 'at'>, apps: readonly string[], by: Principal): Promise<void> {
     const at = await this.#platform.clock.agreedWall();
-    await this.drills.as(by).put(name, { ...result, text: result.text.slice(0, TEXT_CHARACTERS_MAX), at });
-    for (const { key } of this.drills.local.list('').entries)
-      if (!apps.includes(key)) await this.drills.as(by).delete(key);
+    const own = `${name}/${keyOf({ host: ANY_NODE, path: result.target })}`;
+    await this.drills.as(by).put(own, { ...result, text: result.text.slice(0, TEXT_CHARACTERS_MAX), at });
+    for (const { key, value } of this.drills.local.list('').entries) {
+      const [app = ''] = key.split('/');
+      const isReplaced = app === name && key !== own && !this.#isScheduled(value.target);
+      if (isReplaced || !apps.includes(app)) await this.drills.as(by).delete(key);
+    }
   }
 
   list(): Destination[] {
@@ -201,6 +212,10 @@ export class Registry {
     return (
       await this.#platform.store.requestApproval({ writes }, `end the backups to ${where.path} on ${where.hostName}`)
     ).request;
+  }
+
+  #isScheduled(target: string): boolean {
+    return this.schedules().some(({ path }) => path === target);
   }
 
   #locations(): Location[] {

@@ -1,4 +1,5 @@
 /** `store restore --from`: plans, asks once, and restores the objects, the features' state and the volumes. */
+import { isatty } from 'node:tty';
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
@@ -50,7 +51,7 @@ export function restoreBackup(
 
 /** Otherwise only the objects and volumes are restored, as by version 0.2. */
 function wantsState(invocation: Invocation): boolean {
-  return invocation.text('app') !== undefined || invocation.flag('yes') || process.stdin.isTTY;
+  return invocation.text('app') !== undefined || invocation.flag('yes') || isatty(0);
 }
 
 async function prepare(

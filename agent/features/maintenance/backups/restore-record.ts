@@ -30,7 +30,6 @@ export async function recordRestore(
   try {
     await client.call('backups.record-restore', {
       ...result,
-      isSuccessor: result.isSuccessor || (await isSuccessor(client)),
       missing,
       more: titles.length - missing.length,
     });

@@ -1,9 +1,10 @@
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { AppBackup, Place } from './contract.ts';
+import { type AppBackup, lastRestore, type Place } from './contract.ts';
 import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
@@ -44,7 +45,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     const backups = registry.list();
     return services.map(({ name, spec }) => {
       const hasData = Object.keys(spec.volumes ?? {}).length + dataPathsOf(spec).length > 0;
-      return appBackupOf({ name, hasData }, backups, registry.drills.local.get(name)?.value);
+      return appBackupOf({ name, hasData }, backups, registry.drillOf(name));
     });
   };
   let unsubscribe: (() => void) | undefined;
@@ -99,9 +100,19 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         checkApps(platform, [name], principal, 'record its drill');
         return registry.recordDrill(name, result, serviceKeys(), principal).then(() => null);
       },
-      'backups.last-restore': () => registry.restore.local.get('')?.value ?? null,
-      'backups.record-restore': (result) =>
-        registry.restore.put('', { ...result, missing: [...result.missing] }).then(() => null),
+      'backups.last-restore': () => lastRestore.safeParse(registry.restore.local.get('')?.value).data ?? null,
+      'backups.record-restore': async (result, { principal }) => {
+        const isByAdmin = authority.actsAsAdmin(principal);
+        const last = (await registry.restore.get(''))?.value;
+        const hidesWarning = last?.isByAdmin === true && restoreProblem(last, serviceKeys()).length > 0;
+        if (hidesWarning && !isByAdmin)
+          throw new Fault('RN-MESH-131', "only an admin may replace the warning about an admin's restore", {
+            next: USE_ADMIN_KEY,
+          });
+        const isSuccessor = result.isSuccessor || last?.isSuccessor === true;
+        await registry.restore.put('', { ...result, missing: [...result.missing], isSuccessor, isByAdmin });
+        return null;
+      },
       'backups.find': (place) => registry.find(locationOf(place)) ?? null,
       'backups.record': async ({ outcome, ...place }, { principal }) => {
         const where = locationOf(place);
@@ -144,8 +155,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.run': ({ node, ...input }, { principal, signal }) => {
         const schedule = registry.schedules().find(({ path }) => path === input.path);
-        // Each run can delete the oldest generation. Clients follow a run through dry runs.
-        if (!input.dryRun) checkBackup(platform, schedule && registry.find(schedule), principal, 'start');
+        // Each run can delete the oldest generation.
+        checkBackup(platform, schedule && registry.find(schedule), principal, 'start');
         const isChosen = node !== undefined && schedule?.host !== ANY_NODE;
         const runner = isChosen ? node : schedule && scheduler.runnerOf(schedule);
         if (runner === undefined)
@@ -183,9 +194,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     problems: () => [
       ...registry.restore.local.list('').entries.flatMap(({ value }) => restoreProblem(value, serviceKeys())),
       ...registry.list().flatMap((backup) => problemOf(backup, clock.wall()) ?? []),
-      ...registry.drills.local
-        .list('')
-        .entries.flatMap(({ key, value }) => (serviceKeys().includes(key) ? drillProblem(key, value) : [])),
+      ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],
     overview: async () => [
       ...overviewOf(registry.list(), clock.wall()),

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readRecoveryFile } from '#agent/lib/objects/recovery-file.ts';
 import { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { drillLabel } from '#agent/lib/services/drill-copy.ts';
 import { joinParts } from '#agent/lib/services/parts-stream.ts';
 import { serviceSpec } from '#agent/lib/services/spec.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
@@ -15,6 +16,7 @@ import { BackupFolder } from './backup-folder.ts';
 import { checkNeeds } from './drill-needs.ts';
 import { findApp, substitutesOf } from './restore-plan.ts';
 import { SavedState } from './saved-state.ts';
+import { Scheduler } from './scheduler.ts';
 import { LocalStorage } from './storage/local-storage.ts';
 
 const machine = vi.hoisted(() => ({ arch: process.arch }));
@@ -49,6 +51,17 @@ const problemsOf = async (agent) =>
   JSON.stringify(JSON.parse((await agent.robonet(['status', '--json'])).out).problems);
 const itemsOf = async ({ client }) =>
   (await Array.fromAsync(client.stream('backups.state', {}))).flatMap(({ item }) => item ?? []);
+const drillOnB = async (copy) => {
+  const upload = joinParts([[Buffer.from(JSON.stringify(copy))]]);
+  const results = b
+    .platform('backups')
+    .streams.open('b', 'services.drill-here', { name: 'idle', bytes: 0 }, { upload });
+  return (await Array.fromAsync(results))[0].text;
+};
+const savedState = () => {
+  const key = new StoreKey(Buffer.from(readRecoveryFile(path('key')).storeKey, 'hex'));
+  return SavedState.open(new BackupFolder(new LocalStorage(path('backup')), key), undefined, []);
+};
 
 beforeAll(async () => {
   mesh = await startAgents(['a', 'b']);
@@ -173,11 +186,21 @@ test('a member without a key can neither redirect a backup, change its key, nor 
   for (const { request } of requests) expect((await b.client.call('request', { request })).phase).toBe('open');
   expect(await b.client.call('backups.recovery-key', {})).toEqual({ key, canSetAtOnce: false });
   await expect(b.client.call('backups.credentials', { path: 'other:home' })).rejects.toThrow("admin's key");
-  const sealed = await text(b.client.stream('backups.blob', { kind: 'secret', id: 'token x' }));
+  const read = (id) => text(b.client.stream('backups.blob', { kind: 'secret', id }));
+  await expect(read('token outdated')).rejects.toThrow('another version');
+  const sealed = await read((await itemsOf(b)).find(({ name }) => name === 'token').blobs[0].id);
   expect(JSON.parse(sealed).readers).toMatchObject([{ key }]);
   await expect(b.client.call('services.drill', { name: 'idle', bytes: 0 }, { body: [] })).rejects.toThrow(
     'only an admin',
   );
+});
+
+test("a member without a key cannot end the warning about an admin's restore", async () => {
+  const result = { from: '/mnt/usb', isSuccessor: false, isFinished: true, missing: ['service wiki'], more: 0 };
+  await a.client.call('backups.record-restore', result);
+  await expect(b.client.call('backups.record-restore', { ...result, missing: [] })).rejects.toThrow('only an admin');
+  await must(a, 'store restore --dismiss');
+  await b.client.call('backups.record-restore', { ...result, missing: [] });
 });
 
 test('a definition that nobody approved gets no host path and no secret', async () => {
@@ -192,25 +215,27 @@ test('a definition that nobody approved gets no host path and no secret', async 
     client.call('services.fill-host-path', { name: 'forged', node: 'a', path: '/srv/robonet-test' }, { body: [] });
   await expect(fill(b)).rejects.toThrow('only an admin');
   await expect(fill(a)).rejects.toThrow('not an approved host path');
-  const upload = joinParts([[Buffer.from(JSON.stringify({ command: ['env'], secrets: { TOKEN: 'token' } }))]]);
-  const results = await Array.fromAsync(
-    streams.open('b', 'services.drill-here', { name: 'idle', bytes: 0 }, { upload }),
-  );
-  expect(results).toMatchObject([{ ok: false, text: expect.stringContaining('no longer approved') }]);
+  expect(await drillOnB({ spec: { command: ['env'], secrets: { TOKEN: 'token' } } })).toContain('no longer approved');
 });
 
-test("a drill fails unless the backup has the app's present secrets, and the key opens them", async () => {
-  const { storeKey, secretsKeys: outdated } = readRecoveryFile(path('key'));
-  const folder = new BackupFolder(new LocalStorage(path('backup')), new StoreKey(Buffer.from(storeKey, 'hex')));
-  const saved = await SavedState.open(folder, undefined, []);
+test("a drill uses the backup's secrets if it has the recovery key, and otherwise only unchanged ones", async () => {
+  const saved = await savedState();
+  const app = findApp('idle', saved.manifest.items);
   const { key: recoveryKey } = await a.client.call('backups.recovery-key', {});
   const check = async (changes) =>
-    checkNeeds(findApp('idle', saved.manifest.items), { saved, current: await itemsOf(a), recoveryKey, ...changes });
-  expect(await check({})).toEqual([]);
-  await expect(check({ secretsKeys: outdated })).rejects.toThrow('another secrets key');
+    checkNeeds(app, { client: a.client, saved, current: await itemsOf(a), recoveryKey, ...changes });
+  expect(await check({})).toEqual({ caveats: [expect.stringContaining('recovery key')] });
+  await expect(check(readRecoveryFile(path('key')))).rejects.toThrow('another secrets key');
   await expect(check({ recoveryKey: 'other' })).rejects.toThrow('earlier recovery key');
   await must(a, `secret set token --file ${file('token', 'changed')}`);
   await expect(check({})).rejects.toThrow('has changed since');
+
+  const { secrets } = await check(readRecoveryFile(file('key', (await must(a, 'store key')).out)));
+  const openOn = async (agent) =>
+    (await agent.platform('backups').use('secrets')).open(drillLabel('token'), secrets.token);
+  expect([await openOn(a), await openOn(b)]).toEqual([undefined, 'hunter2']);
+  expect(await drillOnB({ spec: app.value.spec, secrets })).toBe('it has no containers');
+  expect(await drillOnB({ spec: app.value.spec, secrets: {} })).toBe('b may not read the secret token');
 });
 
 test('on another architecture, an app returns with its source once its image is pushed again', async () => {
@@ -224,6 +249,11 @@ test('on another architecture, an app returns with its source once its image is 
   await must(a, `app up ${mesh.folder} --name notes --yes`);
   await must(a, `store backup ${path('backup')}`);
   const key = file('key', (await must(a, 'store key')).out);
+  const saved = await savedState();
+  const checkImage = () => checkNeeds(findApp('notes', saved.manifest.items), { saved, ...readRecoveryFile(key) });
+  expect((await checkImage()).caveats).toEqual([]);
+  vi.spyOn(saved, 'read').mockReturnValueOnce([Buffer.from('other content')]);
+  await expect(checkImage()).rejects.toThrow('does not match its digest');
 
   const other = process.arch === 'x64' ? 'arm64' : 'x64';
   machine.arch = other;
@@ -235,6 +265,30 @@ test('on another architecture, an app returns with its source once its image is 
   const { code, err } = await restoreApp();
   expect(code, err).toBe(0);
   expect((await node.client.call('services.source', { name: 'notes' })).source.on).toEqual(['new']);
+});
+
+test("a schedule's reads are no activity for Sentinel, and another target does not hide its failed drill", async () => {
+  const paused = vi.spyOn(Scheduler.prototype, 'check').mockReturnValue();
+  onTestFinished(() => paused.mockRestore());
+  const seen = [];
+  onTestFinished(a.platform('volumes').activity.subscribe((_from, kind) => kind === 'files' && seen.push(kind)));
+  const countsAsRead = async (isScheduledBackup) => {
+    const input = { service: 'none', name: 'data', isScheduledBackup };
+    await expect(text(b.platform('volumes').streams.open('a', 'volumes.pack', input))).rejects.toThrow('none');
+    return seen.splice(0).length > 0;
+  };
+  const settled = ({ request }) => a.platform('backups').approvals.settled(request);
+  const place = { node: 'b', path: '/mnt/usb' };
+  expect(await countsAsRead(true)).toBe(true);
+  await settled(await a.client.call('backups.schedule', { ...place, everyMs: 60_000, keep: 1, systemDisk: false }));
+  expect([await countsAsRead(true), await countsAsRead(false)]).toEqual([false, true]);
+
+  await a.client.call('backups.record-drill', { name: 'idle', ok: false, text: 'rot', target: place.path });
+  await a.client.call('backups.record-drill', { name: 'idle', ok: true, text: '', target: 'other:home' });
+  expect(await problemsOf(a)).toContain('BACKUP_DRILL_FAILED');
+  await settled(await a.client.call('backups.forget', place));
+  expect(await problemsOf(a)).not.toContain('BACKUP_DRILL_FAILED');
+  await b.node.store.get('store/');
 });
 
 test('a secret whose only reader is offline keeps its earlier copy, and fails the run', async () => {

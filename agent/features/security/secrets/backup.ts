@@ -3,6 +3,8 @@ import type { StateKind } from '#agent/platform/feature.ts';
 import { renamedSecret } from '#agent/lib/secrets/app-secrets.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errors } from './errors.ts';
 
 /** Null is every node. */
 const saved = z.object({ nodes: z.array(z.string()).nullable() });
@@ -29,8 +31,11 @@ const secrets: StateKind<z.infer<typeof saved>> = {
   },
   blobAccess: () => 'private',
   async *readBlob(platform, id) {
-    const [name = ''] = id.split(' ');
+    const [name = '', ephemeralKey] = id.split(' ');
     const service = await platform.use('secrets');
+    // Later runs reuse the blob, so another value under this id would stay in the backup.
+    if (platform.store.at('approved/', envelope).local.get(name)?.value.ephemeralKey !== ephemeralKey)
+      throw new Fault(errors['RN-SECRET-001'], `${platform.members.self().name} has another version of it`);
     yield Buffer.from(await service.read(name, 'the backup', { allowStale: true, isUse: false }));
   },
   plan: async ({ name: original, value, blobs = [] }, { api, approve, copy, nodes: all, nodeFor, readPrivate }) => {
