@@ -82,7 +82,7 @@ test(
     await laptop(`robonet app up notes --yes
 robonet app exec notes web -- sh -c 'echo remembered >/data/index.html'
 robonet kv put colour green; echo text | robonet store put - note.txt; robonet name add printer --port 631 --on a
-printf 'name: tidy\\nsteps:\\n  one:\\n    on: a\\n    run: echo hello\\n' >tidy.yaml; robonet workflow apply tidy.yaml
+printf 'name: tidy\\nsteps:\\n  one:\\n    run: echo hello\\n' >tidy.yaml; robonet workflow apply tidy.yaml
 echo 'repeat: 2h' >alerts.yaml; robonet alerts apply alerts.yaml
 robonet do --yes 'every night tell me if any node is hot'
 robonet operator add kim "$(HOME=/tmp/kim robonet operator key 2>/dev/null)" --role user
