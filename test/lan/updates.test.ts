@@ -50,6 +50,7 @@ const lan = useLan(
     await adopt(lan.host('a'), ['b', 'c'].map(lan.host));
     await waitForMembers(lan.host('a'), NODES);
     for (const node of ['b', 'c']) await sh(`robonet node verify ${node}; robonet voters add ${node}`);
+    await eventually('robonet voters | grep "^3 voters"');
     await push('1');
     await sh('cat >compose.yaml; echo TOKEN=hunter1 >.env; robonet app up --yes', 'a', COMPOSE);
   },
@@ -61,6 +62,7 @@ test('an app with a secret follows its tag unattended, and a failed image is not
   await sh('robonet auto-update app notes --min-age 0s --cron "* * * * *" --yes');
   await eventually('robonet auto-update list | grep "notes was updated"');
   await sh('robonet auto-update app notes --cron "0 4 1 1 *" --yes');
+  expect(await sh('robonet timeline')).toContain('a asked to confirm the new images of notes');
   await push('9');
   expect(await sh('! robonet auto-update app notes --now --yes')).toMatch(/was undone: .*exited with code 1/);
   expect(await read('v')).toBe('2');

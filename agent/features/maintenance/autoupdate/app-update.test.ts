@@ -6,18 +6,24 @@ import { Schedules } from './schedules.ts';
 
 const NOW = Date.UTC(2026, 0);
 
-function setUp({ createdAt = NOW - 4 * DAY, message = 'it exited', state = 'failed', phase = 'undone' }) {
+function setUp({
+  createdAt = NOW - 4 * DAY,
+  message = 'it exited',
+  state = 'failed',
+  phase = 'undone',
+  container = 'web',
+}) {
   const containers = { web: { image: 'web:1', pin: { digest: 'old' } } };
   const responses = {
     'services.list': [{ name: 'shop', state: 'healthy', updatedBy: 'a', spec: { replicas: 1, containers } }],
     'images.inspect': { digest: 'new', createdAt },
-    'services.versions': [{ version: '2', state, snapshot: null, images: [{ digest: 'new' }] }],
-    'workflows.list': { workflows: [{ name: 'auto-update-app-shop', triggers: ['daily'], nextAt: NOW }] },
+    'services.versions': [{ version: '2', state, snapshot: null, images: [{ container, digest: 'new' }] }],
+    'workflows.list': { runs: [], workflows: [{ name: 'auto-update-app-shop', triggers: ['daily'], nextAt: NOW }] },
     'services.deploy': { id: '1' },
     'services.deployment': { phase, version: '2', error: { message } },
   };
   const call = vi.fn(async (method) => responses[method]);
-  const members = { self: () => ({ name: 'a' }), online: () => [{ name: 'a' }] };
+  const members = { self: () => ({ name: 'a' }), online: () => [{ name: 'a', aid: 'a' }] };
   const platform = { api: { call }, members, clock: { agreedWall: () => NOW, wall: () => NOW, sleep: vi.fn() } };
   const stored = new Map();
   const apps = {
@@ -28,8 +34,8 @@ function setUp({ createdAt = NOW - 4 * DAY, message = 'it exited', state = 'fail
   };
   const run = () => updateApp(platform, { apps }, { name: 'shop', minAgeMs: 3 * DAY });
   const count = (method) => call.mock.calls.filter(([each]) => each === method).length;
-  const list = () => new Schedules(platform, { apps, nodePolicy: { local: new Map() } }).list();
-  return { responses, run, list, count, review: () => reportLateFailures(platform, { apps }) };
+  const schedules = new Schedules(platform, { apps, nodePolicy: { local: new Map() } });
+  return { responses, run, schedules, call, count, review: () => reportLateFailures(platform, { apps }) };
 }
 
 /** Two scheduled runs, while the tag stands for an image that is undone. Returns the number of deployments. */
@@ -47,6 +53,7 @@ test.each([
   ['that is too young waits', { createdAt: NOW - DAY }, 0],
   ['that is dated 1970 waits from when it was first seen', { createdAt: 1_000 }, 0],
   ['that the owner rolled back is not installed again', { state: 'replaced' }, 0],
+  ['that only another container has run is tried', { state: 'replaced', container: 'db' }, 2],
 ])('an image %s', async (_, given, count) => {
   expect(await attempts(given)).toBe(count);
 });
@@ -81,9 +88,29 @@ test('an unhealthy or stopped app is not updated', async () => {
 });
 
 test('a schedule whose node is offline shows no next run, and no other node runs it', async () => {
-  const { responses, run, list } = setUp({});
-  expect((await list()).apps).toMatchObject([{ schedule: 'daily', nextAt: NOW }]);
+  const { responses, run, schedules } = setUp({});
+  expect((await schedules.list()).apps).toMatchObject([{ schedule: 'daily', nextAt: NOW }]);
   responses['services.list'][0].updatedBy = 'b';
-  expect((await list()).apps).toMatchObject([{ schedule: expect.stringContaining('b is offline'), nextAt: null }]);
+  expect((await schedules.list()).apps).toMatchObject([
+    { schedule: expect.stringContaining('b is offline'), nextAt: null },
+  ]);
   await expect(run()).rejects.toThrow('not approved for a');
+});
+
+test('the list shows a failed run in place of an earlier success', async () => {
+  const { responses, run, schedules } = setUp({ phase: 'done' });
+  await run();
+  responses['workflows.list'].runs = [{ state: 'failed', startedAt: NOW + DAY }];
+  responses['workflows.show'] = { steps: [{ note: 'the registry is unavailable' }] };
+  expect((await schedules.list()).apps[0].last.text).toBe('the run failed: the registry is unavailable');
+});
+
+test('setting a schedule cancels the run that waits for an offline node', async () => {
+  const { responses, schedules, call } = setUp({});
+  responses['workflows.list'].runs = ['a', 'b'].map((origin) => ({ id: origin, origin, state: 'running' }));
+  Object.assign(responses, { 'workflows.apply': {}, 'services.delegate-updates': {} });
+  for (const dryRun of [true, false]) await schedules.ofApp({ name: 'shop', dryRun });
+  expect(call.mock.calls.filter(([method]) => method === 'workflows.cancel')).toEqual([
+    ['workflows.cancel', { run: 'b' }],
+  ]);
 });

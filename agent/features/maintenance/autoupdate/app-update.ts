@@ -11,6 +11,7 @@ import { type AppRecord, type Records, UNCHECKED } from './records.ts';
 import { Schedules } from './schedules.ts';
 
 type Candidate = AppRecord['available'][number] & ImagePin;
+type Version = OutputOf<Api['services.versions']>[number];
 type Deployment = NonNullable<OutputOf<Api['services.deployment']>>;
 
 /** Reproducible builds state a date from before there were images. */
@@ -41,13 +42,21 @@ export async function updateApp(
   if (view.spec.replicas === 0) return { text: `${name} is not running` };
   const now = await clock.agreedWall();
   const available = await newerImages(platform, view.spec.containers ?? {}, before, now);
-  const refused = [...before.failed, ...(await earlierDigests(platform, name))];
-  const due = available.filter(({ digest, since }) => !refused.includes(digest) && now - since >= minAgeMs);
+  const earlier = await earlierImages(platform, name);
+  const obstacleOf = ({ container, digest, since }: Candidate): string | undefined => {
+    if (before.failed.includes(digest)) return 'was part of a failed update';
+    if (earlier.some((each) => each.container === container && each.digest === digest))
+      return 'has run before, and was replaced';
+    return now - since < minAgeMs ? 'is too young' : undefined;
+  };
+  const due = available.filter((each) => obstacleOf(each) === undefined);
   const checked = { ...before, checkedAt: now, available };
   await apps.put(name, checked);
   if (available.length === 0) return { text: `${name} is up to date` };
-  if (due.length === 0)
-    return { text: `${name} stays as it is: its newer images are too young, have failed, or were rolled back` };
+  if (due.length === 0) {
+    const reasons = available.map((each) => `the newest ${each.image} ${obstacleOf(each) ?? ''}`);
+    return { text: `${name} stays as it is: ${[...new Set(reasons)].join('; ')}` };
+  }
   if (view.state !== 'healthy')
     throw stopped(`${name} was not updated, because it is not healthy`, `Run \`robonet app list ${name}\`.`);
 
@@ -122,12 +131,12 @@ async function newerImages(
 }
 
 /** The images of versions that ran and were replaced. Installing one again would undo the owner's rollback. */
-async function earlierDigests({ api }: Platform, name: string): Promise<readonly string[]> {
+async function earlierImages({ api }: Platform, name: string): Promise<Version['images']> {
   const versions = await api.call('services.versions', { name });
   const replaced = versions.filter(
     ({ state, snapshot }) => state === 'replaced' || (state === 'failed' && snapshot !== null),
   );
-  return replaced.flatMap(({ images }) => images.flatMap(({ digest }) => digest ?? []));
+  return replaced.flatMap(({ images }) => images);
 }
 
 async function endOf(

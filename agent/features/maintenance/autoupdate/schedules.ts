@@ -14,6 +14,7 @@ const APP_PREFIX = `${AUTO_UPDATE_PREFIX}app-`;
 const NODES_WORKFLOW = `${AUTO_UPDATE_PREFIX}nodes`;
 const DEFAULT_CRONS = { app: '0 4 * * *', nodes: '0 2 * * 0' } as const;
 
+type AppSchedule = Overview['apps'][number];
 type Workflow = ParsedInputOf<Api['workflows.apply']>['definition'];
 
 export class Schedules {
@@ -50,6 +51,7 @@ export class Schedules {
     );
     if (!dryRun) await this.#records.apps.put(name, { ...before, cron, timezone, minAgeMs });
     const { request, warnings } = await delegate();
+    if (!dryRun) await this.#cancelOfflineRuns(workflow);
     const self = members.self();
     const sleeps = `${self.name} runs the updates, and it sleeps. Run this command on a node that stays on.`;
     return { ...saved, request, warnings: self.capabilities?.sleeps === true ? [...warnings, sleeps] : warnings };
@@ -113,7 +115,7 @@ export class Schedules {
       nextAt,
     }));
     const services = await api.call('services.list', {});
-    const apps = schedules
+    const recorded = schedules
       .filter(({ workflow }) => workflow.startsWith(APP_PREFIX))
       .flatMap((saved) => {
         const name = saved.workflow.slice(APP_PREFIX.length);
@@ -124,6 +126,7 @@ export class Schedules {
         const { minAgeMs, checkedAt, available, last } = this.#records.apps.local.get(name)?.value ?? UNCHECKED;
         return { name, ...schedule, minAgeMs, checkedAt, available, last };
       });
+    const apps = await Promise.all(recorded.map(async (app) => ({ ...app, last: await this.#lastResult(app) })));
     const schedule = schedules.find(({ workflow }) => workflow === NODES_WORKFLOW);
     const policy = this.#records.nodePolicy.local.get('nodes')?.value;
     if (schedule === undefined || policy === undefined) return { apps, nodes: null };
@@ -137,6 +140,29 @@ export class Schedules {
       })),
     );
     return { apps, nodes: { ...schedule, progress } };
+  }
+
+  /** A run records no result itself if it fails before its deployment, or if its node restarts. */
+  async #lastResult({ workflow, last }: AppSchedule): Promise<AppSchedule['last']> {
+    const { api } = this.#platform;
+    const [run] = (await api.call('workflows.list', { name: workflow })).runs;
+    if (run?.state !== 'failed' || run.startedAt <= (last?.at ?? 0)) return last;
+    const { steps } = await api.call('workflows.show', { run: run.id });
+    return {
+      at: run.startedAt,
+      outcome: 'failed',
+      text: `the run failed: ${steps[0]?.note ?? 'the cause is unknown'}`,
+    };
+  }
+
+  /** Such a run waits for its node, and every later run would be skipped meanwhile. */
+  async #cancelOfflineRuns(workflow: string): Promise<void> {
+    const { api, members } = this.#platform;
+    const { runs } = await api.call('workflows.list', { name: workflow });
+    for (const { id, state, origin } of runs) {
+      const isOnline = members.online().some(({ aid }) => aid === origin);
+      if (state === 'running' && !isOnline) await api.call('workflows.cancel', { run: id });
+    }
   }
 
   #suspension(app: string, updatedBy: string | undefined): string | undefined {
