@@ -289,3 +289,64 @@ test('a scrub that began while nodes were away leaves no outdated count', async 
   await world.run(5_000);
   expect(repair.shortfall().degraded).toBe(0);
 });
+
+async function withGateways() {
+  world = new World('gateways', [true, true, true, true, true]);
+  for (const machine of world.machines.slice(3)) machine.isGateway = true;
+  for (const machine of world.machines.slice(0, 3)) world.boot(machine, machine === world.machines[0]);
+  await world.run(5_000);
+  return world.machines;
+}
+const contactsOf = ({ node }) => node.unlocked.env.members().map(({ id }) => id);
+
+test('gateways keep no chunks, do not call each other, and read what the other has just written', async () => {
+  const [a, , , first, second] = await withGateways();
+  expect(contactsOf(a)).toEqual(['n0', 'n1', 'n2']);
+  world.boot(first);
+  world.boot(second);
+  await world.run(7_000);
+  expect((await put(first, 'note', 'one')).copies).toBe(3);
+  await world.finish(second.node.replicator.refresh());
+  expect(await read(second, 'note')).toBe('one');
+  expect(fileCounts()).toEqual([3, 3, 3, 0, 0]);
+  expect(contactsOf(second)).toEqual(['n0', 'n1', 'n2', 'n4']);
+});
+
+test("storage nodes that restart keep the chunks of a gateway's unfinished write", async () => {
+  const [a, b, c, gateway] = await withGateways();
+  world.boot(gateway);
+  await world.run(5_000, () => gateway.node.isComplete);
+  const rest = Promise.withResolvers();
+  const body = async function* () {
+    yield content('slow');
+    await rest.promise;
+  };
+  const writing = gateway.node.unlocked.writer.put('note', body());
+  await world.run(300);
+  gateway.side = 1;
+  for (const machine of [a, b, c]) world.cutPower(machine);
+  for (const machine of [a, b, c]) world.boot(machine);
+  await world.run(5_000);
+  await pass(0);
+  gateway.side = 0;
+  world.updateViews();
+  await world.run(7_000);
+  rest.resolve();
+  await world.finish(writing);
+  expect(await read(a, 'note')).toBe('slow');
+});
+
+test('a gateway reads from a former storage node until its chunks have moved', async () => {
+  const [a, b, c, d, gateway] = await withGateways();
+  await put(a, 'note', 'one');
+  for (const machine of [a, b, c]) machine.isGateway = true;
+  Object.assign(d, { isGateway: false, isFull: true });
+  world.boot(d);
+  world.boot(gateway);
+  await world.run(20_000);
+  expect([d.files.size, await read(gateway, 'note')]).toEqual([0, 'one']);
+  d.isFull = false;
+  await world.run(30_000);
+  expect(fileCounts()).toEqual([0, 0, 0, 3, 0]);
+  expect(contactsOf(gateway)).toEqual(['n3', 'n4']);
+});

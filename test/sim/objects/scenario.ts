@@ -34,6 +34,7 @@ export async function simulate(seed: number): Promise<ReadonlyMap<string, number
     [true, true, seed % 4 !== 0, true, seed % 2 === 0].slice(0, 3 + (seed % 3)),
   );
   try {
+    if (seed % 7 < 2) for (const machine of world.machines.slice(POLICY.copies)) machine.isGateway = true;
     await new Scenario(world).play(seed % 10 === 0 ? 2 : 1);
     return world.counts;
   } catch (error) {
@@ -178,8 +179,7 @@ class Scenario {
     else if (kind === 'clock')
       machine.clockOffsetMs = this.#pick([0, 40 * 86_400_000, -40 * 86_400_000, 1e6 - world.now]);
     else if (kind === 'resize') machine.totalBytes = this.#pick([1e5, 1e6, 1e7]);
-    else if (kind === 'drain')
-      for (const each of world.machines) each.isDraining = each === machine && world.machines.length > POLICY.copies;
+    else if (kind === 'drain') this.#drain(machine);
     else if (this.#destructions < POLICY.copies - 1) {
       this.#destructions += 1;
       if (kind === 'disk') world.replaceDisk(machine);
@@ -191,6 +191,15 @@ class Scenario {
           if (world.chance(0.7)) machine.files.set(chunk, flipBit(data, world.below(8 * data.length)));
       world.after(world.below(2_000), () => world.boot(machine));
     }
+  }
+
+  /** A gateway, if there is one, takes the machine's place among the storage nodes. */
+  #drain(machine: Machine): void {
+    const { machines } = this.#world;
+    const gateway = machines.find(({ isGateway }) => isGateway);
+    if (gateway === undefined)
+      for (const each of machines) each.isDraining = each === machine && machines.length > POLICY.copies;
+    else [gateway.isGateway, machine.isGateway] = [machine.isGateway, true];
   }
 
   async #heal(): Promise<void> {

@@ -45,6 +45,7 @@ export class Machine {
   totalBytes = 1_000_000;
   isFull = false;
   isDraining = false;
+  isGateway = false;
   clockOffsetMs = 0;
   /** Running time that the scenario has skipped. */
   skippedMs = 0;
@@ -251,7 +252,8 @@ export class World {
           name: each.id,
           isUp: !machine.seenDown.has(each),
           isTrusted: each.isTrusted,
-          isDraining: each.isDraining,
+          isGateway: each.isGateway,
+          isDraining: each.isDraining || each.isGateway,
           sleeps: false,
         })),
       call: (id, method, request) =>

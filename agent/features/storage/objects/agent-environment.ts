@@ -10,6 +10,7 @@ import { approvedLists, folderRetention } from './approved-records.ts';
 import { settings } from './contract.ts';
 import type { Environment, Member, Policy } from './engine/environment.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { storeMembers } from './layout.ts';
 import type { LocalDisk } from './local-disk.ts';
 import { Transport } from './transport.ts';
 
@@ -25,7 +26,7 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
     if (cached?.views !== views)
       cached = {
         views,
-        members: storageMembers(platform, views),
+        members: storeMembers(platform),
         policy: policyOf(platform),
         lists: approvedLists(platform),
       };
@@ -86,22 +87,6 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
       lastError = messageOf(error);
     },
   };
-}
-
-function storageMembers({ streams }: Platform, views: readonly NodeView[]): Member[] {
-  return views
-    .filter(
-      ({ self, aid, liveness, access }) =>
-        self || (liveness !== 'left' && access?.rights.host === true && streams.isSupportedBy(aid)),
-    )
-    .map(({ self, aid, name, liveness, access, capabilities }) => ({
-      id: aid,
-      name,
-      isUp: self || liveness === 'up' || liveness === 'suspect',
-      isTrusted: self || access?.rights.work === true,
-      isDraining: capabilities?.drain !== undefined,
-      sleeps: capabilities?.sleeps === true,
-    }));
 }
 
 export function policyOf(platform: Platform): Policy {

@@ -1,5 +1,5 @@
 /** The store's status, problems and metrics. */
-import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
+import type { Problem, Sample } from '#agent/platform/feature.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
@@ -99,7 +99,8 @@ export function statusOf(node: Unlocked): BasicStatus {
   const { objects, bytes, conflicts } = totals;
   const copiesWanted = cluster.copiesWanted();
   const { degraded, unavailable } = repair.shortfall();
-  const isShortOfNodes = cluster.reachable().length < copiesWanted;
+  const formerHolders = cluster.formerHolders();
+  const isShortOfNodes = cluster.reachable().filter(({ isGateway }) => !isGateway).length < copiesWanted;
   return {
     complete: cluster.peer(env.self).report?.index === 'complete',
     objects,
@@ -114,6 +115,7 @@ export function statusOf(node: Unlocked): BasicStatus {
     waitingFor: cluster.inGrace().map(({ name }) => name),
     nodes: env
       .members()
+      .filter(({ id, isGateway }) => !isGateway || formerHolders.includes(id))
       .map(({ id, name, isDraining }): NodeStatus => {
         const { report, absentSince } = cluster.peer(id);
         const { hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt } =
@@ -181,13 +183,8 @@ export function problemsOf(
 }
 
 /** The members that this node cannot ask now. */
-export function unreachable({ members }: Platform, { cluster }: StorageNode): string[] {
-  const reachable = cluster.reachable().map(({ id }) => id);
-  return members
-    .list()
-    .flatMap(({ aid, name, access, liveness }) =>
-      access?.rights.host === true && liveness !== 'left' && !reachable.includes(aid) ? name : [],
-    );
+export function unreachable({ cluster }: StorageNode): string[] {
+  return cluster.unreachable().map(({ name }) => name);
 }
 
 export function indexProblem(waitingFor: readonly string[], isWorking: boolean): Problem {

@@ -10,7 +10,7 @@ import { ignoreFault, type StoreKeys } from './store-keys.ts';
 /** Whether a node that has been removed had this key. */
 export function isExposed({ node: mesh }: Platform, node: StorageNode, keys: StoreKeys, id: string): boolean {
   // Nodes of earlier releases report no key ids, and have only the first key.
-  return [...node.keyHolders()].some(
+  return [...node.contacts.keyHolders()].some(
     ([aid, ids]) => (id === keys.id || ids.includes(id)) && mesh.credentials.removal(aid) !== undefined,
   );
 }
@@ -36,12 +36,13 @@ export class KeyRotation {
       return;
     const { env, cluster, replicator } = unlocked;
     const holders = cluster.reachable().filter(({ isTrusted, report }) => isTrusted && report.hasKey);
-    if (holders.some(({ id }) => id < env.self)) return;
+    // A gateway does not know which other gateways had the key, so nobody relies on one.
+    if (holders.some(({ id, isGateway }) => !isGateway && id < env.self)) return;
     const waiting = (text: string, next: string): Fault =>
       new Fault(errors['RN-OBJECT-004'], `a removed node still has the key for new data; ${text}`, { next });
     const trusted = env.members().filter(({ isTrusted }) => isTrusted);
     const isCurrent = (id: string): boolean =>
-      cluster.peer(id).report?.keys !== undefined || (node.keyHolders().get(id)?.length ?? 0) > 0;
+      cluster.peer(id).report?.keys !== undefined || (node.contacts.keyHolders().get(id)?.length ?? 0) > 0;
     const outdated = trusted.find(({ id }) => !isCurrent(id));
     if (outdated !== undefined)
       throw waiting(

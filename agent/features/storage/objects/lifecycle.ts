@@ -1,6 +1,6 @@
 /** Creates the store at the first write, and starts, restarts and moves this node's engine. */
 import { randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
@@ -11,6 +11,7 @@ import { errors } from '#agent/lib/objects/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 import { StorageNode, type Unlocked } from './engine/storage-node.ts';
 import { KEY_BYTES, StoreKey } from '#agent/lib/objects/store-key.ts';
+import { storeMembers } from './layout.ts';
 import { LocalDisk } from './local-disk.ts';
 import { ignoreFault, keyId, StoreKeys } from './store-keys.ts';
 import { StoreLocation } from './store-location.ts';
@@ -66,6 +67,11 @@ export class Lifecycle {
     return this.#running?.engine;
   }
 
+  /** For background work. A gateway runs no engine before its first use. */
+  async startIfNeeded(): Promise<Engine | undefined> {
+    return this.#running === undefined && this.#isUnusedGateway() ? undefined : this.start();
+  }
+
   /** For a call from another node, which may know of the store before this one does. */
   async serving(): Promise<Engine> {
     const engine = (await this.start()) ?? (await this.#record.get('').then(() => this.start()));
@@ -100,7 +106,7 @@ export class Lifecycle {
         errors['RN-OBJECT-009'],
         `${this.#platform.members.self().name} is rebuilding its index of the store`,
       );
-    await node.replicator.catchUp();
+    await node.replicator.refresh();
     return unlocked;
   }
 
@@ -143,7 +149,7 @@ export class Lifecycle {
   /** Restarts the engine if its disk or its index has gone, and does what is left of a rebuild or a move. */
   async maintain(): Promise<Engine | undefined> {
     if (this.engine?.disk.isAttached() === false) await this.stop();
-    const engine = await this.start();
+    const engine = await this.startIfNeeded();
     if (engine?.node.isComplete !== true) return engine;
     engine.disk.recovered();
     await engine.disk.restoreBallast();
@@ -164,6 +170,15 @@ export class Lifecycle {
     this.#running = undefined;
     if (running !== undefined) this.#ready = Promise.allSettled([this.#ready, running.stop()]);
     await this.#ready;
+  }
+
+  #isUnusedGateway(): boolean {
+    if (this.storeId === undefined) return false;
+    const { aid } = this.#platform.members.self();
+    const isGateway = storeMembers(this.#platform).some((member) => member.id === aid && member.isGateway);
+    if (!isGateway) return false;
+    const folder = this.location.folderIfPresent(this.storeId);
+    return folder !== undefined && !existsSync(folder);
   }
 
   async #useKeys({ node, keys }: Engine): Promise<void> {
@@ -187,8 +202,10 @@ export class Lifecycle {
     if (!succeeded) rmSync(join(directory, key.id), { recursive: true, force: true });
     await this.start();
     // The key must be as durable as the first write.
-    const others = members.online().filter(({ self }) => !self);
-    await Promise.all(others.map(({ aid }) => rpc.call(aid, 'objects.join', {}).catch(ignoreFault)));
+    const others = storeMembers(this.#platform).filter(
+      ({ id, isUp, isGateway }) => id !== members.self().aid && isUp && !isGateway,
+    );
+    await Promise.all(others.map(({ id }) => rpc.call(id, 'objects.join', {}).catch(ignoreFault)));
   }
 
   #run(id: string): Running {

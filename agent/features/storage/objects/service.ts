@@ -111,7 +111,7 @@ export function start(platform: Platform): Service<'objects'> {
     }
   };
   const fetchKeys = async (): Promise<void> => {
-    const engine = await lifecycle.start().catch(() => undefined); // `maintain` reports it
+    const engine = await lifecycle.startIfNeeded().catch(() => undefined); // `maintain` reports it
     if (engine !== undefined) await lifecycle.fetchKeys(engine);
   };
   const join = (): void => void maintain().then(() => health.loop("fetching the store's key").run(fetchKeys));
@@ -141,7 +141,7 @@ export function start(platform: Platform): Service<'objects'> {
       isExposed: (id) =>
         lifecycle.engine !== undefined &&
         isExposed(platform, lifecycle.engine.node, lifecycle.engine.keys, id ?? lifecycle.engine.keys.id),
-      soleHoldings: async () => (await lifecycle.start())?.node.soleHoldings(),
+      soleHoldings: async () => (await lifecycle.startIfNeeded())?.node.soleHoldings(),
     },
     operations: {
       'objects.free-unreferenced': async () => {
@@ -219,7 +219,7 @@ export function start(platform: Platform): Service<'objects'> {
       'objects.dependants': ({ node }) => {
         const next =
           'It can still read the data stored so far, if it gets a copy. New data gets a new key: save the output of `robonet store key` again.';
-        return lifecycle.engine?.node.keyHolders().has(node ?? '') === true
+        return lifecycle.engine?.node.contacts.keyHolders().has(node ?? '') === true
           ? [{ what: "its copy of the store's key", ends: false, next }]
           : [];
       },
@@ -243,7 +243,7 @@ export function start(platform: Platform): Service<'objects'> {
         return {
           complete: node.isComplete,
           objects: node.unlocked?.catalog.totals().objects ?? 0,
-          waitingFor: unreachable(platform, node),
+          waitingFor: unreachable(node),
         };
       },
       async *'objects.watch'({ prefix, since }, { signal }) {
@@ -341,7 +341,7 @@ export function start(platform: Platform): Service<'objects'> {
           : problemsOf(statusOf(unlocked), wall, () => recentFreeableOf(unlocked, mono));
       return clock.now().mono - startedAt < REBUILD_QUIET_MS
         ? []
-        : [indexProblem(unreachable(platform, node), !node.isRebuildStuck)];
+        : [indexProblem(unreachable(node), !node.isRebuildStuck)];
     },
     overview: () => {
       const node = lifecycle.engine?.node.unlocked;

@@ -7,6 +7,7 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { KeyRing } from './engine/key-ring.ts';
+import { storeMembers } from './layout.ts';
 import { KEY_BYTES, StoreKey } from '#agent/lib/objects/store-key.ts';
 
 const KEY_TIMEOUT_MS = 5_000;
@@ -62,8 +63,13 @@ export class StoreKeys {
   async fetch(ids: readonly string[]): Promise<boolean> {
     const { members, rpc } = this.#platform;
     const count = this.ring?.ids.length;
+    if (ids.length === 0) return false;
+    // Most gateways have no key, and asking one opens a link.
+    const gateways = new Set(storeMembers(this.#platform).flatMap(({ id, isGateway }) => (isGateway ? id : [])));
+    const trusted = members.online().filter(({ self, access }) => !self && access?.rights.work === true);
+    trusted.sort((a, b) => Number(gateways.has(a.aid)) - Number(gateways.has(b.aid)));
     for (const id of ids)
-      for (const { aid } of members.online().filter(({ self, access }) => !self && access?.rights.work === true)) {
+      for (const { aid } of trusted) {
         if (this.ring?.get(id) !== undefined || (this.ring === undefined && id !== this.id)) break;
         const secret = await rpc
           .call(aid, 'objects.share-key', { id }, { timeoutMs: KEY_TIMEOUT_MS })

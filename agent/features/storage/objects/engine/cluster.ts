@@ -99,6 +99,22 @@ export class Cluster {
     return this.#env.members().some(({ id, isDraining }) => id === this.#env.self && isDraining);
   }
 
+  isGateway(node: string): boolean {
+    return this.#env.members().some(({ id, isGateway }) => id === node && isGateway);
+  }
+
+  /** The gateways that still hold chunks. */
+  formerHolders(): string[] {
+    const gateways = this.#env.members().filter(({ isGateway }) => isGateway);
+    return gateways.map(({ id }) => id).filter((id) => (this.peer(id).report?.usedBytes ?? 0) > 0);
+  }
+
+  /** The members that this node cannot ask now. */
+  unreachable(): Member[] {
+    const reachable = new Set(this.reachable().map(({ id }) => id));
+    return this.#env.members().filter(({ id }) => !reachable.has(id));
+  }
+
   copiesWanted(): number {
     return Math.max(
       1,
@@ -112,7 +128,7 @@ export class Cluster {
 
   /** Names each node that could not take a write. */
   tooFew(able: readonly string[], needed: number, effect?: string): Fault {
-    const missing = this.#env.members().filter(({ id }) => !able.includes(id));
+    const missing = this.#env.members().filter(({ id, isGateway }) => !isGateway && !able.includes(id));
     const [denial] = missing.flatMap(({ id, isUp }) => (isUp ? (this.peer(id).denial ?? []) : []));
     if (denial !== undefined) return new Fault('RN-MESH-030', denial, effect === undefined ? {} : { effect });
     const reasons = missing.map(({ id, name, isDraining }) => {

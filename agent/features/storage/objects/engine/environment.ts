@@ -3,13 +3,16 @@ import type { DatabaseSync } from 'node:sqlite';
 import type { Input, Message, Method, Output } from './protocol.ts';
 import type { Pieces } from '#agent/lib/objects/sealed-record.ts';
 
-/** A member that may hold data. */
+/** A member that may hold data or use the store. */
 export interface Member {
   readonly id: string;
   readonly name: string;
   readonly isUp: boolean;
   /** May write, and therefore have the key. */
   readonly isTrusted: boolean;
+  /** It is not among the storage nodes: it takes no chunks, and its index is only a cache. */
+  readonly isGateway: boolean;
+  /** It counts as no copy, and gives its chunks away. True for every gateway. */
   readonly isDraining: boolean;
   readonly sleeps: boolean;
 }

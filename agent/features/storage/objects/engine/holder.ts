@@ -53,6 +53,10 @@ export class Holder {
     log.onFree.add((record) => this.#dropRecord(record));
   }
 
+  get hasChunks(): boolean {
+    return this.#usedBytes > 0;
+  }
+
   report(): Omit<Report, 'epoch' | 'hasKey'> {
     const { disk } = this.#env;
     const { totalBytes, freeBytes, isReadOnly } = disk.space();

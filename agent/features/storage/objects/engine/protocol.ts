@@ -43,6 +43,8 @@ export const report = z.object({
   shortage: shortage.optional(),
   /** The ids of the keys that it has. */
   keys: z.array(z.string()).optional(),
+  /** The gateways that it knows to hold chunks. */
+  formerHolders: z.array(z.string()).optional(),
   /** Its wall clock. */
   now: z.number().optional(),
 });

@@ -1,5 +1,6 @@
 /** Brings every record to every node: writers push new records, and each node pulls what it has missed from the others' logs. */
 import type { Cluster } from './cluster.ts';
+import type { Contacts } from './contacts.ts';
 import type { Database } from './database.ts';
 import type { Environment, Member } from './environment.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
@@ -20,6 +21,7 @@ export class Replicator {
   readonly #database: Database;
   readonly #log: RecordLog;
   readonly #cluster: Cluster;
+  readonly #contacts: Contacts;
   readonly #pulling = new Map<string, Promise<boolean>>();
   /** When the last pull from each node ended. No entry if the node has been down since. */
   readonly #pulledAt = new Map<string, number>();
@@ -29,11 +31,12 @@ export class Replicator {
   /** By node: why its records could not be stored here. */
   readonly #failures = new Map<string, unknown>();
 
-  constructor(env: Environment, database: Database, log: RecordLog, cluster: Cluster) {
+  constructor(env: Environment, database: Database, log: RecordLog, cluster: Cluster, contacts: Contacts) {
     this.#env = env;
     this.#database = database;
     this.#log = log;
     this.#cluster = cluster;
+    this.#contacts = contacts;
   }
 
   /** After a start, a sleep or another node's return, waits until this node has caught up. Throws if it cannot. */
@@ -45,6 +48,12 @@ export class Replicator {
     );
     if (behind.length > 0) await Promise.all(behind.map((member) => this.#pull(member)));
     for (const failure of this.#failures.values()) throw failure;
+  }
+
+  /** Call it before a user's request. No writer pushes to a gateway, so a gateway asks for new records each time. */
+  async refresh(): Promise<void> {
+    if (this.#cluster.isGateway(this.#env.self)) await this.copyAll();
+    await this.catchUp();
   }
 
   /** Joins pulls that are under way. */
@@ -80,7 +89,7 @@ export class Replicator {
   push(records: readonly SealedRecord[], enough: number, proof?: string): Promise<string[]> {
     const targets = this.#cluster
       .reachable()
-      .filter(({ id, report }) => id !== this.#env.self && report.state !== 'read-only');
+      .filter(({ id, isGateway, report }) => id !== this.#env.self && !isGateway && report.state !== 'read-only');
     if (targets.length === 0) return Promise.resolve([]);
     return new Promise((resolve) => {
       const stored: string[] = [];
@@ -167,13 +176,12 @@ export class Replicator {
       if (response === undefined) return false;
       const { report, changes, last, open } = response;
       Object.assign(peer, { report, absentSince: null, isSlow: false, openWrites: open });
+      this.#contacts.setFormerHolders(node, report.formerHolders ?? []);
       if (report.now !== undefined) this.#cluster.clock.observe(node, report.now);
       if (changes.length === 0) break;
       const { keys } = this.#log;
       // An untrusted node may relay records, but only while it cannot make any, and only to a node that can tell.
-      const isRefused =
-        !isTrusted &&
-        (keys === undefined || report.hasKey || this.#database.readState(`had key ${node}`) !== undefined);
+      const isRefused = !isTrusted && (keys === undefined || report.hasKey || this.#contacts.hadKey(node));
       let ids = changes
         .filter(([id, purged]) => (purged ? this.#log.stateOf(id) !== 'purged' : this.#log.stateOf(id) === 'unknown'))
         .map(([id]) => id);

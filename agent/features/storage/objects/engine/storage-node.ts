@@ -2,6 +2,7 @@
 import { Fault } from '#core/errors/fault.ts';
 import { Catalog } from './catalog.ts';
 import { Cluster } from './cluster.ts';
+import { Contacts } from './contacts.ts';
 import type { Context } from './context.ts';
 import { Database } from './database.ts';
 import type { Environment } from './environment.ts';
@@ -43,6 +44,7 @@ export interface Unlocked extends Context {
 
 export class StorageNode {
   readonly cluster: Cluster;
+  readonly contacts: Contacts;
   readonly holder: Holder;
   readonly replicator: Replicator;
   readonly freeLists: FreeLists;
@@ -64,17 +66,19 @@ export class StorageNode {
   #inServiceSeq = 0;
   #wasDraining = false;
 
-  constructor(env: Environment) {
+  constructor(host: Environment) {
+    const env: Environment = { ...host, members: () => this.contacts.select(host.members(), this.holder.hasChunks) };
     this.#env = env;
     this.#database = new Database(env);
     const database = this.#database;
+    this.contacts = new Contacts(env.self, database);
     this.#catalog = new Catalog(database);
     this.#trash = new Trash(env, database);
     this.#log = new RecordLog(env, database, this.#catalog, this.#trash);
     this.#journal = new Journal(env, database, this.#log);
     this.holder = new Holder(env, database, this.#log);
     this.cluster = new Cluster(env, (from, method, request) => this.serve(from, method, request));
-    this.replicator = new Replicator(env, database, this.#log, this.cluster);
+    this.replicator = new Replicator(env, database, this.#log, this.cluster, this.contacts);
     this.freeLists = new FreeLists(env, database, this.#log, this.cluster);
     const epoch = database.readState<string>('epoch');
     this.#epoch = epoch ?? env.randomHex(8);
@@ -160,6 +164,7 @@ export class StorageNode {
       hasKey: keys.length > 0,
       keys,
       index: this.#index,
+      formerHolders: this.cluster.formerHolders(),
       now: this.#env.now(),
     };
     Object.assign(this.cluster.peer(this.#env.self), { report, absentSince: null, isSlow: false });
@@ -252,12 +257,8 @@ export class StorageNode {
     this.#repeat("copying the store's records", syncMs, async () => {
       this.report();
       void this.replicator.pullAll();
-      for (const { id, report } of this.cluster.reachable()) {
-        const key = `had key ${id}`;
-        const value = report.keys ?? [];
-        if (report.hasKey && JSON.stringify(database.readState(key)) !== JSON.stringify(value))
-          await database.commit(() => database.writeState(key, value));
-      }
+      for (const { id, report } of this.cluster.reachable())
+        if (report.hasKey) await this.contacts.recordKeys(id, report.keys ?? []);
     });
     this.#repeat("writing the store's journal", stepMs, () => this.#journal.catchUp(() => this.isComplete));
     this.#repeat('freeing purged objects', stepMs, async () =>
@@ -285,14 +286,6 @@ export class StorageNode {
     });
   }
 
-  /** The nodes that this one has seen with the key, and the ids of the keys that each had. */
-  keyHolders(): Map<string, readonly string[]> {
-    const rows = this.#database.all<{ key: string; value: string }>(
-      "SELECT key, value FROM state WHERE key GLOB 'had key *'",
-    );
-    return new Map(rows.map(({ key, value }) => [key.slice('had key '.length), JSON.parse(value) as string[]]));
-  }
-
   /** What the mesh would miss if this node were unplugged now. */
   soleHoldings(): { readonly bytes: number; readonly hasRecords: boolean; readonly hasKey: boolean } {
     this.report();
@@ -315,6 +308,9 @@ export class StorageNode {
     method: Name,
     { value, data = [] }: Message<Input<Name>>,
   ): Promise<Message<Output<Name>>> {
+    this.contacts.addCaller(from);
+    const addsClaims = method === 'put' || method === 'claim';
+    if (addsClaims && this.cluster.isGateway(from)) await this.contacts.addWriter(from);
     return this.#handlers[method](value, from, data);
   }
 

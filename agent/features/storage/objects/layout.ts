@@ -1,0 +1,31 @@
+/** Chooses the storage nodes. Every member computes the same set from the registry, so no single node can change it. */
+import type { Platform } from '#agent/platform/feature.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { settings } from './contract.ts';
+import type { Member } from './engine/environment.ts';
+
+/** Includes this node and the gateways. */
+export function storeMembers({ streams, members, config }: Platform): Member[] {
+  const { nodes, copies } = config.read(settings);
+  const mayHost = ({ aid, liveness, access }: NodeView): boolean =>
+    liveness !== 'left' && access?.rights.host === true && streams.isSupportedBy(aid);
+  const views = members.list().filter((view) => view.self || mayHost(view));
+  const storageNodes = new Set(views.toSorted(byPreference).slice(0, Math.max(nodes, copies)));
+  return views.map((view) => ({
+    id: view.aid,
+    name: view.name,
+    isUp: view.self || view.liveness === 'up' || view.liveness === 'suspect',
+    isTrusted: view.self || view.access?.rights.work === true,
+    isGateway: !storageNodes.has(view),
+    isDraining: !storageNodes.has(view) || view.capabilities?.drain !== undefined,
+    sleeps: view.capabilities?.sleeps === true,
+  }));
+}
+
+/** Labelled nodes, then the longest-standing members. A node keeps its place while it is down. */
+function byPreference(a: NodeView, b: NodeView): number {
+  const isLabelled = ({ capabilities }: NodeView): boolean => capabilities?.labels?.['objects'] === 'storage';
+  return (
+    Number(isLabelled(b)) - Number(isLabelled(a)) || (a.joinedAt ?? 0) - (b.joinedAt ?? 0) || (a.aid < b.aid ? -1 : 1)
+  );
+}
