@@ -10,11 +10,15 @@ import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { robonetOk } from '#test/lan/stage/documents.ts';
 import { startRegistry } from '#test/lan/stage/registry.ts';
 import { USER } from './hosts.ts';
-import { note, show, strong } from './screen.ts';
+import { note, perform, show, strong } from './screen.ts';
 
 const EXAMPLE = join(import.meta.dirname, '../../docs/examples/feeds/compose.yaml');
 const PASSWORD = 'demonstration';
 const CURL = ['curl', '-fsS', '-u', `admin:${PASSWORD}`, 'http://feeds.local/v1/categories'];
+const BAD_UPDATE = `services:
+  db:
+    command: [sh, -c, 'rm -r /var/lib/postgresql/data/*; echo the migration failed; exit 1']
+`;
 const STANDBY_AGE_MS_MAX = 60_000;
 
 export interface Surroundings {
@@ -86,6 +90,20 @@ export async function cutPowerOfApp(laptop: Host, pis: readonly Host[], { phone,
   note(strong(`http://feeds.local answers again ${seconds(performance.now() - cutAt)} after the power cut.`));
   await show(phone, ...CURL, '-w', '\\n');
   return holder;
+}
+
+export async function failUpdate(laptop: Host, phone: Host): Promise<void> {
+  note('The new version deletes the database, and exits.');
+  await laptop.writeFile(`/home/${USER}/feeds/compose.override.yaml`, BAD_UPDATE);
+  // The command fails, because the update is undone.
+  await perform(laptop, ['robonet', 'app', 'up', 'feeds', '--yes']);
+  await laptop.check(['rm', `/home/${USER}/feeds/compose.override.yaml`]);
+  await readRecord(phone);
+}
+
+export async function readRecord(phone: Host): Promise<void> {
+  await served(phone);
+  await show(phone, ...CURL, '-w', '\\n');
 }
 
 async function served(phone: Host): Promise<void> {

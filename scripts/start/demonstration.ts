@@ -9,8 +9,16 @@ import { Lab } from '#test/lan/lab/lab.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { statusOf } from '#test/lan/stage/documents.ts';
 import { serveUi } from '#test/lan/stage/ui.ts';
-import { cutPowerOfApp, deployApp, missingForFailover, startSurroundings, type Surroundings } from './app.ts';
+import {
+  cutPowerOfApp,
+  deployApp,
+  failUpdate,
+  missingForFailover,
+  startSurroundings,
+  type Surroundings,
+} from './app.ts';
 import { enableControllers, startHosts, USER } from './hosts.ts';
+import { backUp, restore } from './restore.ts';
 import { note, perform, show, step, strong } from './screen.ts';
 
 const PATIENCE = { withinMs: 120_000, everyMs: 500 };
@@ -56,17 +64,22 @@ async function demonstrate(): Promise<void> {
   step(4, 'Running a command everywhere, and asking a question');
   await show(laptop, 'robonet', 'run', '--all', '--', 'hostname');
   await show(laptop, 'robonet', 'do', 'how much memory is free?');
-  if (pi !== undefined) await copyFile(pi, laptop);
   if (pi !== undefined && surroundings !== undefined) {
     await runApp(laptop, members, await surroundings);
+    step(8, 'Backing up the whole mesh');
+    const blank = await backUp(lab, laptop);
     await switchOff(laptop, pi);
+    step(10, 'Losing every node, and restoring onto a blank Pi');
+    await restore(members, blank, (await surroundings).phone);
+    await blank.powerCut();
   } else note('The app and the power cuts need three Pis, so they are left out.');
 
   process.stdout.write(
     `\n${strong('Done.')} ${values.keep ? '' : 'To explore this mesh from a shell: npm start -- --keep'}\n`,
   );
   if (!values.keep) return;
-  if (!laptop.isOn) await laptop.powerOn().then(() => enableControllers(laptop));
+  note('The first mesh gets its power back.');
+  for (const host of [laptop, ...pis]) if (!host.isOn) await host.powerOn().then(() => enableControllers(host));
   for (const host of pis)
     host
       .followReboots(() => enableControllers(host))
@@ -87,29 +100,21 @@ async function offerPage(laptop: Host, socket: string, port: string): Promise<vo
   note(`From another computer, first run: ssh -L ${port}:localhost:${port} THIS_COMPUTER`);
 }
 
-async function copyFile(pi: Host, laptop: Host): Promise<void> {
-  step(5, 'Copying 50 MB from a Pi');
-  const checksum = await pi.check([
-    'sh',
-    '-c',
-    'cd /srv && head -c 50000000 /dev/urandom > video.bin && chmod 644 video.bin && sha256sum video.bin',
-  ]);
-  await laptop.writeFile(`/home/${USER}/video.sha256`, checksum);
-  await show(laptop, 'robonet', 'file', 'get', `${pi.name}:/srv/video.bin`);
-  await show(laptop, 'sha256sum', '--check', 'video.sha256');
-}
-
 async function runApp(laptop: Host, pis: readonly Host[], surroundings: Surroundings): Promise<void> {
-  step(6, 'Deploying a Compose app with PostgreSQL, and writing a record from a phone');
+  step(5, 'Deploying a Compose app with PostgreSQL, and writing a record from a phone');
   await deployApp(laptop, surroundings);
   await awaitVoters(laptop);
 
-  step(7, "Cutting the power of the app's node, with the registry off");
   const missing = missingForFailover();
   if (missing !== undefined)
     return note(
-      `Left out: this computer's kernel offers no ${missing}, so the Pis cannot keep copies of the app's volume.`,
+      `The bad update and the power cut are left out: this computer's kernel offers no ${missing}, so the app's volume has no snapshots or copies.`,
     );
+
+  step(6, 'Deploying a bad update, which undoes itself');
+  await failUpdate(laptop, surroundings.phone);
+
+  step(7, "Cutting the power of the app's node, with the registry off");
   const pi = await cutPowerOfApp(laptop, pis, surroundings);
   await pi.powerOn().then(() => enableControllers(pi));
   for (const host of [laptop, pi])
@@ -128,7 +133,7 @@ async function awaitVoters(observer: Host): Promise<void> {
 }
 
 async function switchOff(laptop: Host, pi: Host): Promise<void> {
-  step(8, 'Switching the laptop off: the Pis still make decisions');
+  step(9, 'Switching the laptop off: the Pis still make decisions');
   await awaitVoters(pi);
   await laptop.powerCut();
   await waitFor('a Pi leads and sees the laptop offline', PATIENCE, async () => {

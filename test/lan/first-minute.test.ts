@@ -7,7 +7,7 @@ const SCRIPTS = join(import.meta.dirname, '../../scripts');
 const pis = ['pi-kitchen', 'pi-attic', 'pi-shed', 'pi-garage'];
 
 test(
-  'npm start: a normal user provisions four Pis, deploys an app that survives a power cut, and switches the laptop off',
+  'npm start: a normal user provisions four Pis, deploys an app that survives a bad update, a power cut and the loss of every node',
   { timeout: 600_000 },
   async () => {
     const demonstration = [
@@ -33,7 +33,9 @@ test(
       expect(outputOf('laptop$ robonet do')).toContain(name);
       expect(outputOf('pi-kitchen$ robonet status')).toMatch(new RegExp(`^${name} +online`, 'm'));
     }
-    expect(outputOf('laptop$ sha256sum')).toContain('video.bin: OK');
+    const stepOf = (title) => stdout.split(/^\d+ {2}(?=[A-Z])/m).find((part) => part.startsWith(title));
+    expect(stepOf('Deploying a bad update')).toMatch(/exited with code 1[^]*Written before the power cut/);
+    expect(stepOf('Losing every node')).toContain('Written before the power cut');
     expect(outputOf('laptop$ robonet app up')).toContain('http://feeds.local');
     const [, failover, readBack] = /answers again (\S+) s after the power cut.\n.*\n(.*)/.exec(stdout) ?? [];
     expect(readBack).toContain('Written before the power cut');
