@@ -7,6 +7,7 @@
  *   npm run bench -- use-cases --files leader-failure,queue
  *   npm run bench -- soak --minutes 30
  */
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -58,6 +59,12 @@ const options: SuiteOptions = {
   minutes: values.minutes === undefined ? undefined : Number(values.minutes),
   say,
 };
+
+// The suites measure the executables, so these must match the sources.
+if (process.env['ROBONET_DIST'] === undefined) {
+  const flags = positionals.length === 0 || positionals.includes('colonize') ? ['--release'] : [];
+  execFileSync(process.execPath, ['scripts/build.ts', '--quiet', ...flags], { stdio: 'inherit' });
+}
 
 for (const [name, run] of Object.entries(suites)) {
   if (positionals.length > 0 && !positionals.includes(name)) continue;

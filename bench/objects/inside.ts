@@ -6,17 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
+import { dropFromPageCache, memoryOf } from '#bench/process-memory.ts';
 import { median } from '#bench/statistics.ts';
 import { send } from './client.ts';
 import { type Cluster, startGarage, startRobonet } from './clusters.ts';
+import { putWithRclone, putWithRobonet, writePhotos } from './photos.ts';
 
 const [part, rounds = '1', divisor = '1', robonetProgram = '', garageProgram = '', ...sizes] = process.argv.slice(2);
 const MIB = 1024 * 1024;
 const LARGE_BYTES = (1024 / Number(divisor)) * MIB;
 const SMALL_COUNT = 10_000 / Number(divisor);
+const PHOTO_COUNT = 5_000 / Number(divisor);
 const IN_FLIGHT = 16;
 const SAMPLES = 300;
 
+dropFromPageCache(robonetProgram);
 const folder = mkdtempSync(join(tmpdir(), 'objects-'));
 const clusters: Cluster[] = [];
 const keep = (cluster: Cluster): Cluster => (clusters.push(cluster), cluster);
@@ -62,12 +66,22 @@ async function throughput(): Promise<unknown> {
     await measure('large get', (cluster) => get(cluster, `large${round}`, LARGE_BYTES));
   }
   clearInterval(sampling);
+  const peakMb = Math.max(...robonet.processes.map(({ pid }) => memoryOf(pid ?? 0).peakMb));
   for (let round = 0; sizes.includes('small') && round < Number(rounds); round += 1) {
     const keys = keysOf(SMALL_COUNT).map((key) => `${round}/${key}`);
     await measure('small put', (cluster) => forEachLimited(keys, IN_FLIGHT, (key) => put(cluster, key, 4_096)));
     await measure('small get', (cluster) => forEachLimited(keys, IN_FLIGHT, (key) => get(cluster, key, 4_096)));
   }
-  return { seconds, extraMb };
+  for (let round = 0; sizes.includes('photos') && round < Number(rounds); round += 1) {
+    const photos = join(folder, 'photos');
+    writePhotos(photos, PHOTO_COUNT);
+    await measure('photos put', (cluster) =>
+      cluster === robonet
+        ? putWithRobonet(robonetProgram, join(folder, 'robonet/0/agent.sock'), photos, `photos${round}`)
+        : putWithRclone(cluster, photos, `photos${round}`),
+    );
+  }
+  return { seconds, extraMb, peakMb };
 }
 
 /** Median milliseconds of single requests to two meshes of different size, in turns. */

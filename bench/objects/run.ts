@@ -8,7 +8,14 @@ import { robonetProgram } from '#test/lan/stage/programs.ts';
 type Latencies = Readonly<Record<'put' | 'get' | 'list', number>>;
 
 const BRIEF_DIVISOR = 4;
-const SIZES = ['large', 'small'];
+const SIZES = ['large', 'small', 'photos'];
+const MEASURES = [
+  { name: 'large put', amount: 1_024, unit: 'MiB/s' },
+  { name: 'large get', amount: 1_024, unit: 'MiB/s' },
+  { name: 'small put', amount: 10_000, unit: 'objects/s' },
+  { name: 'small get', amount: 10_000, unit: 'objects/s' },
+  { name: 'photos put', amount: 5_000, unit: 'photos/s' },
+];
 
 /** `--files` selects among `SIZES`. */
 export async function runThroughput({ brief, rounds, files }: SuiteOptions): Promise<SuiteResult> {
@@ -25,19 +32,22 @@ export async function runThroughput({ brief, rounds, files }: SuiteOptions): Pro
   const figures = (await measuredInLab('bench/objects/inside.ts', ...words)) as {
     seconds: Record<string, number[]>;
     extraMb: number;
+    peakMb: number;
   };
-  const lines = sizes
-    .flatMap((size) => [`${size} put`, `${size} get`])
-    .map((name) => {
-      const [amount, unit] = name.startsWith('large') ? [1_024 / divisor, 'MiB/s'] : [10_000 / divisor, 'objects/s'];
+  const lines = MEASURES.filter(({ name }) => sizes.some((size) => name.startsWith(size))).map(
+    ({ name, amount, unit }) => {
       const [ours = 0, theirs = 0] = ['robonet', 'garage'].map(
-        (system) => amount / median(figures.seconds[`${name} ${system}`] ?? []),
+        (system) => amount / divisor / median(figures.seconds[`${name} ${system}`] ?? []),
       );
       return `${name}: roboNet ${ours.toFixed(0)}, Garage ${theirs.toFixed(0)} ${unit}; ratio ${(ours / theirs).toFixed(2)}`;
-    });
+    },
+  );
   return {
     figures,
-    table: [...lines, `extra memory for the large object: ${figures.extraMb.toFixed(0)} MB`].join('\n'),
+    table: [
+      ...lines,
+      `extra memory for the large object: ${figures.extraMb.toFixed(0)} MB; peak ${figures.peakMb.toFixed(0)} MB`,
+    ].join('\n'),
   };
 }
 

@@ -90,6 +90,14 @@ export async function runSize({ brief }: SuiteOptions): Promise<SuiteResult> {
   };
 }
 
+export async function runFirstCopy({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
+  const size = brief ? '200' : '2000';
+  const figures = await measuredInLab('bench/volumes/first-copy.ts', size, String(rounds));
+  const { robonet, ssh } = figures as Record<'robonet' | 'ssh', number>;
+  const rates = `roboNet ${robonet.toFixed(0)} MB/s, btrfs send through ssh ${ssh.toFixed(0)} MB/s`;
+  return { figures, table: `First copy of ${size} MB: ${rates}; ratio ${(robonet / ssh).toFixed(2)}` };
+}
+
 export async function runPgbench({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
   await debianImages();
   const figures = (await measuredInLab(

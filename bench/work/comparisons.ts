@@ -8,15 +8,15 @@ interface Comparison {
   readonly table: string;
 }
 
-export async function runTransfer(rounds: number): Promise<Comparison> {
-  const figures = (await measuredInLab('bench/work/transfer.ts', '500', String(rounds))) as Record<
-    'robonet' | 'scp',
+export async function runTransfer(rounds: number, processor: 'aes' | 'no-aes'): Promise<Comparison> {
+  const figures = (await measuredInLab('bench/work/transfer.ts', '500', String(rounds), processor)) as Record<
+    'robonet' | 'scp' | 'peakMb',
     number
   >;
-  const { robonet, scp } = figures;
+  const { robonet, scp, peakMb } = figures;
   return {
     figures,
-    table: `500 MB from a new member: file get ${robonet.toFixed(0)} MB/s, scp ${scp.toFixed(0)} MB/s, ratio ${(robonet / scp).toFixed(2)}`,
+    table: `500 MB from a new member: file get ${robonet.toFixed(0)} MB/s, scp ${scp.toFixed(0)} MB/s, ratio ${(robonet / scp).toFixed(2)}; an agent's peak ${peakMb.toFixed(0)} MB`,
   };
 }
 

@@ -1,12 +1,19 @@
-/** `transfer.ts MEGABYTES ROUNDS`, in the lab: fetches one file from a member that has just joined, in turns with `robonet file get` and scp. */
+/** `transfer.ts MEGABYTES ROUNDS aes|no-aes`, in the lab: fetches one file from a member that has just joined, in turns with `robonet file get` and scp. */
+import { readFileSync } from 'node:fs';
+import { dropFromPageCache, memoryOf } from '#bench/process-memory.ts';
 import { median } from '#bench/statistics.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
-import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { agentPid, invite, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 
-const [, , megabytes = '500', rounds = '5'] = process.argv;
+const [, , megabytes = '500', rounds = '5', processor = 'aes'] = process.argv;
 const SOURCE = '/srv/large';
 const TARGET = '/root/large';
+/** Hides the AES, carry-less multiplication and SHA instructions from OpenSSL, as on a Raspberry Pi 4. */
+const WITHOUT_AES = 'OPENSSL_ia32cap=~0x200000200000000:~0x60020000000';
+/** Without systemd, an agent inherits the environment of the command that starts it. */
+const robonet = ['env', ...(processor === 'no-aes' ? [WITHOUT_AES] : []), 'robonet'];
+dropFromPageCache(robonetProgram());
 const lab = await Lab.up((text) => void process.stderr.write(`${text}\n`));
 try {
   const programs = { robonet: robonetProgram() };
@@ -16,8 +23,8 @@ try {
   ]);
   await board.check(['sh', '-c', `head -c ${megabytes}000000 /dev/urandom > ${SOURCE}`]);
   const [digest = ''] = (await board.check(['cksum', SOURCE])).split(' ');
-  await found(laptop);
-  await adopt(laptop, [board]);
+  await laptop.check([...robonet, 'init', 'bench']);
+  await board.check([...robonet, 'join', '--token-file', '-', '--wait', '30'], { stdin: await invite(laptop) });
   await waitForMembers(laptop, ['laptop', 'board']);
   const commands = {
     robonet: ['robonet', 'file', 'get', `board:${SOURCE}`, TARGET],
@@ -33,7 +40,11 @@ try {
         throw new Error(`${system} delivered different data`);
       await laptop.check(['rm', TARGET]);
     }
-  process.stdout.write(`${JSON.stringify({ robonet: median(rates.robonet), scp: median(rates.scp) })}\n`);
+  const pids = await Promise.all([laptop, board].map(agentPid));
+  const isHiddenFrom = (pid = 0): boolean => readFileSync(`/proc/${pid}/environ`, 'latin1').includes(WITHOUT_AES);
+  if (processor === 'no-aes' && !pids.every(isHiddenFrom)) throw new Error('an agent could use AES instructions');
+  const peakMb = Math.max(...pids.map((pid) => memoryOf(pid ?? 0).peakMb));
+  process.stdout.write(`${JSON.stringify({ robonet: median(rates.robonet), scp: median(rates.scp), peakMb })}\n`);
 } finally {
   await lab.down();
 }
