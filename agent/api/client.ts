@@ -205,7 +205,14 @@ async function* exchange(
 function connectLocal(path: string): Socket {
   readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES);
   const buffer = readBuffer;
-  const callback = (length: number): boolean => socket.push(Buffer.from(buffer.subarray(0, length)));
+  const callback = (length: number): boolean => {
+    const bytes = buffer.subarray(0, length);
+    // The HTTP parser copies what it keeps, so only bytes that have to wait need a copy here.
+    const isParsedNow = socket.readableFlowing === true && socket.readableLength === 0;
+    if (!isParsedNow) return socket.push(Buffer.from(bytes));
+    socket.emit('data', bytes);
+    return true;
+  };
   const socket: Socket = connect({ path, onread: { buffer, callback } });
   return socket;
 }

@@ -14,6 +14,7 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { releaseIfHandedOver } from '#core/node/block-pool.ts';
 import { errorReport, messageOf } from '#core/node/command-line/report.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
@@ -176,9 +177,11 @@ async function sendStream(
   signal: AbortSignal,
 ): Promise<void> {
   response.setHeader('content-type', STREAM_TYPES[kind]);
-  for await (const item of items)
-    if (!response.write(kind === 'bytes' ? item : `${JSON.stringify(item)}\n`))
-      await once(response, 'drain', { signal });
+  const write = (item: unknown): boolean =>
+    kind === 'bytes'
+      ? response.write(item, () => releaseIfHandedOver(item as Uint8Array))
+      : response.write(`${JSON.stringify(item)}\n`);
+  for await (const item of items) if (!write(item)) await once(response, 'drain', { signal });
   response.end();
 }
 

@@ -1,6 +1,6 @@
 /** Wire format of the bulk channel, which carries the data of large segments beside the link. */
 import type { Shape } from '#core/msgpack/shape.ts';
-import { PAYLOAD_BYTES_MAX_MEMBER } from '#mesh/wire/limits.ts';
+import { BULK_LIMITS } from './limits.ts';
 
 export const BULK_ID_BYTES = 16;
 export const BULK_KEY_BYTES = 32;
@@ -96,7 +96,7 @@ export class BlockReader {
       return target;
     }
     const length = new DataView(this.#header.buffer).getUint32(0);
-    if (length === 0 || length > PAYLOAD_BYTES_MAX_MEMBER) return 'invalid';
+    if (length === 0 || length > BULK_LIMITS.blockBytesMax) return 'invalid';
     this.#target = this.#allocate(length);
     return undefined;
   }

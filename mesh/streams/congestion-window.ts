@@ -4,7 +4,7 @@
  */
 import type { Millis } from '#core/time/time.ts';
 import { PAYLOAD_BYTES_MAX_MEMBER, PAYLOAD_BYTES_MAX_NEWCOMER, PAYLOAD_BYTES_MAX_STRANGER } from '#mesh/wire/limits.ts';
-import { STREAM_LIMITS as LIMITS } from './limits.ts';
+import { BULK_LIMITS, STREAM_LIMITS as LIMITS } from './limits.ts';
 
 /** Room in a frame for the headers of the call and the segment. */
 const HEADER_BYTES = 256;
@@ -25,16 +25,33 @@ export class CongestionWindow {
   #speed = 0;
   #recentSpeed = 0;
   #speedPeriodEnd = 0;
+  #hasBulkChannel = false;
+
+  /** Whether segments may have the size of a whole block: the link carries one without a long queue. */
+  get takesBlocks(): boolean {
+    const bytesWithoutQueue = Math.max(this.#bytes, this.#speed * LIMITS.queueDelayMsMax);
+    return this.#hasBulkChannel && bytesWithoutQueue >= BULK_LIMITS.blockBytesMax;
+  }
 
   get hasRoom(): boolean {
     return this.#inFlight < this.#bytes;
   }
 
   get segmentBytesMax(): number {
+    if (this.takesBlocks) return BULK_LIMITS.blockBytesMax;
     return Math.min(
       this.#frameBytes - HEADER_BYTES,
       Math.max(LIMITS.inFlightBytesMin / 2, Math.floor(this.#bytes / 4)),
     );
+  }
+
+  get #bytesMax(): number {
+    return this.#hasBulkChannel ? BULK_LIMITS.inFlightBytesMax : LIMITS.inFlightBytesMax;
+  }
+
+  setBulkChannel(isOpen: boolean): void {
+    this.#hasBulkChannel = isOpen;
+    this.#bytes = Math.min(this.#bytes, this.#bytesMax);
   }
 
   sent(bytes: number): void {
@@ -58,7 +75,7 @@ export class CongestionWindow {
     if (delayMs > LIMITS.queueDelayMsMax)
       this.#bytes = Math.max(LIMITS.inFlightBytesMin, harmless, this.#bytes - bytes / 2);
     else if (delayMs < LIMITS.queueDelayMsMax / 2 && this.#inFlight * 2 >= this.#bytes)
-      this.#bytes = Math.min(LIMITS.inFlightBytesMax, this.#bytes + bytes);
+      this.#bytes = Math.min(this.#bytesMax, this.#bytes + bytes);
     this.#inFlight -= bytes;
   }
 
@@ -82,6 +99,8 @@ export class CongestionWindow {
   /** The peer accepts no frame with `dataBytes` of data: use the next smaller frame size. */
   tooLarge(bytes: number, dataBytes: number): void {
     this.#inFlight -= bytes;
+    const wasForBulkChannel = dataBytes + HEADER_BYTES > PAYLOAD_BYTES_MAX_MEMBER;
+    if (wasForBulkChannel) return;
     const smaller =
       dataBytes + HEADER_BYTES > PAYLOAD_BYTES_MAX_NEWCOMER ? PAYLOAD_BYTES_MAX_NEWCOMER : PAYLOAD_BYTES_MAX_STRANGER;
     this.#frameBytes = Math.min(this.#frameBytes, smaller);

@@ -4,14 +4,14 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 export const STREAM_LIMITS = {
   /** One message; a larger one is refused at the writer. A stream has no total limit. */
   messageBytesMax: 2 * 1024 * 1024,
-  /** Byte streams are split into messages of this size, which fill one frame. */
+  /** Byte streams are split into messages of this size, which fill one frame, or into blocks for a bulk channel. */
   chunkBytes: 252 * 1024,
   /** Streams that one member may open on another, and that a node serves in total; more are refused. */
   streamsPerPeerMax: 512,
   streamsMax: 2_048,
   /** Unread bytes at which the sender stops. The window grows from the first value to the second as the reader consumes data. */
   creditBytesMin: 32 * 1024,
-  creditBytesMax: 2 * 1024 * 1024,
+  creditBytesMax: 4 * 1024 * 1024,
   /** Growth of all credit windows of a node together; beyond it windows keep their size. */
   creditPoolBytes: 24 * 1024 * 1024,
   /** Unsent bytes of one stream at which `write` waits. */
@@ -35,8 +35,12 @@ export const BULK_LIMITS = {
   startPeriodMs: 2 * SECOND,
   /** Smaller segments stay on the link. */
   blockBytesMin: 16 * 1024,
+  /** On a fast link, segments grow to this size, so that few calls carry much data. */
+  blockBytesMax: 1028 * 1024,
+  /** Replaces the limit on unacknowledged bytes while the channel is open. */
+  inFlightBytesMax: 4 * 1024 * 1024,
   /** Unsent or unclaimed bytes at which a channel is closed; twice what a sender may have in flight. */
-  bufferedBytesMax: 4 * 1024 * 1024,
+  bufferedBytesMax: 8 * 1024 * 1024,
   /** How long after its digest a block may arrive; then the link takes over. */
   blockMsMax: 3 * SECOND,
   /** An unused channel is closed after this time. */

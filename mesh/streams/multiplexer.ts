@@ -4,7 +4,7 @@
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { CongestionWindow } from './congestion-window.ts';
-import { STREAM_LIMITS as LIMITS } from './limits.ts';
+import { BULK_LIMITS, STREAM_LIMITS as LIMITS } from './limits.ts';
 import { type CreditPool, ReceiveBuffer } from './receive-buffer.ts';
 import { endOf, MESSAGE_OVERHEAD, type Receipt, SEGMENT, type Segment } from './segment.ts';
 import { type Fragment, SendBuffer } from './send-buffer.ts';
@@ -48,6 +48,12 @@ export interface Transmission {
 
 export type Outcome = Receipt | 'link-failed' | 'too-large';
 
+export interface BulkHooks {
+  hasChannel(peer: string): boolean;
+  /** The peer has acknowledged the whole message. */
+  onDelivered(peer: string, message: Uint8Array): void;
+}
+
 const EMPTY: Uint8Array = new Uint8Array(0);
 const CREDIT: Fragment = { kind: SEGMENT.CREDIT, offset: 0, data: EMPTY };
 const CANCEL: Fragment = { kind: SEGMENT.CANCEL, offset: 0, data: EMPTY };
@@ -58,12 +64,14 @@ export class Multiplexer {
   readonly #pool: CreditPool = { free: LIMITS.creditPoolBytes };
   readonly #changed = new Set<StreamState>();
   readonly #cancelled: { readonly stream: StreamState; readonly peer: Peer }[] = [];
+  readonly #bulk: BulkHooks | undefined;
   #nextId: number;
   #servedCount = 0;
   #sweepAt: Millis = NEVER;
 
   /** `firstId` must be random, so that peers do not confuse streams from before and after a restart. */
-  constructor(firstId: number) {
+  constructor(firstId: number, bulk?: BulkHooks) {
+    this.#bulk = bulk;
     this.#nextId = firstId;
   }
 
@@ -76,6 +84,12 @@ export class Multiplexer {
   open(peer: string, method: string, now: Millis): StreamState {
     this.#nextId += 1;
     return this.#add(peer, method, this.#nextId, true, now);
+  }
+
+  /** The size into which a byte stream is best split now. */
+  chunkBytesOf(stream: StreamState): number {
+    const takesBlocks = this.#peers.get(stream.peer)?.window.takesBlocks === true && stream.outgoing.hasGrownCredit;
+    return takesBlocks ? BULK_LIMITS.blockBytesMax : LIMITS.chunkBytes;
   }
 
   write(stream: StreamState, message: Uint8Array): void {
@@ -165,8 +179,9 @@ export class Multiplexer {
   poll(now: Millis): readonly Transmission[] {
     if (now >= this.#sweepAt) this.#sweep(now);
     const out = this.#cancelled.splice(0).map(({ stream, peer }) => transmit(stream, peer, CANCEL, now));
-    for (const peer of this.#peers.values()) {
+    for (const [aid, peer] of this.#peers) {
       if (now < peer.retryAt) continue;
+      peer.window.setBulkChannel(this.#bulk?.hasChannel(aid) === true);
       // A stream that has sent goes to the back of the set, where this loop reaches it again.
       for (const stream of peer.ready) {
         if (!peer.window.hasRoom) break;
@@ -244,7 +259,7 @@ export class Multiplexer {
       peer: aid,
       method,
       isClient,
-      outgoing: new SendBuffer(),
+      outgoing: new SendBuffer((message) => this.#bulk?.onDelivered(aid, message)),
       incoming: new ReceiveBuffer(this.#pool),
       isEstablished: !isClient,
       heardAt: now,

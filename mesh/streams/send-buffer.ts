@@ -6,6 +6,7 @@ export type Fragment = Pick<Segment, 'kind' | 'offset' | 'data'>;
 
 export class SendBuffer {
   readonly #messages: Fragment[] = [];
+  readonly #onDelivered: (message: Uint8Array) => void;
   /** Index of the message that contains offset `#next`. */
   #cursor = 0;
   #acknowledged = 0;
@@ -14,6 +15,10 @@ export class SendBuffer {
   #limit: number = LIMITS.creditBytesMin;
   #isEnded = false;
   #epoch = 0;
+
+  constructor(onDelivered: (message: Uint8Array) => void) {
+    this.#onDelivered = onDelivered;
+  }
 
   /** Counts rewinds. The outcome of a segment from an earlier epoch causes no further rewind. */
   get epoch(): number {
@@ -33,6 +38,11 @@ export class SendBuffer {
     return this.#written - this.#next >= LIMITS.unsentBytesMax;
   }
 
+  /** The reader consumes much data. Otherwise a block would overshoot its credit by too much. */
+  get hasGrownCredit(): boolean {
+    return this.#limit >= LIMITS.creditBytesMax;
+  }
+
   push(kind: typeof SEGMENT.MESSAGE | typeof SEGMENT.END, data: Uint8Array): void {
     if (this.#isEnded) return;
     const message = { kind, offset: this.#written, data };
@@ -42,15 +52,17 @@ export class SendBuffer {
   }
 
   /** The next fragment, if credit allows one. It may end beyond the limit, which avoids splitting messages there. */
-  take(bytesMax: number): Fragment | undefined {
+  take(segmentBytesMax: number): Fragment | undefined {
     const message = this.#messages[this.#cursor];
     if (message === undefined || (this.#next >= this.#limit && message.kind !== SEGMENT.END)) return undefined;
     const start = this.#next - message.offset;
+    // A lost opening is never repeated, so it must fit a frame of the link.
+    const bytesMax = this.#next === 0 ? Math.min(segmentBytesMax, LIMITS.chunkBytes) : segmentBytesMax;
     const isLast = message.data.length - start <= bytesMax;
     const fragment = {
       kind: isLast ? message.kind : SEGMENT.PART,
       offset: this.#next,
-      data: message.data.subarray(start, start + bytesMax),
+      data: start === 0 && isLast ? message.data : message.data.subarray(start, start + bytesMax),
     };
     this.#next = endOf(fragment);
     if (isLast) this.#cursor += 1;
@@ -67,6 +79,7 @@ export class SendBuffer {
     for (let first = this.#messages[0]; first !== undefined && endOf(first) <= offset; first = this.#messages[0]) {
       this.#messages.shift();
       this.#cursor -= 1;
+      this.#onDelivered(first.data);
     }
     if (offset > this.#next) this.rewind();
   }

@@ -1,5 +1,6 @@
 /** One-way connections with TLS 1.3 and a pre-shared key. They need no certificate and no clock. */
 import type { Socket } from 'node:net';
+import { Writable } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import type { Address, BulkAcceptor, BulkCredentials, BulkReadEvents } from './transport.ts';
 
@@ -50,9 +51,12 @@ export function acceptBulk(socket: Socket, hello: Uint8Array, acceptor: BulkAcce
     const destroy = (): void => void secure.destroy();
     secure.on('error', destroy);
     secure.on('data', destroy);
+    // The socket's own queue would join waiting blocks into a new buffer.
+    const queue = new Writable({ write: (bytes: Uint8Array, _encoding, done) => void secure.write(bytes, done) });
+    queue.on('error', destroy);
     acceptor.opened(identity, {
-      write: (bytes) => void secure.write(bytes),
-      unsentBytes: () => secure.writableLength,
+      write: (bytes) => void queue.write(bytes),
+      unsentBytes: () => queue.writableLength,
       isOpen: () => secure.writable,
       destroy,
     });

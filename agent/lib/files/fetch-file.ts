@@ -6,6 +6,7 @@ import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { freeBuffer } from '#core/node/free-buffer.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { progress, unusable } from './command-support.ts';
@@ -51,8 +52,8 @@ export async function save(
     const tell = progress(context);
     let received = 0;
     for await (const chunk of client.stream('files.download', { node, path, offset: 0, version }, { signal })) {
-      await write(chunk);
       received += chunk.length;
+      await write(chunk);
       tell(received, size);
     }
     if (received !== size)
@@ -80,6 +81,7 @@ export async function save(
         unusable(error);
       }
       unsyncedBytes += chunk.length;
+      freeBuffer(chunk);
       if (unsyncedBytes < SYNC_BYTES) return;
       unsyncedBytes = 0;
       syncing = syncing.then(() => file.datasync());

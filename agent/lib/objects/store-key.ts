@@ -9,7 +9,8 @@ import {
 } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
-import { update } from '#core/node/cipher-update.ts';
+import { takeBlock } from '#core/node/block-pool.ts';
+import { update, updateInto } from '#core/node/cipher-update.ts';
 import type { Pieces, SealedRecord } from './sealed-record.ts';
 import type { Version } from './version.ts';
 
@@ -46,10 +47,17 @@ export class StoreKey {
   }
 
   /** Equal content gives the same id and ciphertext. The id is a keyed hash, so holders cannot test for known content. */
-  sealChunk(plain: Uint8Array): { readonly id: string; readonly data: Pieces } {
-    const address = createHmac('sha256', this.#address).update(plain).digest();
+  sealChunk(plain: Pieces): { readonly id: string; readonly data: Pieces } {
+    const hmac = createHmac('sha256', this.#address);
+    for (const piece of plain) hmac.update(piece);
+    const address = hmac.digest();
     const cipher = createCipheriv(CIPHER, this.#chunk, address.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
-    const ciphertext = update(cipher, plain);
+    const ciphertext = takeBlock(plain.reduce((sum, { length }) => sum + length, 0));
+    let at = 0;
+    for (const piece of plain) {
+      updateInto(cipher, piece, ciphertext, at);
+      at += piece.length;
+    }
     cipher.final();
     const header = Buffer.concat([Buffer.alloc(CHECKSUM_BYTES), cipher.getAuthTag()]);
     header.writeUInt32BE(crc32(ciphertext, crc32(header.subarray(CHECKSUM_BYTES))));

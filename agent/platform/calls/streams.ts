@@ -6,7 +6,6 @@ import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { StreamEnd } from '#mesh/driver/streams/stream.ts';
-import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import type { Authority } from '../authority/authority.ts';
 import type {
   Declared,
@@ -143,11 +142,17 @@ async function send(
 ): Promise<void> {
   for await (const message of messages) {
     if (format !== 'bytes') await stream.write(pack(message));
-    else {
-      const bytes = message as Uint8Array;
-      for (let at = 0; at < bytes.length; at += STREAM_LIMITS.chunkBytes)
-        await stream.write(bytes.subarray(at, at + STREAM_LIMITS.chunkBytes));
-    }
+    else await sendBytes(stream, message as Uint8Array);
+  }
+}
+
+/** Bytes that fit one message are passed on as they are, so that their buffer can be reused. */
+async function sendBytes(stream: RawStream, bytes: Uint8Array): Promise<void> {
+  for (let at = 0; at < bytes.length;) {
+    const { chunkBytes } = stream;
+    const part = at === 0 && bytes.length <= chunkBytes ? bytes : bytes.subarray(at, at + chunkBytes);
+    at += part.length;
+    await stream.write(part);
   }
 }
 

@@ -1,5 +1,6 @@
 /** Shell scripts that need root's capabilities. */
 import type { Writable } from 'node:stream';
+import { releaseIfHandedOver } from '#core/node/block-pool.ts';
 import { streamInRootShell } from './root-shell.ts';
 import { startRootUnit } from './root-unit.ts';
 
@@ -55,6 +56,7 @@ async function feed(stdin: Writable | null, input: RootScript['input']): Promise
     for await (const piece of input ?? []) {
       if (stdin.destroyed) return;
       await new Promise((resolve) => stdin.write(piece, resolve)); // the exit code tells of a failure
+      releaseIfHandedOver(piece);
     }
   } finally {
     stdin.end();

@@ -37,13 +37,13 @@ class RootShell {
   async *readUntil(mark: string): AsyncGenerator<Buffer> {
     for (;;) {
       const at = this.#unread.indexOf(mark);
-      const piece = this.#unread.subarray(0, at === -1 ? Math.max(0, this.#unread.length - mark.length) : at);
+      const piece = this.#unread.subarray(0, at === -1 ? startOfPartialMark(this.#unread, mark) : at);
       this.#unread = this.#unread.subarray(piece.length + (at === -1 ? 0 : mark.length));
       if (piece.length > 0) yield piece;
       if (at !== -1) return;
       const next = await this.#output.next();
       if (next.done === true) throw new ShellEnded((await this.#unit.ended)?.message ?? 'a script was interrupted');
-      this.#unread = Buffer.concat([this.#unread, next.value]);
+      this.#unread = this.#unread.length === 0 ? next.value : Buffer.concat([this.#unread, next.value]);
     }
   }
 
@@ -53,6 +53,13 @@ class RootShell {
     await this.#output.return?.();
     await this.#unit.ended;
   }
+}
+
+/** The length of the bytes, unless they end with the beginning of the mark. */
+function startOfPartialMark(bytes: Buffer, mark: string): number {
+  let tail = bytes.toString('latin1', Math.max(0, bytes.length - mark.length));
+  while (!mark.startsWith(tail)) tail = tail.slice(1);
+  return bytes.length - tail.length;
 }
 
 /** The last used comes last, so that the others expire. */

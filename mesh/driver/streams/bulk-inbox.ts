@@ -1,5 +1,6 @@
 /** The receiving end of one bulk channel. A block waits here until the link delivers its digest. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
+import { takeBlock } from '#core/node/block-pool.ts';
 import { BlockReader } from '#mesh/streams/bulk.ts';
 import { BULK_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
 import type { BulkReadEvents } from '#mesh/transport/transport.ts';
@@ -7,7 +8,7 @@ import { digestOf } from './acceleration.ts';
 import { Notifier } from './notifier.ts';
 
 export class BulkInbox {
-  readonly #reader = new BlockReader((length) => new Uint8Array(Buffer.allocUnsafeSlow(length).buffer));
+  readonly #reader = new BlockReader(takeBlock);
   readonly #blocks: Uint8Array[] = [];
   readonly #changed = new Notifier();
   readonly #sha256: boolean;

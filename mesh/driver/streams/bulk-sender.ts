@@ -17,6 +17,8 @@ interface Channel {
 
 export class BulkSender {
   readonly #channels = new Map<string, Channel>();
+  /** A block that goes to several peers is hashed once. */
+  readonly #digests = { sha256: new WeakMap<Uint8Array, Uint8Array>(), blake2b: new WeakMap<Uint8Array, Uint8Array>() };
 
   /** Prepares for the peer's connection, which replaces its earlier one. */
   expect(peer: string, request: BulkRequest): Acceleration {
@@ -43,8 +45,8 @@ export class BulkSender {
     };
   }
 
-  has(peer: string): boolean {
-    return this.#channels.has(peer);
+  isOpen(peer: string): boolean {
+    return this.#channels.get(peer)?.writer?.isOpen() === true;
   }
 
   /** Sends a block and returns its digest. Undefined means that the link must carry it. */
@@ -52,14 +54,17 @@ export class BulkSender {
     const channel = this.#channels.get(peer);
     const writer = channel?.writer;
     if (channel === undefined || writer === undefined) return undefined;
-    if (!writer.isOpen() || writer.unsentBytes() > LIMITS.bufferedBytesMax) {
+    if (writer.unsentBytes() > LIMITS.bufferedBytesMax) {
       this.close(peer);
       return undefined;
     }
     channel.timer.refresh();
     writer.write(blockHeader(block));
     writer.write(block);
-    return digestOf(block, channel.sha256);
+    const digests = channel.sha256 ? this.#digests.sha256 : this.#digests.blake2b;
+    const digest = digests.get(block) ?? digestOf(block, channel.sha256);
+    digests.set(block, digest);
+    return digest;
   }
 
   close(peer: string): void {

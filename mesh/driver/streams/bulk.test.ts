@@ -12,8 +12,8 @@ const ENDPOINT = { name: 'source', access: 'member' };
 const MB = 1_000_000;
 const DATA = randomBytes(MB);
 const eventually = (check) => vi.waitFor(check, { timeout: 30_000 });
-/** Large and small messages alternate, so that both connections carry some. */
-const messageAt = (index) => DATA.subarray(index % 500, (index % 500) + (index % 3 === 0 ? 10 : 250_000));
+/** Both connections carry some messages, and the largest fit no frame of the link. */
+const messageAt = (index) => DATA.subarray(index % 500, (index % 500) + [10, 250_000, 900_000][index % 3]);
 
 async function start(name, transport) {
   const stateDirectory = mkdtempSync(join(tmpdir(), 'robonet-bulk-'));
@@ -110,7 +110,7 @@ test('blocks that no digest claims close the channel', () => {
   const dial = vi.fn(() => vi.fn());
   const inbox = new BulkInbox(true, dial);
   const [{ space, filled }] = dial.mock.calls[0];
-  for (let count = 0; count < 17; count += 1) {
+  for (let count = 0; count < 34; count += 1) {
     expect(inbox.isOpen).toBe(true);
     space().set(blockHeader(messageAt(1)));
     filled(4);

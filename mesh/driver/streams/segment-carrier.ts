@@ -56,6 +56,10 @@ export class SegmentCarrier {
     return this.#sender.acceptor();
   }
 
+  hasChannel(peer: string): boolean {
+    return this.#sender.isOpen(peer);
+  }
+
   send(peer: string, method: string | null, segment: Segment): Promise<Receipt> {
     // A lost opening is never repeated, so it stays on the link.
     const digest = segment.offset === 0 ? undefined : this.#sendBlock(peer, segment.data);
@@ -69,7 +73,7 @@ export class SegmentCarrier {
   }
 
   #sendBlock(peer: string, data: Uint8Array): Uint8Array | undefined {
-    if (data.length < BULK_LIMITS.blockBytesMin || !this.#sender.has(peer)) return undefined;
+    if (data.length < BULK_LIMITS.blockBytesMin || !this.#sender.isOpen(peer)) return undefined;
     if (this.#port.bulkHostOf(peer) === null) this.#sender.close(peer);
     return this.#sender.send(peer, data);
   }

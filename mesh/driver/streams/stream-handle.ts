@@ -39,6 +39,10 @@ export class StreamHandle implements ClientStream<Uint8Array, Uint8Array> {
     return this.#controller.signal;
   }
 
+  get chunkBytes(): number {
+    return this.#host.multiplexer.chunkBytesOf(this.#state);
+  }
+
   async read(): Promise<Uint8Array | undefined> {
     const state = this.#state;
     for (;;) {

@@ -5,6 +5,8 @@ export interface StreamEnd<Out, In> extends AsyncIterable<In> {
   readonly peer: string;
   /** Aborted when the stream is over, for whatever reason. */
   readonly signal: AbortSignal;
+  /** The size into which bytes are best split for `write`. It follows the link's speed. */
+  readonly chunkBytes: number;
   /** The next message, or undefined after the peer's orderly end. A stream that was cut off rejects; it never looks complete. */
   read(): Promise<In | undefined>;
   /** Waits while the reader is behind. Await each write: that is what bounds memory. */

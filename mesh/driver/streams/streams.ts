@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
+import { releaseIfHandedOver } from '#core/node/block-pool.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
@@ -46,7 +47,13 @@ export class Streams {
   onUnknown: ((name: string) => Promise<void>) | undefined;
   readonly carrier: SegmentCarrier;
   readonly #port: StreamPort;
-  readonly #multiplexer = new Multiplexer(randomInt(2 ** 47));
+  readonly #multiplexer = new Multiplexer(randomInt(2 ** 47), {
+    hasChannel: (peer): boolean => this.carrier.hasChannel(peer),
+    onDelivered: (peer, message) => {
+      // A local reader has the very same buffer.
+      if (peer !== this.#self) releaseIfHandedOver(message);
+    },
+  });
   readonly #host: StreamHost;
   readonly #handles = new Map<StreamState, StreamHandle>();
   readonly #handlers = new Map<string, { readonly handler: StreamHandler; readonly access: Access }>();
@@ -117,7 +124,7 @@ export class Streams {
   }
 
   #receive(from: string, method: string | null, segment: Segment): Receipt {
-    if (segment.offset + segment.received > LIMITS.creditBytesMax) collectBuffersEarly();
+    if (segment.offset + segment.received > LIMITS.messageBytesMax) collectBuffersEarly();
     this.#schedule();
     return this.#multiplexer.receive(from, method, segment, performance.now());
   }

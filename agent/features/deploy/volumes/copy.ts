@@ -4,6 +4,7 @@
  */
 import { basename, join } from 'node:path';
 import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { joinIntoBlocks } from '#core/node/block-pool.ts';
 import type { Usage } from './contract.ts';
 import { STAGING } from './folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -220,9 +221,8 @@ export class Copy {
   }
 
   send(id: string, parent: string | undefined): AsyncIterable<Uint8Array> {
-    return streamAsRoot(
-      this.#script('cd snapshots; exec btrfs send -q "$@"', parent === undefined ? [id] : ['-p', parent, id]),
-    );
+    const words = parent === undefined ? [id] : ['-p', parent, id];
+    return joinIntoBlocks(streamAsRoot(this.#script('cd snapshots; exec btrfs send -q "$@"', words)));
   }
 
   /** The snapshot counts, and replaces one with the same ID, only if the stream has ended in order and `confirm` does not throw. */

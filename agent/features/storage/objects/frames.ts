@@ -71,7 +71,7 @@ export class FrameReader {
     const pieces: Uint8Array[] = [];
     this.#available -= length;
     for (let left = length, first = this.#buffered[0]; left > 0 && first !== undefined; first = this.#buffered[0]) {
-      pieces.push(first.subarray(0, left));
+      pieces.push(first.length > left ? first.subarray(0, left) : first);
       if (first.length > left) this.#buffered[0] = first.subarray(left);
       else this.#buffered.shift();
       left -= first.length;

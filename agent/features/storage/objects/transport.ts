@@ -5,6 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { releaseBlock } from '#core/node/block-pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
@@ -136,7 +137,11 @@ export async function* serveRequests(
             (response) => responses.write([id, null, response.value], response.data),
             (error: unknown) => responses.write([id, messageOf(error), null]),
           )
-          .finally(() => slots.release());
+          .finally(() => {
+            slots.release();
+            // No handler keeps a request's data.
+            data.forEach(releaseBlock);
+          });
       }
   })().finally(() => responses.end());
   receiving.catch(() => undefined); // awaited below, unless the caller has gone

@@ -5,7 +5,7 @@
 import { closeSync, constants, fstatSync, openSync, read, readSync, type Stats } from 'node:fs';
 import { promisify } from 'node:util';
 import { Fault } from '#core/errors/fault.ts';
-import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
+import { BLOCK_BYTES, handOver, takeBlock } from '#core/node/block-pool.ts';
 import { hostPath } from './host-path.ts';
 
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
@@ -14,7 +14,6 @@ export const EVERYBODY_READS = 0o004;
 /** Kernel file systems, whose contents depend on who reads them. */
 export const KERNEL = new Set(['proc', 'sys', 'dev']);
 
-const READ_BYTES = 2 * STREAM_LIMITS.chunkBytes;
 const readAt = promisify(read);
 
 /** One version of a file, from an offset to its end. */
@@ -31,14 +30,14 @@ export async function* readPublicFile({ path, offset, version }: FileRange): Asy
     const { size, ctimeMs } = fstatSync(fd);
     let at = offset;
     do {
-      const buffer = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, Math.max(1, size - at)));
+      const buffer = takeBlock(Math.min(BLOCK_BYTES, Math.max(1, size - at)));
       const { bytesRead } = await readAt(fd, buffer, 0, buffer.length, at);
       const now = fstatSync(fd);
       // A writer can restore the modification time, but not the change time.
       if (versionOf(now) !== version || now.ctimeMs !== ctimeMs || (bytesRead === 0 && at < size))
         throw fileChanged(path);
       at += bytesRead;
-      yield buffer.subarray(0, bytesRead);
+      yield bytesRead === buffer.length ? handOver(buffer) : buffer.subarray(0, bytesRead);
     } while (at < size);
   } finally {
     closeSync(fd);

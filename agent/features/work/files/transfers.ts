@@ -5,6 +5,7 @@ import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts'
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { handOver } from '#core/node/block-pool.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -112,7 +113,7 @@ export class Transfers {
           : this.#downloadByCalls(node, rest);
         for await (const chunk of chunks) {
           offset += chunk.length;
-          yield chunk;
+          yield handOver(chunk);
           retry.progressed();
         }
         return;

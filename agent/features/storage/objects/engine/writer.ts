@@ -10,7 +10,6 @@ import { rank } from './placement.ts';
 import type { Claim } from './protocol.ts';
 import type { Pieces, SealedRecord } from '#agent/lib/objects/sealed-record.ts';
 import type { Reader } from './reader.ts';
-import type { StoreKey } from '#agent/lib/objects/store-key.ts';
 import {
   type ChunkReference,
   chunksOf,
@@ -66,7 +65,6 @@ export class Writer {
   readonly #reader: Reader;
   readonly #open: Set<string>;
   readonly #slots = new Semaphore(LIMITS.uploadChunksMax);
-  #scratch: Buffer | undefined;
 
   /** `open` holds the ids of the writes under way, which protects their claims. */
   constructor(context: Context, reader: Reader, open: Set<string>) {
@@ -95,7 +93,7 @@ export class Writer {
         if (chunks.length === 0 && !useReserve) await this.#admit('accepting', acceptRisk);
         if (inFlight.length >= LIMITS.uploadChunksMax) copies = Math.min(copies, (await inFlight.shift()) ?? copies);
         await this.#slots.acquire();
-        const chunk = this.#seal(pending, pendingBytes);
+        const chunk = this.#context.keys.active.sealChunk(pending);
         chunks.push({ id: chunk.id, size: pendingBytes });
         pending = [];
         pendingBytes = 0;
@@ -279,17 +277,6 @@ export class Writer {
     if (stored.length < needed)
       throw cluster.tooFew(stored, needed, 'The change is on too few nodes. It takes effect unless they are lost.');
     return stored.length;
-  }
-
-  #seal(pieces: Pieces, length: number): ReturnType<StoreKey['sealChunk']> {
-    this.#scratch ??= Buffer.allocUnsafeSlow(this.#context.env.policy().chunkBytes);
-    const scratch = this.#scratch;
-    let at = 0;
-    for (const piece of pieces) {
-      scratch.set(piece, at);
-      at += piece.length;
-    }
-    return this.#context.keys.active.sealChunk(scratch.subarray(0, length));
   }
 
   /** Stores a chunk on its best nodes, and on the next in rank for each that fails. Returns its copies. */

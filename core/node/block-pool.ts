@@ -1,0 +1,61 @@
+/**
+ * Reuses the large buffers of bulk transfers. A new one costs a page fault for every 4 kB, and work for the garbage
+ * collector. A block that nobody releases is collected like any other buffer.
+ */
+import { freeBuffer } from './free-buffer.ts';
+
+/** Holds a stored chunk of 1 MiB with its header. */
+export const BLOCK_BYTES = 1028 * 1024;
+const SPARE_MAX = 8;
+
+const lent = new WeakSet<Uint8Array>();
+const handedOver = new WeakSet<Uint8Array>();
+/** Weak, so that an idle process returns the memory. */
+const spare: WeakRef<ArrayBufferLike>[] = [];
+
+/** An uninitialised buffer. */
+export function takeBlock(length: number): Uint8Array {
+  const isPooled = length > BLOCK_BYTES / 2 && length <= BLOCK_BYTES;
+  if (!isPooled) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+  const block = new Uint8Array(spare.pop()?.deref() ?? Buffer.allocUnsafeSlow(BLOCK_BYTES).buffer, 0, length);
+  lent.add(block);
+  return block;
+}
+
+/** Nobody may read these bytes again. Does nothing unless they are exactly what `takeBlock` returned. */
+export function releaseBlock(bytes: Uint8Array): void {
+  if (lent.delete(bytes) && spare.length < SPARE_MAX) spare.push(new WeakRef(bytes.buffer));
+}
+
+/** Lets the one stream or response that gets these bytes release them. The caller must not keep them. */
+export function handOver(bytes: Uint8Array): Uint8Array {
+  if (lent.has(bytes)) handedOver.add(bytes);
+  return bytes;
+}
+
+/** Call it when the bytes have been sent for good. */
+export function releaseIfHandedOver(bytes: Uint8Array): void {
+  if (handedOver.has(bytes)) releaseBlock(bytes);
+}
+
+/** Joins the small pieces of a pipe into blocks, because each message has a fixed cost. It frees the pieces. */
+export async function* joinIntoBlocks(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let block = takeBlock(BLOCK_BYTES);
+  let filled = 0;
+  for await (const piece of pieces) {
+    for (let at = 0; at < piece.length;) {
+      const part = piece.subarray(at, at + BLOCK_BYTES - filled);
+      block.set(part, filled);
+      at += part.length;
+      filled += part.length;
+      if (filled < BLOCK_BYTES) continue;
+      yield handOver(block);
+      block = takeBlock(BLOCK_BYTES);
+      filled = 0;
+    }
+    freeBuffer(piece);
+  }
+  const rest = block.slice(0, filled);
+  releaseBlock(block);
+  if (rest.length > 0) yield rest;
+}
