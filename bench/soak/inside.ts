@@ -10,9 +10,10 @@ import { FEATURE_USES } from '#test/lan/mishaps/features.ts';
 import { attempt, formMesh, mishapHosts, robonet, STATE, USB_DISK } from '#test/lan/mishaps/mesh.ts';
 import { agentPid } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
+import { fillHistories } from './fill.ts';
 import type { Sample, Soak } from './run.ts';
 
-const ROUND_MS = 15_000;
+const ROUND_MS = 5_000;
 /** These features overwrite a few names, so that the user's own data does not grow. */
 const OVERWRITING = new Set(['kv', 'store', 's3']);
 const NAMES = 7;
@@ -39,7 +40,7 @@ try {
   const mesh = await formMesh(lab);
   for (const { setUp } of FEATURE_USES) await setUp?.(mesh);
   // By default old versions are kept for longer than the soak lasts.
-  await robonet(mesh.laptop, 'config set objects.keep 10m --yes');
+  await robonet(mesh.laptop, 'config set objects.keep 1m --yes');
   for (const { name, use } of FEATURE_USES)
     await waitFor(`${name} works`, { withinMs: 120_000, everyMs: 2_000 }, () =>
       use(mesh.laptop, 'first').then(() => true),
@@ -47,6 +48,7 @@ try {
   const samples: Sample[] = [];
   const failures: string[] = [];
   const endAt = performance.now() + durationMs;
+  await fillHistories(mesh.laptop, [mesh.laptop, ...mesh.pis]);
   let rounds = 0;
   for (; performance.now() < endAt; rounds += 1) {
     const host = lab.hosts[rounds % lab.hosts.length] ?? mesh.laptop;

@@ -24,7 +24,7 @@ const MEASURES = { residentMb: 'resident MB', openFiles: 'open files', stateMb: 
 const GROWTH_MAX = 0.05;
 const FAILURES_SHOWN = 5;
 
-export async function run({ brief, minutes = brief ? 1 : 120 }: SuiteOptions): Promise<SuiteResult> {
+export async function run({ brief, minutes = brief ? 10 : 30 }: SuiteOptions): Promise<SuiteResult> {
   const soak = (await measuredInLab('bench/soak/inside.ts', String(minutes))) as Soak;
   const rows = [...Map.groupBy(soak.samples, ({ node }) => node)].flatMap(([node, samples]) =>
     (Object.keys(MEASURES) as (keyof typeof MEASURES)[]).map((measure) => {

@@ -1,0 +1,23 @@
+/** Brings the bounded histories to their limits, which steady use would take days to reach. */
+import { randomBytes } from 'node:crypto';
+import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { STORE_LIMITS } from '#mesh/store/limits.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { robonet } from '#test/lan/mishaps/mesh.ts';
+
+const VALUE_BYTES = 16_000;
+
+/** The store's watch history and log, and each node's task results. */
+export async function fillHistories(laptop: Host, hosts: readonly Host[]): Promise<void> {
+  const bytes = 2 * Math.max(STORE_LIMITS.historyBytesMax, STORE_LIMITS.checkpointBytes);
+  for (let written = 0; written < bytes; written += VALUE_BYTES)
+    await robonet(laptop, ['kv', 'put', 'filler', randomBytes(VALUE_BYTES / 2).toString('hex')]);
+  // A result is kept by the node that ran the task and by the one that submitted it.
+  await Promise.all(
+    hosts.map(async (host, index) => {
+      const { name } = hosts[index + 1] ?? laptop;
+      for (let count = 0; count < TASK_LIMITS.keptMax / 2; count += 1)
+        await robonet(host, `run --no-input --on ${name} -- echo filler`);
+    }),
+  );
+}
