@@ -1,0 +1,29 @@
+/** The fixture has each command of the releases, with its flags. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { robonetProgram } from '#agent/program.ts';
+import { runProgram } from '#core/node/command-line/run.ts';
+import { program as provisionProgram } from '#provisioner/commands/program.ts';
+
+const programs = { robonet: robonetProgram, provision: provisionProgram };
+const lines = readFileSync(new URL('fixtures/released-commands.txt', import.meta.url), 'utf8')
+  .trim()
+  .split('\n');
+
+test.each(lines.map((line) => line.split(/ (?=--)/)))('%s has its help and its flags', async (command, ...flags) => {
+  const [name, ...words] = command.split(' ');
+  const printed = [];
+  const output = { write: (text) => printed.push(text) };
+  const { signal } = new AbortController();
+  const code = await runProgram(programs[name], {
+    argv: [...words, '--help'],
+    env: {},
+    stdout: output,
+    stderr: output,
+    signal,
+  });
+  const help = printed.join('');
+  expect(code).toBe(0);
+  expect(help).toContain(`Usage: ${command}`);
+  expect(flags.filter((flag) => !help.split(/[^\w-]+/).includes(flag))).toEqual([]);
+});
