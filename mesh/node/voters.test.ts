@@ -370,6 +370,12 @@ describe('a mesh of several voters', () => {
         /with 3 voters it can be 2 to 3/,
       );
     valueOf(nodes[3]!, world.command(nodes[3]!, quorumOf(3)), world);
+    world.run(10_000);
+    // The fourth node is no voter, so its request waits for people.
+    expect(nodes.map((node) => meshView(node).quorum)).toEqual([2, 2, 2, 2]);
+    const request = nodes[0]!.swarm!.status().approvals.find(({ operation }) => operation === 'quorum-set')!.id;
+    for (const voter of nodes.slice(0, 2))
+      valueOf(voter, world.command(voter, { kind: 'answer', request, approves: true, reason: '' }), world);
     world.runUntil(() => nodes.every((node) => meshView(node).quorum === 3), 10_000);
   });
 

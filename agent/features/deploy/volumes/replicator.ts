@@ -4,7 +4,6 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { majorityWall } from '#core/time/majority.ts';
 import { SECOND } from '#core/time/time.ts';
-import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { missing } from './contents.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
@@ -240,20 +239,11 @@ export class Replicator {
     const { parts, copy, service } = this.#set;
     const stalled = new AbortController();
     const timer = systemClock.after(LIMITS.stallMsMax, () => stalled.abort());
-    // btrfs writes small pieces, and each message has a fixed cost.
     async function* upload(): AsyncGenerator<Uint8Array> {
-      const held: Uint8Array[] = [];
-      let bytes = 0;
-      for await (const piece of copy.send(id, parent)) {
+      for await (const block of copy.send(id, parent)) {
         timer.refresh();
-        if (bytes + piece.length > STREAM_LIMITS.chunkBytes) {
-          yield Buffer.concat(held.splice(0));
-          bytes = 0;
-        }
-        held.push(piece);
-        bytes += piece.length;
+        yield block;
       }
-      yield Buffer.concat(held);
     }
     const request = {
       service,

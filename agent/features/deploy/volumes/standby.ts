@@ -1,4 +1,5 @@
 /** The standby's side: it receives snapshots, makes promises to the holder, and takes over when the holder is lost. */
+import { handOver } from '#core/node/block-pool.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -233,7 +234,7 @@ export class Standby {
       bytes += piece.length;
       if (bytes >= SPACE_CHECK_BYTES) await this.#requireSpace();
       bytes %= SPACE_CHECK_BYTES;
-      yield piece;
+      yield handOver(piece);
     }
   }
 
