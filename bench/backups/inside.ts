@@ -113,7 +113,7 @@ const restoreExample = async (): Promise<Figures> => {
   await deployExample(laptop, nas);
   await sh(
     laptop,
-    `robonet app exec feeds db -- sh -c 'head -c ${mebibytes / 2}M /dev/urandom >/var/lib/postgresql/data/padding'
+    `robonet app exec feeds db -- sh -c 'head -c ${(mebibytes / 2) * 2 ** 20} /dev/urandom >/var/lib/postgresql/data/padding'
 robonet store backup s3://bucket/home --credentials s3.env --include images`,
   );
   await destroy(laptop, nas, [node]);

@@ -39,7 +39,7 @@ export async function useEveryFeature(mesh: Mesh, folder: string): Promise<reado
     'logs --since 1m',
     'alerts',
     'status',
-    // The object store needs other nodes with its key. It comes last, because it links every pair of nodes.
+    // The object store needs other nodes with its key.
     'node verify a1',
     'node verify a2',
     'store put FOLDER/numbers numbers',

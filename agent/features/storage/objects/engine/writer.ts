@@ -1,6 +1,7 @@
 /** A write makes its chunks durable first and its record last, so no reader sees a partial object. */
 import { createHash } from 'node:crypto';
 import { Fault } from '#core/errors/fault.ts';
+import { releaseBlock } from '#core/node/block-pool.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { batchesOf, forEachLimited, Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
@@ -279,19 +280,24 @@ export class Writer {
     return stored.length;
   }
 
-  /** Stores a chunk on its best nodes, and on the next in rank for each that fails. Returns its copies. */
+  /** Stores a chunk on its best nodes, and on the next in rank for each that fails. Releases `data`, and returns its copies. */
   async #place(claim: Claim, data: Pieces, needed: number, holders: string[], useReserve = false): Promise<number> {
     const { cluster } = this.#context;
     const full = useReserve ? cluster.writable().filter(({ report }) => report.state !== 'ok') : [];
     const candidates = [...rank(claim[1], cluster.accepting()), ...rank(claim[1], full)].filter(
       ({ id }) => !holders.includes(id),
     );
+    let unanswered = 0;
     const placeOne = async (): Promise<void> => {
-      for (let node = candidates.shift(); node !== undefined; node = candidates.shift())
-        if ((await cluster.call(node.id, 'put', { claim, useReserve }, data))?.value === true)
-          return void holders.push(node.id);
+      for (let node = candidates.shift(); node !== undefined; node = candidates.shift()) {
+        const response = await cluster.call(node.id, 'put', { claim, useReserve }, data);
+        if (response === undefined) unanswered += 1;
+        else if (response.value) return void holders.push(node.id);
+      }
     };
     await Promise.all(Array.from({ length: cluster.copiesWanted() - holders.length }, placeOne));
+    // A request without an answer may still be sending the data.
+    if (unanswered === 0) data.forEach(releaseBlock);
     if (holders.length >= needed) return holders.length;
     await this.#context.replicator.pullAll();
     throw cluster.tooFew(holders, needed);
