@@ -1,4 +1,4 @@
-/** The fixture has each command of the releases, with its flags. */
+/** The fixture has each command of the releases, with the flags that its help lists. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { robonetProgram } from '#agent/program.ts';
@@ -16,7 +16,7 @@ test.each(lines.map((line) => line.split(/ (?=--)/)))('%s has its help and its f
   const output = { write: (text) => printed.push(text) };
   const { signal } = new AbortController();
   const code = await runProgram(programs[name], {
-    argv: [...words, '--help'],
+    argv: command === 'robonet' ? ['help', 'all'] : [...words, '--help'],
     env: {},
     stdout: output,
     stderr: output,

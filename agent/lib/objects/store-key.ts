@@ -10,7 +10,7 @@ import {
 import { crc32 } from 'node:zlib';
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import { takeBlock } from '#core/node/block-pool.ts';
-import { update, updateInto } from '#core/node/cipher-update.ts';
+import { updateInto } from '#core/node/cipher-update.ts';
 import type { Pieces, SealedRecord } from './sealed-record.ts';
 import type { Version } from './version.ts';
 
@@ -76,7 +76,9 @@ export class StoreKey {
     for (const piece of data) {
       if (piece.length > skip) {
         checksum = crc32(piece.subarray(skip), checksum);
-        plain.push(update(decipher, piece.subarray(skip)));
+        const block = takeBlock(piece.length - skip);
+        updateInto(decipher, piece.subarray(skip), block, 0);
+        plain.push(block);
       }
       skip = Math.max(0, skip - piece.length);
     }

@@ -1,4 +1,5 @@
 /** The store's folder on this node: the index, the journal, and one file per chunk. */
+import { takeBlock } from '#core/node/block-pool.ts';
 import { closeSync, constants, existsSync, mkdirSync, openSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { type FileHandle, open, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -105,8 +106,8 @@ export class LocalDisk implements Disk {
     let file: FileHandle | undefined;
     try {
       file = await open(this.#pathOf(chunk));
-      const { buffer, bytesRead } = await file.read(Buffer.allocUnsafeSlow((await file.stat()).size));
-      return buffer.subarray(0, bytesRead);
+      const { buffer, bytesRead } = await file.read(takeBlock((await file.stat()).size));
+      return bytesRead === buffer.length ? buffer : buffer.subarray(0, bytesRead);
     } catch (error) {
       if (LOST.has((error as NodeJS.ErrnoException).code ?? '') && this.isAttached()) return undefined;
       throw error;

@@ -1,4 +1,5 @@
 /** The S3 protocol on the HTTP layer, with path-style addresses. */
+import { releaseBlock } from '#core/node/block-pool.ts';
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
@@ -66,7 +67,7 @@ async function send({ status = 200, headers = {}, body = '' }: Reply, response: 
   for await (const piece of response.req.method === 'HEAD' ? [] : body) {
     if (response.destroyed) return;
     if (!response.headersSent) response.writeHead(status, headers);
-    if (!response.write(piece)) await drained(response);
+    if (!response.write(piece, () => releaseBlock(piece))) await drained(response);
   }
   if (!response.headersSent) response.writeHead(status, headers);
   response.end();

@@ -1,5 +1,6 @@
 /** Reads versions and chunks from whichever node has an intact copy. */
 import { Fault } from '#core/errors/fault.ts';
+import { releaseBlock } from '#core/node/block-pool.ts';
 import type { Context } from './context.ts';
 import { errors } from '#agent/lib/objects/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
@@ -41,7 +42,7 @@ export class Reader {
     throw this.unavailable(name);
   }
 
-  /** Yields only verified bytes. */
+  /** Yields only verified bytes. The caller may release them. */
   async *read(version: Version, offset: number, end: number): AsyncGenerator<Uint8Array> {
     if (version.isInline && offset < end) yield version.content.subarray(offset, end);
     const window: { readonly start: number; readonly chunk: Promise<Pieces | undefined> }[] = [];
@@ -51,7 +52,10 @@ export class Reader {
         const next = references.next();
         if (next.done === true) break;
         if (position + next.value.size > offset) {
-          const chunk = this.fetch(next.value.id).then((fetched) => fetched?.plain);
+          const chunk = this.fetch(next.value.id).then((fetched) => {
+            fetched?.sealed.forEach(releaseBlock);
+            return fetched?.plain;
+          });
           chunk.catch(() => undefined); // awaited below, unless the reader leaves
           window.push({ start: position, chunk });
         }
@@ -63,7 +67,9 @@ export class Reader {
       if (plain === undefined) throw this.unavailable(version.name);
       let at = first.start;
       for (const piece of plain) {
-        if (at + piece.length > offset && at < end) yield piece.subarray(Math.max(0, offset - at), end - at);
+        const isWhole = at >= offset && at + piece.length <= end;
+        if (isWhole) yield piece;
+        else if (at + piece.length > offset && at < end) yield piece.subarray(Math.max(0, offset - at), end - at);
         at += piece.length;
       }
     }
