@@ -20,7 +20,7 @@ export const DNS_FOLDER = '/run/containers/networks/aardvark-dns';
 export const RELOAD_DNS = `server=$(cat ${DNS_FOLDER}/aardvark.pid 2>/dev/null) || true
   if grep -qs aardvark "/proc/$server/comm"; then kill -HUP "$server"; fi`;
 
-const tableOf = (service: string): string => `inet robonet_${service.replaceAll('-', '_')}`;
+export const tableOf = (service: string): string => `inet robonet_${service.replaceAll('-', '_')}`;
 
 /** Tasks, shells, workers and services without containers have dynamic users. They reach only published ports. */
 const SANDBOX_CHAIN =

@@ -8,6 +8,7 @@ import { file } from './container-mounts.ts';
 import { DNS_FOLDER, RELOAD_DNS } from './container-network.ts';
 import { freeNumber } from './container-plan.ts';
 import { hostName } from './container-spec.ts';
+import { peerZoneRules } from './container-udp.ts';
 import type { BundledFile, Peer } from './containers.ts';
 
 /** The last two bytes in 198.19.0.0/16, which is reserved for benchmarks (RFC 2544) and so not routed. */
@@ -20,7 +21,7 @@ export const PODMAN_DOMAIN = 'dns.podman';
 
 /**
  * `write_hosts FILE PEERS NODE` renews the marked lines in place, because the file is mounted.
- * `route_peers PID` replaces the rules in the network namespace of that process.
+ * `route_peers PID` replaces the rules in the network namespace of that process. A kernel may lack conntrack zones.
  * `allow_hairpin` lets a container reach its own published ports, which Podman 4.3 does not.
  * `write_records` gives Podman's DNS server the peers as a second network, because Podman rewrites the first one's file
  * without a lock. A line with a container's id makes it a member. The server needs an address of its own for each file.
@@ -44,7 +45,10 @@ allow_hairpin() {
     grep -q 1 "$port/hairpin_mode" || ip link set dev "\${port##*/}" type bridge_slave hairpin on
   done
 }
-route_peers() { sed "s/@node/$(cat gateway)/" peers.nft | nsenter --target="$1" --net nft -f /dev/stdin; }`;
+route_peers() {
+  sed "s/@node/$(cat gateway)/" peers.nft | nsenter --target="$1" --net nft -f /dev/stdin || return
+  nsenter --target="$1" --net nft -f ./peers.zones || true
+}`;
 
 /** `peers.direct` has the nodes' own addresses, for containers that get no rules. */
 export function peerFiles(peers: readonly Peer[]): readonly BundledFile[] {
@@ -99,6 +103,7 @@ table ip robonet {
     file('peers.records', records.join('')),
     file('peers.direct', hosts('node')),
     file('peers.nft', rules),
+    file('peers.zones', peerZoneRules(routes)),
   ];
 }
 

@@ -24,6 +24,7 @@ import {
   specsOf,
 } from './container-plan.ts';
 import type { ContainerSpec } from './container-spec.ts';
+import { portZoneFunctions } from './container-udp.ts';
 import { bindTo, containerUnit } from './container-units.ts';
 import type { BundledFile, ContainerGroup } from './containers.ts';
 import { unitOf } from './systemd-driver.ts';
@@ -110,6 +111,7 @@ ${FUNCTIONS}
 ${MOUNT_FUNCTIONS}
 ${environment.functions}
 ${names.functions}
+${portZoneFunctions(service.name, spec)}
 create() {
   unset_term=${spec.tty === true ? '' : `$(without_term ${imageName})`}
   id=$(create_like_docker --name="$container" $unset_term ${hostNumber === undefined ? '' : address} ${quoted(common)} "$@")
@@ -137,7 +139,9 @@ once)
     \${user:+"--user=$user"} -- ${imageName} "$@"
   join_peers
   ${start} --attach --interactive --detach-keys= "$container";;
-created) on_created "$(sed -n 's/.*"pid": *\\([0-9]*\\).*/\\1/p')" >/dev/null 2>&1 || true;;
+created)
+  pid=$(sed -n 's/.*"pid": *\\([0-9]*\\).*/\\1/p')
+  { on_created "$pid"; if is_own "$pid"; then add_zone; fi; } >/dev/null 2>&1 || true;;
 peers) renew_peers;;
 stop)
   ${order.beforeStop.join('\n  ')}
@@ -146,7 +150,7 @@ exited)
   set +e; exec >/dev/null
   echo "$EXIT_CODE $EXIT_STATUS" >${name}.exit
   ${mounts.flatMap((mount) => mount.cleanUp ?? []).join('; ')}
-  forget_secrets
+  forget_secrets; remove_zone
   [ -e ${name}.pid ] || { remove; exit 0; }
   is_stopped || { podman stop --time=0 "$container"; podman container cleanup "$container"; is_stopped; } || remove;;
 forget) forget_secrets;;
