@@ -13,6 +13,14 @@ import type { LocalPath } from './translation/mounts.ts';
 
 /** JSON around a path and its content. */
 const ENTRY_BYTES = 48;
+/** A subfolder with more entries is likely a cache or a database. It is read last, so that it hides no configuration. */
+const CROWDED_ENTRIES = 100;
+
+interface Listing {
+  readonly path: string;
+  readonly changedAt: number;
+  readonly names: readonly string[];
+}
 
 export class LocalFiles implements Host {
   readonly home: string;
@@ -68,34 +76,51 @@ export class LocalFiles implements Host {
     }
   }
 
-  /** Adds the small files of a writable folder, from the top down, where configuration usually is. Follows no link. */
+  /**
+   * Adds the small files of a writable folder, level by level, because configuration is usually near the top. Follows
+   * no link. `unread` names the rest, the latest change first.
+   */
   addOwnerFiles(root: string, bytesMax: number): void {
-    const pending = [root];
+    const unread: { readonly path: string; readonly changedAt: number }[] = [];
     let bytesLeft = bytesMax;
-    const unread: string[] = [];
-    for (const path of pending) {
+    let entries = 0;
+    const add = (path: string): readonly Listing[] => {
       try {
         const status = path === root ? statSync(path) : lstatSync(path);
         const mode = status.mode & 0o777;
         if (status.isDirectory()) {
           const names = readdirSync(path).filter((name) => name !== '.git');
-          const listed = names.sort().slice(0, LIMITS.ownerFilesMax - pending.length);
-          if (listed.length < names.length) unread.push(path);
-          pending.push(...listed.map((name) => join(path, name)));
           this.files.set(path, { mode, content: null });
-        } else if (status.isFile() && status.size <= Math.min(bytesLeft, LIMITS.fileBytesMax)) {
+          return [{ path, changedAt: status.mtimeMs, names: names.sort() }];
+        }
+        if (status.isFile() && status.size <= Math.min(bytesLeft, LIMITS.fileBytesMax)) {
           bytesLeft -= status.size;
           this.files.set(path, { mode, content: readFileSync(path, 'base64') });
-        } else unread.push(path);
+        } else unread.push({ path, changedAt: status.mtimeMs });
       } catch {
-        // The plan says that the folder is partial.
-        unread.push(path);
+        unread.push({ path, changedAt: 0 });
       }
+      return [];
+    };
+    const pending = [...add(root)];
+    const crowded: Listing[] = [];
+    const addContents = (folder: Listing): readonly Listing[] => {
+      const listed = folder.names.slice(0, LIMITS.ownerFilesMax - entries);
+      if (listed.length < folder.names.length) unread.push(folder);
+      entries += listed.length;
+      return listed.flatMap((name) => add(join(folder.path, name)));
+    };
+    for (const folder of pending) {
+      if (folder.path !== root && folder.names.length > CROWDED_ENTRIES) crowded.push(folder);
+      else pending.push(...addContents(folder));
     }
+    for (const folder of crowded) crowded.push(...addContents(folder));
+
+    unread.sort((a, b) => b.changedAt - a.changedAt);
     this.files.set(root, {
       content: null,
-      isPartial: unread.length > 0 || pending.length === 1,
-      ...(unread.length > 0 && { unread: unread.map((path) => relative(root, path)) }),
+      isPartial: unread.length > 0 || entries === 0,
+      ...(unread.length > 0 && { unread: unread.map(({ path }) => relative(root, path)) }),
     });
   }
 

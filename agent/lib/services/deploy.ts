@@ -6,6 +6,7 @@ import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { archiveOf, withProgress } from '#agent/lib/volumes/archive.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { describePrivileges } from './containers.ts';
@@ -130,8 +131,20 @@ export async function runDeployment(
     output.document('dry-run', { would: [what, ...lines, ...(lines.length === 0 ? [] : remarksOf(plan))] });
     return undefined;
   }
-  if (lines.length === 0) output.line(`${name} is up to date.`);
+  const mayDiffer = plan.effects.some(({ kind }) => kind === 'file-kept' || kind === 'file-conflict');
+  if (lines.length === 0) output.line(`${name} is up to date${mayDiffer ? ', apart from the files below' : ''}.`);
   const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);
   output.document('app-status', view);
-  return exit;
+  const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent') && !invocation.flag('detach');
+  return exit === EXIT.ok && hasSentFiles ? checkDelivery(client, request, context) : exit;
+}
+
+/** A second plan names the edits that the node has held back. Returns the exit code. */
+async function checkDelivery(client: AgentClient, request: CommandRequest, context: VerbContext): Promise<number> {
+  const problems = await planDeployment(client, request, context).then(
+    ({ effects }) => effects.filter(({ kind }) => kind === 'file-conflict').map(({ text }) => text),
+    (error: unknown) => [`Cannot check that your edits arrived: ${messageOf(error)}. Run \`robonet app up\` again.`],
+  );
+  for (const text of problems) context.output.complain(printable(text));
+  return problems.length === 0 ? EXIT.ok : EXIT.partlyFailed;
 }

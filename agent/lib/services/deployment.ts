@@ -67,6 +67,7 @@ const effect = z.object({
     'data-stays',
     'file-deleted',
     'file-kept',
+    'file-conflict',
     'file-sent',
     'grant',
     'host-path',

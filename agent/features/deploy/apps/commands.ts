@@ -59,7 +59,7 @@ const verbs: readonly VerbSpec[] = [
       ['robonet app up', 'compose.yaml or docker-compose.yml in this folder'],
       ['robonet app up wiki/compose.yaml --dry-run', 'only show the difference'],
     ],
-    exits: [invalid, ...deployExits],
+    exits: [invalid, [EXIT.partlyFailed, 'the app runs, but an edited file may not have arrived'], ...deployExits],
     run: async (invocation, context) => (await import('./deploy-command.ts')).up(invocation, context),
   },
   {

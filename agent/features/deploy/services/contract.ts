@@ -169,6 +169,7 @@ export type NodeNeeds = z.infer<typeof nodeNeeds>;
 const deploymentQuery = { name: serviceName, id: z.string().max(100).optional().describe('default: the latest') };
 const folderListing = z.object({
   hashes: z.array(z.tuple([text, z.string().length(64)])),
+  executables: z.array(text).default([]),
   origin: text.describe('the computer and folder that were read'),
   unread: z.array(text).readonly(),
 });

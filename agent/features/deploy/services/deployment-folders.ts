@@ -3,7 +3,7 @@ import { errors } from '#agent/lib/compose/errors.ts';
 import { ownerFilesOf } from '#agent/lib/services/containers.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { assert } from '#core/errors/assert.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { FileComparison, FolderListing } from './contract.ts';
 import { listingOf } from './owner-files.ts';
 import type { Draft } from './deployment-draft.ts';
@@ -38,7 +38,7 @@ export async function planFolders(
   for (const [volume, seed] of app.seeds) {
     const path = tree.relative(seed.path).replace(/^(?!\.\.?(?:\/|$))/, './');
     const listing = listingOf(tree, path);
-    const { hashes } = listing;
+    const { hashes, executables } = listing;
     const isPartial = tree.isPartial(path);
     const exists = holder !== undefined && names.includes(volume);
     if (!exists) {
@@ -51,15 +51,21 @@ export async function planFolders(
         text: `volume ${volume}: fill from ${path}`,
       });
     } else if (isPartial) {
-      const text = `Only the small, readable files at the top of ${path} are compared. Send others with \`robonet app cp\`, or replace all with \`robonet volume import ${name}/${volume} ${path}\`.`;
+      const unread = listOf(listing.unread.map((each) => (each === '' ? path : `${path}/${each}`)));
+      const text = `Changes to ${unread} may be missing: links, unreadable files, and files beyond the size limits are not compared. Send them with \`robonet app cp\`, or replace all with \`robonet volume import ${name}/${volume} ${path}\`.`;
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
     }
     if (!canSend || hashes.length === 0) continue;
 
-    const digest = await slowHash(JSON.stringify(hashes), `${name}/${volume}`);
+    const digest = await slowHash(JSON.stringify([...hashes, ...executables]), `${name}/${volume}`);
     const isOpen = !parts.permissions.isClosedTo(name, by);
-    const isCompared = exists && isOpen && digest !== digests.get(volume);
-    const isEdited = isCompared ? await planEdits(draft, translation, { volume, path, listing }, holder) : true;
+    const folder = { volume, path, listing };
+    const canCompare = exists && isOpen;
+    if (digest === digests.get(volume)) {
+      if (canCompare && parts.nodes.isOnline(holder)) await reportUndelivered(draft, folder, holder);
+      continue;
+    }
+    const isEdited = canCompare ? await planEdits(draft, translation, folder, holder) : true;
     // A running app is not restarted for a folder that brings nothing new.
     if (isEdited || current?.volumes?.[volume] === undefined) digests.set(volume, digest);
   }
@@ -71,28 +77,51 @@ export async function planFolders(
   return digests;
 }
 
+async function compare(
+  { name, acting }: Draft,
+  { volume, listing }: Folder,
+  holder: string,
+  { adopt = false, signal }: { readonly adopt?: boolean; readonly signal: AbortSignal },
+): Promise<FileComparison> {
+  const [result] = await Array.fromAsync(
+    acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [listing] }),
+  );
+  assert(result !== undefined, 'each upload is answered');
+  return result;
+}
+
+/** An app may change a file between the plan and the merge, as when it saves its settings on exit. */
+async function reportUndelivered(draft: Draft, folder: Folder, holder: string): Promise<void> {
+  const { name, effects, signal } = draft;
+  const result = await compare(draft, folder, holder, { signal }).catch((error: unknown) => {
+    // A deployment without edits does not depend on the holder.
+    if (!isFault(error)) throw error;
+    return undefined;
+  });
+  if (result?.hasManifest !== true) return;
+  for (const subject of result.conflicts.map(({ path }) => `${folder.path}/${path}`)) {
+    const text = `Your edit of ${subject} has not arrived, because ${name} changed the file too. Fetch its version, or send yours, with \`robonet app cp\`.`;
+    effects.push({ kind: 'file-conflict', level: 'notice', subject, text });
+  }
+}
+
 /** Returns whether the owner has changed a file. */
 async function planEdits(draft: Draft, translation: Translation, folder: Folder, holder: string): Promise<boolean> {
-  const { name, acting, effects, parts } = draft;
-  const { volume, path, listing } = folder;
-  const compare = async (files: FolderListing, adopt: boolean, signal: AbortSignal): Promise<FileComparison> => {
-    const [result] = await Array.fromAsync(
-      acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [files] }),
-    );
-    assert(result !== undefined, 'each upload is answered');
-    return result;
-  };
+  const { name, effects, parts } = draft;
+  const { path, listing } = folder;
   const notice = (files: readonly string[], why: string): void => {
     if (files.length > 0)
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text: `In ${path}, ${listOf(files)}: ${why}` });
   };
-  const { hasManifest, isEdited, sent, conflicts, removed, deleted } = await compare(listing, false, draft.signal);
+  const { hasManifest, isEdited, sent, conflicts, removed, deleted } = await compare(draft, folder, holder, {
+    signal: draft.signal,
+  });
 
   const isBaseUnknown = !hasManifest && parts.records.deploymentsOf(name).sources.length === 0;
   if (!hasManifest) {
     const hashes = listing.hashes.filter(([file]) => isBaseUnknown || !sent.includes(file));
     draft.steps.push(async ({ signal }) => {
-      await compare({ ...listing, hashes }, true, signal);
+      await compare(draft, { ...folder, listing: { ...listing, hashes } }, holder, { adopt: true, signal });
     });
   }
   if (isBaseUnknown) {

@@ -6,12 +6,16 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { LocalFiles } from '#agent/lib/compose/local-files.ts';
+import { APP_LIMITS } from '#agent/lib/compose/parser/limits.ts';
 import { SourceTree } from '#agent/lib/compose/source-tree.ts';
+import { planFolders } from './deployment-folders.ts';
 import { compareFiles, mergeFiles } from './owner-files.ts';
 
 let folder, volume;
@@ -85,4 +89,51 @@ test("a rollback keeps a file of the app's that the owner had copied and edited"
   writeFileSync(join(volume, 'key'), 'app');
   for (const more of [{ key: 'app' }, { key: 'edited' }, {}]) await merge({ main: '1', ...more });
   expect(read('key')).toEqual(['edited']);
+});
+
+test("`chmod +x` arrives, and does not replace the app's version of a file", async () => {
+  await merge({ script: '1', state: '1' });
+  writeFileSync(join(volume, 'state'), 'app');
+  expect(await merge({ script: '1', state: '1' }, { mode: 0o755 })).toEqual([]);
+  expect(statSync(join(volume, 'script')).mode & 0o777).toBe(0o755);
+  expect(read('state')).toEqual(['app']);
+});
+
+test('a crowded subfolder hides no configuration, and what is left out is named, the latest change first', () => {
+  for (const path of ['cache', 'sites/enabled']) mkdirSync(join(volume, path), { recursive: true });
+  for (let index = 0; index < APP_LIMITS.ownerFilesMax; index += 1) writeFileSync(join(volume, `cache/${index}`), '');
+  writeFileSync(join(volume, 'sites/enabled/wiki'), '1');
+  writeFileSync(join(volume, 'large'), 'x'.repeat(11));
+  utimesSync(join(volume, 'large'), 1, 1);
+  const local = new LocalFiles(folder);
+  local.addOwnerFiles(volume, 10);
+  expect(local.files.has(join(volume, 'sites/enabled/wiki'))).toBe(true);
+  expect(local.files.get(volume)).toMatchObject({ isPartial: true, unread: ['cache', 'large'] });
+});
+
+/** Plans for a running app whose volume is the test's folder. */
+async function plan(files, ownerFiles?) {
+  const draft = {
+    name: 'home',
+    current: { containers: { web: { mounts: [{ type: 'volume', source: 'dir.config', ownerFiles }] } } },
+    effects: [],
+    parts: { permissions: { isClosedTo: () => false }, nodes: { isOnline: () => true } },
+    acting: { streams: { open: (_node, _method, _query, { upload }) => [compareFiles(volume, upload[0])] } },
+  };
+  const app = { seeds: new Map([['dir.config', { path: '.' }]]) };
+  const tree = new SourceTree({ host: 'laptop', files });
+  const digests = await planFolders(draft, { app, tree }, { names: ['dir.config'], holder: 'a' }, true);
+  return { effects: draft.effects, digest: digests.get('dir.config') };
+}
+
+test('a plan asks before it deletes, refuses a conflict, and names one that arose after the last plan', async () => {
+  await merge({ main: 'first', site: '1' });
+  const { effects, digest } = await plan({ main: 'edited' });
+  expect(effects).toContainEqual(expect.objectContaining({ kind: 'file-deleted', level: 'confirm' }));
+  writeFileSync(join(volume, 'main'), 'saved on exit');
+  await expect(plan({ main: 'edited' })).rejects.toThrow(/yours: edited\s+the app's: saved on exit/);
+  await merge({ main: 'edited' });
+  expect((await plan({ main: 'edited' }, digest)).effects).toMatchObject([
+    { kind: 'file-conflict', subject: './main' },
+  ]);
 });

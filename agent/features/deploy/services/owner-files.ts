@@ -15,6 +15,7 @@ import type { FileComparison, FolderListing } from './contract.ts';
 const manifest = z.object({
   digest: z.string(),
   hashes: z.array(z.tuple([z.string(), z.string()])),
+  executables: z.array(z.string()).default([]),
   /** Another copy of the project, such as a new clone, may lack files that nobody has deleted. */
   origin: z.string().optional(),
   /** The files that came from the owner and were still in the folder. No other is ever deleted. */
@@ -65,6 +66,7 @@ export function listingOf(tree: SourceTree, folder: string): FolderListing {
   const files = tree.bundle(folder).filter(({ content }) => content !== null);
   return {
     hashes: files.map((file) => [file.path, hash('sha256', contentOf(file))]),
+    executables: files.filter(({ mode }) => (mode & 0o100) !== 0).map(({ path }) => path),
     origin: tree.origin,
     unread: tree.unreadIn(folder),
   };
@@ -92,15 +94,19 @@ async function writeManifest(volume: string, content: Manifest): Promise<void> {
 }
 
 /** Records the files as delivered, without writing them. */
-export function adoptFiles(volume: string, { hashes, origin }: FolderListing): Promise<void> {
-  return writeManifest(volume, { digest: '', hashes, origin, owned: hashes.map(([path]) => path) });
+export function adoptFiles(volume: string, { hashes, executables, origin }: FolderListing): Promise<void> {
+  return writeManifest(volume, { digest: '', hashes, executables, origin, owned: hashes.map(([path]) => path) });
 }
 
 export async function compareFiles(volume: string, listing: FolderListing): Promise<FileComparison> {
   const wanted = new Map(listing.hashes);
   const delivered = await readManifest(volume);
   const base = new Map(delivered?.hashes);
-  const edited = [...wanted.keys()].filter((path) => wanted.get(path) !== base.get(path));
+  const hasNewContent = (path: string): boolean => wanted.get(path) !== base.get(path);
+  const executables = new Set(listing.executables);
+  const deliveredExecutables = new Set(delivered?.executables);
+  const hasNewMode = (path: string): boolean => executables.has(path) !== deliveredExecutables.has(path);
+  const edited = [...wanted.keys()].filter((path) => hasNewContent(path) || hasNewMode(path));
   const dropped = [...base.keys()].filter((path) => !wanted.has(path) && !isUnread(listing, path));
   const changedByApp = new Set<string>();
   const result: FileComparison = {
@@ -118,7 +124,7 @@ export async function compareFiles(volume: string, listing: FolderListing): Prom
         if (actual[index] !== MISSING) result.removed.push(path);
         if (actual[index] !== base.get(path)) changedByApp.add(path);
       } else if (actual[index] === (base.get(path) ?? MISSING)) result.sent.push(path);
-      else if (actual[index] !== wanted.get(path)) result.conflicts.push({ path });
+      else if (hasNewContent(path) && actual[index] !== wanted.get(path)) result.conflicts.push({ path });
     }
   }
   const owned = new Set(delivered?.origin === listing.origin ? delivered.owned : []);
@@ -168,6 +174,7 @@ export async function mergeFiles(volume: string, digest: string, tree: SourceTre
     ...listing.hashes.filter(([path]) => !kept.includes(path)),
   ]);
   const owned = [...(before?.owned ?? []).filter(isInFolder), ...sent.filter((path) => !base.has(path))];
-  await writeManifest(volume, { digest, hashes: [...hashes], origin: listing.origin, owned });
+  const { executables, origin } = listing;
+  await writeManifest(volume, { digest, hashes: [...hashes], executables, origin, owned });
   return kept;
 }
