@@ -46,10 +46,10 @@ const FUNCTIONS = `create_like_docker() {
   env "$setting=$PWD/containers.conf" podman --log-level=error create "$@"
 }
 prepare_root() {
-  root=$(realpath "$(podman mount "$container")")
+  root=$(realpath "$(podman --log-level=error mount "$container")")
   chmod u+w "$root"
   if [ "$(realpath -m "$root$1")" = "$root$1" ]; then mkdir -p "$root$1"; fi
-  podman unmount "$container" >/dev/null
+  podman --log-level=error unmount "$container" >/dev/null
 }
 without_term() {
   grep -q ' 4\\.' version || return 0

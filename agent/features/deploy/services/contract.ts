@@ -179,6 +179,8 @@ const fileComparison = z.object({
   /** Whether the owner has changed a file since the last delivery. */
   isEdited: z.boolean(),
   sent: z.array(z.string()),
+  /** Edited files that the app already has with the same content. */
+  settled: z.array(z.string()),
   /** With the start of the app's version, for the first few. */
   conflicts: z.array(z.object({ path: z.string(), text: z.string().optional() })),
   /** The owner has removed these, and the app's copies stay. */

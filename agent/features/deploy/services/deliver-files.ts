@@ -3,7 +3,7 @@ import { SourceTree } from '#agent/lib/compose/source-tree.ts';
 import { ownerFilesOf } from '#agent/lib/services/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FileComparison, FolderListing } from './contract.ts';
-import { adoptFiles, compareFiles, mergeFiles, readManifest } from './owner-files.ts';
+import { adoptFiles, compareFiles, mergeFiles, readManifest, recordSettled } from './owner-files.ts';
 import type { Assignment, Records } from './records.ts';
 import { loadSource, privatePart, publicSource, unsealHere } from './stored-source.ts';
 
@@ -14,7 +14,9 @@ export async function compareHere(
 ): Promise<FileComparison> {
   const path = await (await platform.use('volumes')).folderOf(name, volume);
   if (adopt && (await readManifest(path)) === undefined) await adoptFiles(path, listing);
-  return compareFiles(path, listing);
+  const comparison = await compareFiles(path, listing);
+  if (adopt) await recordSettled(path, listing, comparison.settled);
+  return comparison;
 }
 
 /** `paths` are those of the attached volumes. */

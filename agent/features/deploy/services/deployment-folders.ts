@@ -113,12 +113,11 @@ async function planEdits(draft: Draft, translation: Translation, folder: Folder,
     if (files.length > 0)
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text: `In ${path}, ${listOf(files)}: ${why}` });
   };
-  const { hasManifest, isEdited, sent, conflicts, removed, deleted } = await compare(draft, folder, holder, {
-    signal: draft.signal,
-  });
+  const comparison = await compare(draft, folder, holder, { signal: draft.signal });
+  const { hasManifest, isEdited, sent, settled, conflicts, removed, deleted } = comparison;
 
   const isBaseUnknown = !hasManifest && parts.records.deploymentsOf(name).sources.length === 0;
-  if (!hasManifest) {
+  if (!hasManifest || settled.length > 0) {
     const hashes = listing.hashes.filter(([file]) => isBaseUnknown || !sent.includes(file));
     draft.steps.push(async ({ signal }) => {
       await compare(draft, { ...folder, listing: { ...listing, hashes } }, holder, { adopt: true, signal });
@@ -153,7 +152,7 @@ function conflictFault(
   const lines = conflicts.flatMap(({ path, text }) => {
     const own = tree.read(`${folder.path}/${path}`);
     const isShown = text !== undefined && own.kind === 'text' && !`${text}${own.text}`.includes('\0');
-    const both = isShown ? [...linesOnlyIn('yours', own.text, text), ...linesOnlyIn("the app's", text, own.text)] : [];
+    const both = isShown ? differenceOf(own.text, text) : [];
     return [`both you and ${name} have changed ${folder.path}/${path}`, ...both];
   });
   return new Fault(errors['RN-APP-001'], lines.join('\n'), {
@@ -161,9 +160,28 @@ function conflictFault(
   });
 }
 
-function linesOnlyIn(label: string, text: string, other: string): readonly string[] {
-  const shared = new Set(other.split('\n'));
-  const own = text.split('\n').filter((line) => line !== '' && !shared.has(line));
-  if (own.length === 0) return [`  ${label}: (${text === '' ? 'empty or deleted' : 'no further lines'})`];
-  return own.slice(0, LINES_SHOWN).map((line) => `  ${label}: ${line.slice(0, CHARACTERS_SHOWN)}`);
+/** The lines that only one side has. If they differ only in order or number, each side from the first difference on. */
+function differenceOf(ownText: string, appText: string): readonly string[] {
+  const own = ownText.split('\n');
+  const app = appText.split('\n');
+  const onlyOwn = linesOnlyIn(own, app);
+  const onlyApp = linesOnlyIn(app, own);
+  const hasSameLines = onlyOwn.length === 0 && onlyApp.length === 0;
+  let first = 0;
+  while (first < own.length && own[first] === app[first]) first += 1;
+  return [
+    ...labelled('yours', ownText, hasSameLines ? own.slice(first) : onlyOwn),
+    ...labelled("the app's", appText, hasSameLines ? app.slice(first) : onlyApp),
+  ];
+}
+
+function linesOnlyIn(lines: readonly string[], other: readonly string[]): readonly string[] {
+  const shared = new Set(['', ...other]);
+  return lines.filter((line) => !shared.has(line));
+}
+
+function labelled(label: string, text: string, lines: readonly string[]): readonly string[] {
+  const shown = lines.filter((line) => line !== '').slice(0, LINES_SHOWN);
+  if (shown.length === 0) return [`  ${label}: (${text === '' ? 'empty or deleted' : 'no further lines'})`];
+  return shown.map((line) => `  ${label}: ${line.slice(0, CHARACTERS_SHOWN)}`);
 }

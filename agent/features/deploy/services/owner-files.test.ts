@@ -15,6 +15,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { LocalFiles } from '#agent/lib/compose/local-files.ts';
 import { APP_LIMITS } from '#agent/lib/compose/parser/limits.ts';
 import { SourceTree } from '#agent/lib/compose/source-tree.ts';
+import { compareHere } from './deliver-files.ts';
 import { planFolders } from './deployment-folders.ts';
 import { compareFiles, mergeFiles } from './owner-files.ts';
 
@@ -113,17 +114,19 @@ test('a crowded subfolder hides no configuration, and what is left out is named,
 
 /** Plans for a running app whose volume is the test's folder. */
 async function plan(files, ownerFiles?) {
+  const platform = { use: () => ({ folderOf: () => volume }) };
   const draft = {
     name: 'home',
     current: { containers: { web: { mounts: [{ type: 'volume', source: 'dir.config', ownerFiles }] } } },
     effects: [],
+    steps: [],
     parts: { permissions: { isClosedTo: () => false }, nodes: { isOnline: () => true } },
-    acting: { streams: { open: (_node, _method, _query, { upload }) => [compareFiles(volume, upload[0])] } },
+    acting: { streams: { open: (_node, _method, query, { upload }) => [compareHere(platform, query, upload[0])] } },
   };
   const app = { seeds: new Map([['dir.config', { path: '.' }]]) };
   const tree = new SourceTree({ host: 'laptop', files });
   const digests = await planFolders(draft, { app, tree }, { names: ['dir.config'], holder: 'a' }, true);
-  return { effects: draft.effects, digest: digests.get('dir.config') };
+  return { ...draft, digest: digests.get('dir.config') };
 }
 
 test('a plan asks before it deletes, refuses a conflict, and names one that arose after the last plan', async () => {
@@ -136,4 +139,14 @@ test('a plan asks before it deletes, refuses a conflict, and names one that aros
   expect((await plan({ main: 'edited' }, digest)).effects).toMatchObject([
     { kind: 'file-conflict', subject: './main' },
   ]);
+});
+
+test('a settled conflict stays settled when the app saves the file again on exit', async () => {
+  await merge({ main: 'first' });
+  writeFileSync(join(volume, 'main'), 'a\nb');
+  await expect(plan({ main: 'b\na' })).rejects.toThrow(/yours: b\s+yours: a\s+the app's: a/);
+  for (const step of (await plan({ main: 'a\nb' })).steps) await step({});
+  writeFileSync(join(volume, 'main'), 'saved on exit');
+  expect(await merge({ main: 'a\nb' })).toEqual([]);
+  expect(read('main')).toEqual(['saved on exit']);
 });

@@ -33,9 +33,11 @@ enter() { folder=$root/$1; folder=\${folder%/*}; name=./\${1##*/}; cd -P "$folde
 show() { dd if="$name" iflag=nofollow,nonblock,fullblock bs=64K count="$1" status=none; }
 `;
 
-const HASH = `for path; do
-  if [ "$(realpath -m "$root/$path")" != "$root/$path" ]; then echo other
-  elif [ ! -e "$root/$path" ]; then echo ${MISSING}
+const HASH = `parent=; for path; do
+  full=$root/$path
+  if [ "\${full%/*}" != "$parent" ]; then parent=\${full%/*}; resolved=$(realpath -m "$parent"); fi
+  if [ "$resolved" != "$parent" ] || [ -L "$full" ]; then echo other
+  elif [ ! -e "$full" ]; then echo ${MISSING}
   elif enter "$path" && [ -f "$name" ]; then show 256 | sha256sum | cut -c1-64
   else echo other; fi
 done`;
@@ -113,6 +115,7 @@ export async function compareFiles(volume: string, listing: FolderListing): Prom
     hasManifest: delivered !== undefined,
     isEdited: edited.length > 0,
     sent: [],
+    settled: [],
     conflicts: [],
     removed: [],
     deleted: [],
@@ -124,7 +127,8 @@ export async function compareFiles(volume: string, listing: FolderListing): Prom
         if (actual[index] !== MISSING) result.removed.push(path);
         if (actual[index] !== base.get(path)) changedByApp.add(path);
       } else if (actual[index] === (base.get(path) ?? MISSING)) result.sent.push(path);
-      else if (hasNewContent(path) && actual[index] !== wanted.get(path)) result.conflicts.push({ path });
+      else if (actual[index] === wanted.get(path)) result.settled.push(path);
+      else if (hasNewContent(path)) result.conflicts.push({ path });
     }
   }
   const owned = new Set(delivered?.origin === listing.origin ? delivered.owned : []);
@@ -139,6 +143,14 @@ export async function compareFiles(volume: string, listing: FolderListing): Prom
     conflict.text = await runAsRoot({ script, words: [volume, conflict.path] });
   }
   return result;
+}
+
+/** Makes the files that both sides have made the same the new base, before the app can change them again. */
+export async function recordSettled(volume: string, listing: FolderListing, settled: readonly string[]): Promise<void> {
+  const delivered = await readManifest(volume);
+  if (delivered === undefined || settled.length === 0) return;
+  const hashes = new Map([...delivered.hashes, ...listing.hashes.filter(([path]) => settled.includes(path))]);
+  await writeManifest(volume, { ...delivered, hashes: [...hashes] });
 }
 
 /** Can be repeated after a power cut. Returns the files that stay, because the app has changed them too. */
