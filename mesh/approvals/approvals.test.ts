@@ -486,6 +486,7 @@ describe('a voter’s own check', () => {
     const add = requestOf('ada', { ...restartOf('dee'), operation: 'voter-add' });
     expect(judge(add, THREE, ['dee']).says).toBe('ask');
     expect(judge(add, THREE, ['dee'], { mayVote: () => true }).says).toBe('approve');
+    expect(judge(add, ['bob'], ['ada', 'dee'], { mayVote: () => true }).says).toBe('ask');
   });
 
   test('Q-15: admission changes need manual approval', () => {

@@ -117,10 +117,9 @@ function whyPerson(
       : 0;
   if (alive > 0) ask.push('a command against an online member needs manual approval');
   if (order.operation === 'policy-set') ask.push('admission changes need manual approval');
-  if (order.operation === 'quorum-set' && adminsNeeded(approvals) > 1)
-    ask.push('one admin cannot change the approval policy');
-  if (order.operation === 'quorum-set' && voterOf(electorate, request.initiator) === undefined)
-    ask.push('a change of quorum that no voter requested needs manual approval');
+  if (order.operation === 'quorum-set') ask.push('a change of quorum needs manual approval');
+  if (order.operation === 'voter-add' && voterOf(electorate, request.initiator) === undefined)
+    ask.push('a vote that no voter requested needs manual approval');
   if (order.operation === 'voter-add' && !order.targets.every(knows.mayVote))
     ask.push('adding a voter with this little trust needs manual approval');
   const others = openRequests(approvals).filter(({ request: other }) => !bytesEqual(other.id, request.id)).length;

@@ -236,6 +236,24 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
   });
 });
 
+test("a member's commands against a live node wait for a person", () => {
+  const world = new World(crypto);
+  const [one, , , four] = meshOfNodes(world, 5, 3);
+  for (const command of [
+    { kind: 'close', who: 'node-5', replacedBy: null },
+    { kind: 'forget', who: 'node-5' },
+    { kind: 'remove-voter', who: 'node-3' },
+    { kind: 'act', operation: 'shutdown', words: [], targets: ['node-5'], reason: '' },
+  ]) {
+    const request = ask(world, four!, command);
+    world.run(2_000);
+    expect(view(one!, request), command.kind).toMatchObject({ phase: 'open', given: 0 });
+    const denial = { kind: 'answer', request, approves: false, reason: '' };
+    valueOf(one!, world.command(one!, denial), world);
+    world.run(500);
+  }
+});
+
 describe('removing members', () => {
   test('a lost board is forgotten from any node without ceremony; one that is there takes a person elsewhere', () => {
     const world = new World(crypto);
@@ -305,6 +323,9 @@ describe('MESH-09: the quorum of a class of commands', () => {
         /RN-MESH-070 .* out of range: with 5 voters it can be 3 to 5/,
       );
     const request = ask(world, one!, set(5));
+    world.run(5_000);
+    expect(view(two!, request)).toMatchObject({ phase: 'open', given: 1 });
+    valueOf(two!, answer(world, two!, request), world);
     world.runUntil(() => nodes.every((node) => view(node, request).phase === 'done'), 5_000);
     expect(view(two!, request)).toMatchObject({ needed: 5 });
     world.kill(four!);

@@ -414,8 +414,7 @@ describe('a mesh of several voters', () => {
     expect(refusalTo(world, one!, world.command(one!, { kind: 'add-voter', who: 'node-1', witness: false }))).toMatch(
       /a voter already/,
     );
-    // A verified member may have a vote at once; taking one away needs a person at another voter.
-    valueOf(two!, world.command(two!, { kind: 'add-voter', who: 'node-2', witness: false }), world);
+    approved(world, one!, two!, { kind: 'add-voter', who: 'node-2', witness: false });
     world.runUntil(() => nodes.every((node) => meshView(node).voters === 2), 60_000);
     expect(refusalTo(world, two!, world.command(two!, { kind: 'leave' }))).toMatch(/voters remove/);
     approved(world, two!, one!, { kind: 'remove-voter', who: 'node-2' });

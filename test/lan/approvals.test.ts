@@ -142,7 +142,7 @@ describe('the quorum of a class', () => {
       const error = await robonetRefused(lan.host('two'), ['policy', 'quorum', 'membership', count]);
       expect(error.message).toContain(`a quorum of ${count} is out of range: with 5 voters it can be 3 to 5`);
     }
-    await robonetOk(lan.host('two'), ['policy', 'quorum', 'membership', '4']);
+    await robonetOk(lan.host('one'), ['policy', 'quorum', 'membership', '4']);
     for (const name of NAMES)
       await waitFor(`${name} knows`, { withinMs: 5_000, evidence: lan.evidence }, async () => {
         const { commands } = await robonetOk<PolicyView>(lan.host(name), ['policy']);
