@@ -2,9 +2,9 @@
 import { printable } from '#core/terminal/table.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 
-/** The command with the requester's reason, which may repeat it. Only whole words count, so a reason cannot extend a name. */
+/** The requester chooses the reason, so it is labelled and quoted. It is left out if it only repeats the command. */
 export function commandText({ what, reason }: CommandView): string {
-  return printable(`${reason} `.startsWith(`${what} `) ? reason : reason === '' ? what : `${what}: ${reason}`);
+  return printable(what.includes(reason) ? what : `${what} (requester's reason: ${JSON.stringify(reason)})`);
 }
 
 /** The node that acts next. */

@@ -208,21 +208,25 @@ export function unapprovedUlimits(spec: ContainerSpec): readonly string[] {
   return spec.hasGrantedUlimits === true ? [] : [...ulimitGrants(spec).keys()];
 }
 
-/** What needs approval, such as "host path /srv/media (read-only)". */
+const hostPaths = ({ mounts = [] }: ContainerSpec, isReadOnly: boolean): readonly string[] =>
+  mounts.flatMap((one) => (one.type === 'host' && (one.readOnly === true) === isReadOnly ? one.source : []));
+
+/** The most dangerous kind first. */
+const GRANT_KINDS: readonly ((container: ContainerSpec) => readonly string[])[] = [
+  ({ privileged }) => (privileged === true ? ['privileged mode'] : []),
+  (container) => hostPaths(container, false).map((path) => `host path ${path}`),
+  ({ addCapabilities = [] }) => addCapabilities.map((name) => `capability ${name}`),
+  ({ devices = [] }) => devices.map(({ source }) => `device ${source}`),
+  ({ hostNamespaces = [] }) => hostNamespaces.map((name) => `the host's ${name} namespace`),
+  ({ unconfined = [] }) => unconfined.map((name) => `no ${name} profile`),
+  ({ network }) => (network === 'host' ? ["the host's network"] : []),
+  (container) => hostPaths(container, true).map((path) => `host path ${path} (read-only)`),
+  (container) => (container.hasGrantedUlimits === true ? [...ulimitGrants(container).values()] : []),
+];
+
+/** What needs approval, such as "host path /srv/media (read-only)", the most dangerous first. */
 export function containerGrants(containers: Containers = {}): readonly string[] {
-  const grants = Object.values(containers).flatMap((each) => [
-    ...(each.mounts ?? []).flatMap((one) =>
-      one.type === 'host' ? [`host path ${one.source}${one.readOnly === true ? ' (read-only)' : ''}`] : [],
-    ),
-    ...(each.devices ?? []).map(({ source }) => `device ${source}`),
-    ...(each.network === 'host' ? ["the host's network"] : []),
-    ...(each.addCapabilities ?? []).map((name) => `capability ${name}`),
-    ...(each.hostNamespaces ?? []).map((name) => `the host's ${name} namespace`),
-    ...(each.unconfined ?? []).map((name) => `no ${name} profile`),
-    ...(each.hasGrantedUlimits === true ? ulimitGrants(each).values() : []),
-    ...(each.privileged === true ? ['privileged mode'] : []),
-  ]);
-  return [...new Set(grants)];
+  return [...new Set(GRANT_KINDS.flatMap((grantsOf) => Object.values(containers).flatMap(grantsOf)))];
 }
 
 /** The host paths and devices that differ between nodes. Every node has a time zone. */

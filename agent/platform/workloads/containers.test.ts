@@ -80,11 +80,11 @@ test('access to the node is a grant, and a path or device binds to it', () => {
     devices: [{ source: '/dev/dri' }],
   } as const;
   expect(containerGrants({ clock, rest })).toEqual([
-    'host path /etc/localtime (read-only)',
+    'privileged mode',
+    'capability NET_ADMIN',
     'device /dev/dri',
     "the host's network",
-    'capability NET_ADMIN',
-    'privileged mode',
+    'host path /etc/localtime (read-only)',
   ]);
   expect([isBoundToNode({ clock }), isBoundToNode({ rest })]).toEqual([false, true]);
 });

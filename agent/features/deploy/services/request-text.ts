@@ -21,6 +21,8 @@ import { APPROVAL_KEYS } from './permissions.ts';
 import { definition, type Definition, deployments, KEYS, placement, type Placement } from './records.ts';
 import { delegation, type Delegation, DELEGATION_KEYS } from './delegations.ts';
 
+const FIELDS_IN_SUMMARY = ['on', 'replicas', 'grant'];
+
 const specIn = (stored: unknown): ServiceSpec | undefined => definition.safeParse(stored).data?.spec;
 const isChanged = (name: string, { names }: WriteContext): boolean => names(KEYS.definitions).includes(name);
 
@@ -85,7 +87,7 @@ function explainDefinition(
     stored !== undefined && current(`${APPROVAL_KEYS.approvals}${name}/${versionOf(stored)}`) !== undefined;
   const where = `${String(spec.replicas)} of ${spec.on.map((node) => nameOf(node)).join(', ') || 'all nodes'}`;
   const fields = fieldDiffs(isApproved ? stored : undefined, spec).filter(
-    ({ field }) => field !== 'on' && field !== 'replicas',
+    ({ field }) => !FIELDS_IN_SUMMARY.includes(field),
   );
   // The requester chose both the name of an image and its digest.
   const doubts = Object.entries(spec.containers ?? {}).flatMap(([container, { image, pin }]) => {

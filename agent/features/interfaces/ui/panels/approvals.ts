@@ -31,7 +31,7 @@ export const approvalsPanel: CorePanel = {
       {
         kind: 'table',
         title: 'High-risk requests',
-        columns: ['Request', 'Command', 'Asked by', 'Reason', 'State', 'Expires'],
+        columns: ['Request', 'Command', 'Asked by', "Requester's reason", 'State', 'Expires'],
         rows: approvals.map(requestRow),
         empty: 'No request is waiting. `robonet audit` lists earlier ones.',
       },
