@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { Fault } from '#core/errors/fault.ts';
 import { checkRights, protectImport } from './rights.ts';
+import { keepUndoPoint } from './undo-points.ts';
 
 const admin = { kind: 'operator', name: 'admin', role: 'admin' };
 const member = { kind: 'node', name: 'attic', node: 'attic', role: 'local' };
@@ -29,4 +31,20 @@ test("a member's import does not protect the service", async () => {
   const parts = setUp();
   await protectImport(parts, 'db/data', member);
   expect(() => checkRights(parts, 'db/data', member, 'export')).not.toThrow();
+});
+
+test.each([
+  ['the holder has no quorum', 'attic', 'replicated', 'RN-STORE-005', 'passes'],
+  ['the volumes are local', 'shed', 'local', 'RN-MESH-020', 'passes'],
+  ['another node has no quorum', 'shed', 'replicated', 'RN-STORE-005', 'cannot be kept'],
+  ['the holder fails otherwise', 'attic', 'replicated', 'RN-MESH-020', 'cannot be kept'],
+])("a member's command without an undo point, if %s", async (_case, holder, data, code, expected) => {
+  const parts = {
+    platform: { authority: { isLoneMember: () => true }, members: { self: () => ({ aid: 'attic' }) } },
+    sets: {
+      local: { get: () => ({ value: { holder, volumes: { data } } }) },
+      get: () => Promise.reject(new Fault(code, 'failed')),
+    },
+  };
+  expect(await keepUndoPoint(parts, 'db', member, 'data').then(() => 'passes', String)).toContain(expected);
 });

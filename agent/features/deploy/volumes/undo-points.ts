@@ -6,6 +6,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import { isInSpan, withPoint } from '#agent/platform/definitions/undo-points.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import type { Parts } from './parts.ts';
@@ -22,8 +23,16 @@ export async function keepUndoPoint(
 ): Promise<void> {
   if (!parts.platform.authority.isLoneMember(by)) return;
   await editUndoPoints(parts, { service, edit: { kind } }).catch((error: unknown) => {
+    if (kind === 'data' && mayOmitPoint(parts, service, error)) return;
     throw refused(`the volumes of ${service} cannot be kept for an undo: ${messageOf(error)}`, USE_ADMIN_KEY);
   });
+}
+
+/** Local volumes have no snapshot to keep, and the holder's own user must reach an app while the voters are down. */
+function mayOmitPoint({ platform, sets }: Parts, service: string, error: unknown): boolean {
+  const record = sets.local.get(service)?.value;
+  if (record === undefined || volumesOfKind(record, 'replicated').length === 0) return true;
+  return isFault(error, STORE_ERRORS.unavailable) && record.holder === platform.members.self().aid;
 }
 
 /** Call after an import or a restore. Undoing another node's earlier changes would discard it. */
