@@ -286,6 +286,29 @@ test("a paired manager has a user's rights to images, secrets, certificates and 
   expect([...MANAGER_METHODS].filter((method) => /^(?:images|secrets|ingress|ui)\./.test(method))).toEqual([]);
 });
 
+test("a member cannot end or replace another's schedule of updates", async () => {
+  const cron = '0 4 29 2 *';
+  await shown(await b.client.call('autoupdate.schedule-app', { name, cron }));
+  const { workflow, request } = await admin.call('autoupdate.schedule-app', { name, cron });
+  await approved({ request });
+  await caughtUp();
+  for (const [method, input] of [
+    ['autoupdate.schedule-app', { name, isOff: true }],
+    ['autoupdate.schedule-app', { name, cron: '0 5 29 2 *' }],
+    ['workflows.apply', { definition: { name: workflow, steps: { wait: { sleep: 1 } } } }],
+    ['workflows.adopt', { name: workflow }],
+    ['workflows.remove', { name: workflow }],
+  ])
+    for (const api of Object.values(callers)) expect(await outcomeOf(api, method, input), method).toBe('refused');
+});
+
+test("a member's undo of the owner's node leaves the app as it is", async () => {
+  const definition = () => a.node.store.get('services/trusted/definitions/vault');
+  const before = await definition();
+  await b.client.call('services.revert-node', { node: a.node.status().self.aid, since: 0 });
+  expect(await definition()).toEqual(before);
+});
+
 test("a member's own backup does not count as one of the app", async () => {
   await b.client.call('backups.record', { path: '/mnt/own', outcome: { good } });
   expect(await b.client.call('backups.apps', {})).toMatchObject([

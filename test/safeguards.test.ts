@@ -2,8 +2,10 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { features } from '#agent/features.ts';
+import { VolumeLink } from '#agent/features/deploy/services/volume-link.ts';
+import { changeSetting, settingOf } from '#agent/lib/s3/bucket-settings.ts';
 import { unpack } from '#agent/platform/codec/payload.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
@@ -15,6 +17,8 @@ import {
   HARMLESS,
   IMAGES,
   NOT_TRIED,
+  REFUSED,
+  REVERTS,
   SET_UP,
   TRIED_ELSEWHERE,
   UNDONE,
@@ -38,17 +42,17 @@ test('every method that changes something declares its safeguard and its entry i
 });
 
 test('the exceptions are those that docs/reference/security.md names', () => {
-  const named = `invite revoke-invitation approve deny access.verify state.dismiss volumes.dismiss services.dismiss
-    schedule-dismiss alerts.acknowledge forge.add forge.remove backups.restore-bucket federation-card voice.record
-    backups.record-restore volumes.recover volumes.take-over-from`;
+  const named = `revoke-invitation members.revert-node approve deny access.verify state.dismiss volumes.dismiss
+    services.dismiss schedule-dismiss alerts.acknowledge federation-card voice.record backups.record-restore
+    volumes.take-over-from update.finalize`;
   expect(methodsWith(({ safeguard }) => typeof safeguard === 'object').sort()).toEqual(words(named).sort());
 });
 
 test('a method that claims an undo or an approval is in test/kit/safeguard-examples.ts', () => {
   const others = Object.values({ ...TRIED_ELSEWHERE, ...NOT_TRIED }).flatMap(words);
   for (const [claim, calls] of [
-    ['undo', UNDONE],
-    ['approval', WAITING],
+    ['undo', [...UNDONE, ...REVERTS]],
+    ['approval', [...WAITING, ...REFUSED.filter(([method]) => specs[method].safeguard !== 'own-node')]],
   ]) {
     const claimed = methodsWith(({ safeguard }) => safeguard === claim).filter((method) => !others.includes(method));
     expect(new Set(claimed)).toEqual(new Set(calls.map(([method]) => method)));
@@ -69,7 +73,7 @@ describe('a member without a key', { timeout: 240_000 }, () => {
     response.end(blobs.get(url.split('/').at(-1)) ?? blobs.get(IMAGES.foreign)),
   );
   const known = {};
-  let mesh, a, b, admin;
+  let mesh, a, b;
 
   async function call({ client }, [method, given, body]) {
     const input = typeof given === 'function' ? given(known) : given;
@@ -97,6 +101,10 @@ describe('a member without a key', { timeout: 240_000 }, () => {
       else found[key] = key.startsWith('services/trusted/definitions') ? value.spec : value;
     }
     for (const { name, etag } of (await b.client.call('objects.list', {})).objects) found[`object ${name}`] = etag;
+    for (const { name, settings } of await b.client.call('backups.buckets', {}))
+      for (const [setting, value] of Object.entries(settings)) found[`bucket ${name}/${setting}`] = value;
+    for (const { label, standing } of await a.node.invitations())
+      if (standing === 'open') found[`invitation ${label}`] = standing;
     return { ...found, source: await a.client.call('services.source', { name: 'wiki' }) };
   }
   const undo = (since, more = {}, api = a.client) =>
@@ -111,9 +119,12 @@ describe('a member without a key', { timeout: 240_000 }, () => {
     known.registry = { image: `127.0.0.1:${registry.address().port}/miner:1` };
     mesh = await startAgents(['a', 'b']);
     [a, b] = mesh.agents;
+    known.owner = a.node.status().self;
     await ok('config', 'set', 'ingress.proxy', 'false', '--yes');
     a.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
-    admin = b.platform('apps').as(await (await addOperator(mesh, 'ada', 'admin')).signedOn(1)).api;
+    // In a mesh with an admin, each request waits three seconds for a signature.
+    for (const operator of await a.client.call('approvals.operators', {}))
+      await a.platform('apps').approvals.settled((await a.client.call('approvals.revoke-operator', operator)).request);
     for (const [digest, bytes] of blobs) await a.client.call('images.put-blob', { digest }, { body: [bytes] });
     for (const version of ['1.0.0', '1.1.0'])
       await ok(
@@ -142,13 +153,15 @@ describe('a member without a key', { timeout: 240_000 }, () => {
       const waits = await eventually(async () => {
         const { asksHere, phase } = await a.client.call('request', { request });
         expect(asksHere !== null || phase === 'done', each[0]).toBe(true);
-        return asksHere !== null;
+        // A busy voter asks a person about any request.
+        return asksHere?.some((why) => !/are pending|in the last hour/.test(why)) === true;
       });
       expect.soft(waits, each[0]).toBe(true);
       if (waits) await b.client.call('approvals.cancel', { request });
     };
     // A member may have three open requests.
     for (const queue = [...WAITING]; queue.length > 0;) await Promise.all(queue.splice(0, 3).map(expectWaiting));
+    for (const [method, input, text] of REFUSED) await expect.soft(b.client.call(method, input)).rejects.toThrow(text);
     for (const each of HARMLESS) await call(b, each);
     expect(await state()).toEqual(before);
   });
@@ -179,6 +192,37 @@ describe('a member without a key', { timeout: 240_000 }, () => {
     expect([linesOf(again, 'changes'), linesOf(again, 'skips')]).toEqual([[], []]);
   });
 
+  test("has changed a bucket's settings, and the undo restores them", async () => {
+    const [own, theirs] = await Promise.all(
+      [a, b].map(async (each) => (await each.platform('s3').use('objects')).open()),
+    );
+    await changeSetting(own, 'photos', 'versioning', 'Enabled');
+    await eventually(() => expect(settingOf(theirs, 'photos', 'versioning')).toBe('Enabled'));
+    const since = Date.now();
+    await changeSetting(theirs, 'photos', 'versioning', 'Suspended');
+    await changeSetting(theirs, 'photos', 'isPublic', true);
+    expect(linesOf(await undo(since), 'changes')).toContain('the bucket setting photos/isPublic: delete it');
+    expect(['versioning', 'isPublic'].map((name) => settingOf(own, 'photos', name))).toEqual(['Enabled', undefined]);
+  });
+
+  test('is named by an undo of the node that admitted it', async () => {
+    const preview = (since) => a.client.call('members.revert-node', { node: known.owner.aid, since, dryRun: true });
+    expect(await preview(0)).toMatchObject({ changes: [{ name: 'own' }], skips: [{ name: 'b' }] });
+    expect(await preview(Date.now())).toMatchObject({ changes: [], skips: [] });
+  });
+
+  test("has reverted the owner's changes, and the undo brings them back", async () => {
+    await a.client.call('revoke-invitation', {
+      tokenId: (await a.node.invitations()).find(({ label }) => label === 'own').tokenId,
+    });
+    const before = await state();
+    const since = Date.now();
+    for (const each of REVERTS) await call(b, each);
+    expect(await state()).not.toEqual(before);
+    expect.soft((await undo(since)).failures).toEqual([]);
+    expect(await state()).toEqual(before);
+  });
+
   test('gets one entry an hour for frequent calls, and none for a dry run', async () => {
     const earlier = recorded();
     await b.client.call('kv.put', { key: 'door', value: 'open' });
@@ -187,6 +231,7 @@ describe('a member without a key', { timeout: 240_000 }, () => {
   });
 
   test("is counted by Sentinel, and an undo spares an operator's and later changes, also after a restart", async () => {
+    const admin = b.platform('apps').as(await (await addOperator(mesh, 'ada', 'admin')).signedOn(1)).api;
     const counted = async () => {
       await a.node.store.get('s3/');
       const { activity } = await a.client.call('sentinel.explain', { node: 'b' });
@@ -221,5 +266,16 @@ describe('a member without a key', { timeout: 240_000 }, () => {
     const result = await undo(since);
     expect(result.failures).toMatchObject([{ name: 'broken', error: expect.stringContaining('does not run') }]);
     expect(linesOf(result, 'changes')).toEqual([]);
+  });
+
+  test('neither changes a program nor runs a command unless the data is kept first', async () => {
+    const keep = vi.spyOn(VolumeLink.prototype, 'keepUndoPoint').mockRejectedValue(new Error('not kept'));
+    const name = 'broken';
+    await b.node.store.get('services/');
+    await expect
+      .soft(Array.fromAsync(b.client.stream('services.exec', { name, command: ['true'], input: '' })))
+      .rejects.toThrow('not kept');
+    await expect(b.client.call('services.apply', { name, spec: { command: ['true'] } })).rejects.toThrow('not kept');
+    keep.mockRestore();
   });
 });

@@ -1,6 +1,7 @@
 /** What the agent needs to sign a definition and to check who made a request: keys and membership, read without building a status. */
 import { hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { type AdmittedThrough, admittedThrough } from '#mesh/admission/admitted-through.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
 import type { Swarm } from '#mesh/node/swarm.ts';
@@ -14,6 +15,8 @@ export interface Credentials {
   removal(aid: string): 'leave' | 'forget' | 'close' | 'bar' | undefined;
   /** The latest removed identity with this name, fingerprint or id. */
   findRemoved(reference: string): { readonly aid: string; readonly name: string } | undefined;
+  /** `since` is a time of the voters' wall clocks. */
+  admittedThrough(aid: string, since: number): AdmittedThrough;
   /** Empty without a mesh. */
   meshId(): string;
   /** The newest log entry that this node has applied; 0 without a mesh. */
@@ -39,6 +42,10 @@ export function createCredentials(crypto: CryptoPort, swarm: () => Swarm | null)
         .find(({ aid, name, fingerprint }) =>
           [aid, name.toLowerCase(), fingerprint.toLowerCase()].includes(reference.toLowerCase()),
         ),
+    admittedThrough: (aid, since) => {
+      const registry = swarm()?.ledger?.registry;
+      return registry === undefined ? { invitations: [], members: [] } : admittedThrough(registry, aid, since);
+    },
     meshId: () => hex(swarm()?.ledger?.registry.mesh.id ?? new Uint8Array(0)),
     commitIndex: () => swarm()?.decided?.commitIndex ?? 0,
     sign: (message) => {

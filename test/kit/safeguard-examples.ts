@@ -1,6 +1,7 @@
 /** The calls with which a member without a key tries each method's safeguard. The member is `b`, and `a` the only voter. */
 import { generateKeyPairSync } from 'node:crypto';
 import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { aidText } from '#mesh/hcth/identity-text.ts';
 
 export const blobs = new Map<string, Buffer>();
 function imageOf(content: string): string {
@@ -50,10 +51,16 @@ const workers = (seconds: string) => ({ pool: 'jobs', workers: { command: ['slee
 const backup = { path: '/mnt/usb', computer: 'laptop' };
 const upload = { name: 'large', upload: '0'.repeat(32) };
 const listen = { host: '127.0.0.1', port: 0 };
+const identity = (byte: number) => aidText(new Uint8Array(32).fill(byte));
+const site = (name: string, byte: number) => ({ aid: identity(byte), name, doors: [], exports: [] });
+const deleteAll = { id: 'all', isEnabled: true, prefix: '', tags: [], days: 1 };
 
 /** The owner's calls. */
 export const SET_UP: readonly Call[] = [
   ['approvals.add-operator', kim],
+  ['bar', { node: identity(1), reason: 'stolen' }],
+  ['federation-add', site('valley', 2)],
+  ['invite', { label: 'own' }],
   ['kv.put', { key: 'door', value: 'shut' }],
   ['objects.put', { name: 'photo' }, 'first'],
   ['objects.put', { name: 'photo' }, 'second'],
@@ -121,7 +128,18 @@ export const UNDONE: readonly Call[] = [
   ['backups.record-drill', { name: 'wiki', ok: true, text: '', target: backup.path }],
   ['backups.record', { ...backup, outcome: { good: { mountPoint: '/mnt', generation: 1, objects: 0, bytes: 0 } } }],
   ['backups.forget', backup],
+  ['backups.restore-bucket', { name: 'photos', settings: { expiry: [deleteAll] } }],
   ['voice.configure', { user: 'kim', changes: { rate: 150 } }],
+  ['invite', { label: 'theirs' }],
+];
+
+/** The member reverts the owner's changes, which an undo must revert in turn. */
+export const REVERTS: readonly Call[] = [
+  ...['kv', 'objects', 'alerts', 'services', 'workflows'].map((feature): Call => [
+    `${feature}.revert-node`,
+    (known) => ({ node: known['owner']!['aid'], since: 0 }),
+  ]),
+  ['sentinel.undo', { node: 'a', sinceMs: 3_600_000 }],
 ];
 
 /** Each must leave a request that waits for a person. */
@@ -140,6 +158,22 @@ export const WAITING: readonly Call[] = [
   ['objects.set-retention', { folder: 'photos', keepMs: 0 }],
   ['plugins.set-author', { name: 'lee', key: publicKey(), status: 'pinned' }],
   ['config.change', { edits: [{ key: 'tasks_per_user', text: '3' }] }],
+  ['add-voter', { node: 'b', witness: false }],
+  ['bar', { node: identity(3), reason: 'unknown' }],
+  ['unbar', { node: identity(1) }],
+  ['federation-add', site('hill', 4)],
+  ['federation-remove', { site: 'valley' }],
+  ['onboarding.set-role', { role: null }],
+  ['approvals.request', { name: 'tasks.revoke-skill', input: { skill: 'camera' }, nodes: ['a'] }],
+  ['push-agent', { nodes: ['a'], release: { version: '9.0.0', build: 'none' } }],
+];
+
+/** Each must fail with this text. */
+export const REFUSED: readonly (readonly [method: string, input: object, text: string])[] = [
+  ['forge.add', { node: 'a', config: { name: 'relay', url: 'http://127.0.0.1:0/v1' } }, 'only an admin'],
+  ['forge.remove', { node: 'a', name: 'relay' }, 'only an admin'],
+  ['autoupdate.run-app', { name: 'wiki' }, 'is not approved'],
+  ['autoupdate.run-nodes', { run: 'now' }, 'no schedule for updating nodes is approved'],
 ];
 
 /** Of the safeguards `transient` and `own-node`. Each must succeed, and leave the mesh's state as it is. */
@@ -163,16 +197,13 @@ export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
     'volumes.move volumes.restore volumes.import volumes.remove-snapshot services.scale services.exec',
   'test/indirect-rights.test.ts': `secrets.set secrets.revoke volumes.set-retention volumes.remove ingress.set-https
     services.delegate-updates services.fill-host-path services.request-stop autoupdate.schedule-app
-    autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device`,
+    autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device
+    volumes.recover backups.restore-app`,
+  'mesh/node/approvals.test.ts': 'answer close forget remove-voter act',
 };
 
 /** The methods without an example, by the reason. */
 export const NOT_TRIED: Readonly<Record<string, string>> = {
-  'they only submit to the approval protocol, which the simulator tests': `approvals.request approvals.endorse answer
-    remove-voter forget close bar unbar settle onboarding.set-role act federation-add federation-remove push-agent
-    update.finalize add-voter`,
-  'they act only within an approved schedule': 'autoupdate.run-app autoupdate.run-nodes',
-  'it keeps an undo point as an import does, and needs a scheduled backup': 'backups.restore-app',
-  'a revert is an ordinary change of its caller': `sentinel.undo kv.revert-node objects.revert-node alerts.revert-node
-    services.revert-node workflows.revert-node`,
+  "its input is an admin's signature, which a member cannot make": 'approvals.endorse',
+  'it needs a cloned node; the log accepts it only with a person, as it does a ban': 'settle',
 };

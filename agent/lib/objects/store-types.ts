@@ -23,3 +23,6 @@ export function systemName(path: string): string {
 
 /** Versions are immutable, so a later change of tags or ACL is a record named `VERSION/FIELD` below this. */
 export const AMENDMENTS = systemName('s3/amendments/');
+
+/** Followed by `BUCKET/SETTING`. The value is in the record's attributes. */
+export const BUCKET_SETTINGS = systemName('s3/settings/');

@@ -1,15 +1,14 @@
 /** The settings of a bucket. Each is a record of its own in the store, so that changes on two nodes do not undo each other. */
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
-import { systemName } from '#agent/lib/objects/store-types.ts';
+import { BUCKET_SETTINGS, systemName } from '#agent/lib/objects/store-types.ts';
 import { S3_LIMITS as LIMITS } from './limits.ts';
 import { S3Error } from './s3-error.ts';
 import { type Settings, settingsSchema } from './settings-schema.ts';
 
 export const MARKERS = systemName('buckets/');
-const SETTINGS = systemName('s3/settings/');
 
 export function settingOf<Name extends keyof Settings>(store: ObjectStore, bucket: string, name: Name): Settings[Name] {
-  const version = store.currentVersion(`${SETTINGS}${bucket}/${name}`);
+  const version = store.currentVersion(`${BUCKET_SETTINGS}${bucket}/${name}`);
   return version === undefined
     ? undefined
     : settingsSchema.safeParse(store.detailsOf(version)?.attributes).data?.[name];
@@ -22,11 +21,11 @@ export async function changeSetting<Name extends keyof Settings>(
   name: Name,
   value: Settings[Name],
 ): Promise<void> {
-  if (value === undefined) return void (await store.remove(`${SETTINGS}${bucket}/${name}`));
+  if (value === undefined) return void (await store.remove(`${BUCKET_SETTINGS}${bucket}/${name}`));
   if (JSON.stringify(value).length > LIMITS.settingBytesMax)
     throw new S3Error('InvalidRequest', `A setting has at most ${LIMITS.settingBytesMax} bytes.`);
   if (!store.has(MARKERS + bucket)) await store.put(MARKERS + bucket, []);
-  await store.put(`${SETTINGS}${bucket}/${name}`, [], { attributes: () => ({ [name]: value }) });
+  await store.put(`${BUCKET_SETTINGS}${bucket}/${name}`, [], { attributes: () => ({ [name]: value }) });
 }
 
 export async function removeSettings(store: ObjectStore, bucket: string): Promise<void> {

@@ -17,7 +17,7 @@ export type Safeguard =
   | 'undo'
   /** It takes effect only with the voters' approval or an admin's key. */
   | 'approval'
-  /** It changes only the node that it is called on. */
+  /** Without an admin's key, it changes only the node that it is called on. */
   | 'own-node'
   /** It starts, feeds or ends work, and changes no definition or stored data. */
   | 'transient'

@@ -304,7 +304,7 @@ export class Admissions {
       this.#node.crypto,
       mesh.registry,
       order,
-      this.#node.self.aid,
+      by,
       this.#node.now.wall,
       this.#node.entropy(INVITATION_RANDOM_BYTES),
     );

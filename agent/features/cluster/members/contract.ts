@@ -4,6 +4,7 @@ import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { address, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { HOUR } from '#core/time/time.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
@@ -41,6 +42,7 @@ export const contract = {
       input: z.strictObject({ node: nodeReference }),
       output: holdings,
     },
+    'members.revert-node': { ...revertNodeMethod, safeguard: { none: 'Create another invitation.' } },
     'members.dependants': dependantsMethod,
     init: {
       summary: 'Create a mesh.',
@@ -86,7 +88,7 @@ export const contract = {
       summary: 'Create an invitation.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'Revoke the invitation, and ban the nodes that used it.' },
+      safeguard: 'undo',
       timeline: 'create an invitation',
       input: z.strictObject({
         role: z.enum(['member', 'voter', 'observer']).default('member'),
@@ -117,7 +119,7 @@ export const contract = {
       summary: 'Admit a waiting machine.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'Ban the admitted node.' },
+      safeguard: { none: 'Ban the admitted node, which `sentinel undo` names.' },
       timeline: 'admit {fingerprint}',
       input: z.strictObject({ fingerprint, replaces: nodeReference.optional() }),
       output: z.custom<AdmissionRequest>(),

@@ -5,6 +5,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
+import { revertAdmissions } from './undo.ts';
 
 export async function start({
   node,
@@ -54,6 +55,7 @@ export async function start({
             ends: false,
             next: `robonet invite revoke ${tokenId}`,
           })),
+      'members.revert-node': (request) => revertAdmissions(node, request),
       init: async (request) => {
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
           throw new Fault(

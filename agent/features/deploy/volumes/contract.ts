@@ -291,7 +291,7 @@ export const contract = {
         "Copy volumes from an earlier installation's folder on a node's disks: those that the mesh lacks, or one service's.",
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'Remove the added volumes, or restore the earlier snapshot.' },
+      safeguard: 'approval',
       timeline: 'recover the volumes of an earlier installation',
       input: z.strictObject({ on: nodeReference.optional(), service: serviceName.optional(), dryRun }),
       output: z.array(foundVolumes),

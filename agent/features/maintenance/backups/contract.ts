@@ -291,7 +291,7 @@ export const contract = {
       summary: 'Create an S3 bucket with its settings, unless it exists.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'Delete the added bucket.' },
+      safeguard: 'undo',
       timeline: 'restore the bucket {name}',
       input: z.strictObject({ ...bucket.shape, dryRun }),
       output: z.null(),

@@ -1,7 +1,7 @@
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { authorOf } from '#agent/lib/objects/author.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { type AppBackup, lastRestore, type Place } from './contract.ts';
@@ -133,10 +133,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         if (!dryRun)
           await (
             await import('./buckets.ts')
-          ).restoreBucket(
-            await (await platform.use('objects')).open({ name: describePrincipal(principal) }),
-            bucket as Bucket,
-          );
+          ).restoreBucket(await (await platform.use('objects')).open(authorOf(principal)), bucket as Bucket);
         return null;
       },
       'backups.schedule': async ({ node, dryRun, ...settings }, { principal }) => {

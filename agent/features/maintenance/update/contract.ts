@@ -42,7 +42,7 @@ export const contract = {
       summary: 'Raise the mesh version, which ends the rollback window.',
       role: 'admin',
       risk: 'high',
-      safeguard: 'approval',
+      safeguard: { none: 'The mesh would do it by itself when the time for a rollback has passed.' },
       timeline: 'raise the mesh version',
       input: z.strictObject({ dryRun: z.boolean().default(false) }),
       output: z.object({ from: z.int(), to: z.int() }),

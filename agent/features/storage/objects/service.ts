@@ -1,5 +1,6 @@
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
-import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import { authorOf } from '#agent/lib/objects/author.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { revertReport } from '#agent/platform/contract/revert.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -12,7 +13,7 @@ import { ChangeReports } from './change-reports.ts';
 import { settings } from './contract.ts';
 import { errors, notFound } from '#agent/lib/objects/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
-import { planRevert, revert, withoutPurged } from './engine/revert.ts';
+import { planRevert, revert, shownName, withoutPurged } from './engine/revert.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import type { Author } from './engine/writer.ts';
 import { Freeing } from './freeing.ts';
@@ -63,13 +64,6 @@ declare module '#agent/platform/contract/contract.ts' {
   interface Provided {
     objects: Objects;
   }
-}
-
-function authorOf(principal: Principal): Author {
-  return {
-    name: describePrincipal(principal),
-    ...(principal.kind === 'operator' && { operator: principal.name, proof: principal.proof }),
-  };
 }
 
 export function start(platform: Platform): Service<'objects'> {
@@ -211,10 +205,14 @@ export function start(platform: Platform): Service<'objects'> {
         const plan = mayRestorePurged(principal) ? whole : withoutPurged(whole);
         const { reversals, skips } = dryRun ? plan : await revert(node.writer, plan, authorOf(principal));
         const changes = reversals.map(({ name, restore }) => ({
-          name,
+          name: shownName(name),
           action: restore === undefined ? 'delete it' : 'restore the earlier version',
         }));
-        return revertReport('objects', changes, skips);
+        return revertReport(
+          'objects',
+          changes,
+          skips.map(({ name, reason }) => ({ name: shownName(name), reason })),
+        );
       },
       'objects.dependants': ({ node }) => {
         const next =

@@ -169,7 +169,7 @@ export const contract = {
       summary: 'Probe a model server and register it on a node.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'Remove the model server.' },
+      safeguard: 'own-node',
       timeline: 'add a model server',
       input: z.strictObject({
         node: nodeReference.optional(),
@@ -182,9 +182,9 @@ export const contract = {
       summary: 'Remove a striker. A server that `forge serve` started is stopped.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'Add the model server again.' },
+      safeguard: 'own-node',
       timeline: 'remove the model server {name}',
-      input: z.strictObject({ node: nodeReference, name: strikerName }),
+      input: z.strictObject({ node: nodeReference, name: strikerName, dryRun: z.boolean().optional() }),
       output: z.null(),
     },
     'forge.ask': {

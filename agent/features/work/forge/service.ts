@@ -2,7 +2,8 @@ import type { Server } from 'node:http';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
-import { fixedName } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { keyFor, userOfKey } from './api-keys.ts';
 import { Batches } from './batch.ts';
@@ -21,7 +22,7 @@ import { jsonOf } from '#agent/lib/forge/server-client.ts';
 import { Usage } from './usage.ts';
 
 export async function start(platform: Platform): Promise<Service<'forge'>> {
-  const { members, rpc, api, settings } = platform;
+  const { authority, members, rpc, settings } = platform;
   const local = new LocalStrikers(platform);
   const directory = new Directory(platform);
   const usage = new Usage(platform);
@@ -48,6 +49,14 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
     if (!settings.tasks && from !== members.self().aid)
       throw new Fault('RN-TASK-002', `${members.self().name} accepts no work from other nodes (\`tasks: false\`)`);
   };
+  // A server receives the private prompts that its node is trusted with, and no undo brings back a removed one's key.
+  const checkRights = (node: string, principal: Principal): void => {
+    const { self, name } = members.find(node);
+    if (self || authority.actsAsAdmin(principal)) return;
+    throw new Fault('RN-MESH-131', `only an admin may change the model servers of ${name} from another node`, {
+      next: `${USE_ADMIN_KEY} On ${name} itself, it needs no key.`,
+    });
+  };
   offerModelFiles();
   await endpoint.restore();
   return {
@@ -56,19 +65,25 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
         await directory.refresh(true);
         return directory.list();
       },
-      'forge.add': async ({ node, config, dryRun }, { signal }) => {
+      'forge.add': async ({ node, config, dryRun }, { principal, signal }) => {
         const member = node === undefined ? members.self() : members.find(node);
+        checkRights(member.aid, principal);
         return directory.view(
           member,
           await rpc.call(member.aid, 'forge.register', { config, dryRun }, { signal, timeoutMs: 4 * LIMITS.probeMs }),
         );
       },
-      'forge.remove': async ({ node, name }, { signal }) => {
+      'forge.remove': async ({ node, name, dryRun }, { principal, signal }) => {
+        checkRights(node, principal);
+        if (dryRun) return null;
         const { service } = await rpc.call(node, 'forge.unregister', { name }, { signal });
         if (service !== null)
-          await api.call('services.stop', { name: service }).catch((error: unknown) => {
-            if (!isFault(error, 'RN-SERVICE-001')) throw error;
-          });
+          await platform
+            .as(principal)
+            .api.call('services.stop', { name: service })
+            .catch((error: unknown) => {
+              if (!isFault(error, 'RN-SERVICE-001')) throw error;
+            });
         await directory.refresh(true);
         return null;
       },

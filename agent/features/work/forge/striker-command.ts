@@ -82,7 +82,10 @@ export async function remove(invocation: Invocation, context: VerbContext): Prom
       next: `Choose one, as in --on ${striker.node}.`,
     });
   const what = `${name} on ${striker.node}${striker.service === null ? '' : ` and its service ${striker.service}`}`;
-  if (invocation.flag('dryRun')) return sayWould(context, `remove ${what}`);
+  if (invocation.flag('dryRun')) {
+    await client.call('forge.remove', { node: striker.aid, name, dryRun: true }, { signal });
+    return sayWould(context, `remove ${what}`);
+  }
   await client.call('forge.remove', { node: striker.aid, name }, { signal, timeoutMs: MINUTE });
   output.document('striker', striker);
   output.line(printable(`Removed ${what}.`));

@@ -1,6 +1,7 @@
 /** Accepts definitions, and manages the saved workflows. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations, Permit } from './authorizations.ts';
@@ -168,6 +169,7 @@ export class Registry {
     caller: Principal,
     dryRun: boolean,
   ): Promise<WorkflowView> {
+    this.#checkUpdateSchedule(workflow.name, caller);
     const repository = this.#repository;
     const { authority, clock, members } = this.#platform;
     const now = Math.round(clock.now().wall);
@@ -191,8 +193,24 @@ export class Registry {
     const saved = this.find(name);
     const workflow = this.#repository.definition(saved.version);
     await this.requireRole(workflow, caller);
+    this.#checkUpdateSchedule(name, caller);
     if (!dryRun) await this.#repository.commit(this.#history.removal(name, caller));
     return this.#view(workflow, saved);
+  }
+
+  /** A schedule of unattended updates uses a standing approval, so only an admin or its author may change it. */
+  #checkUpdateSchedule(name: string, caller: Principal): void {
+    const { authority } = this.#platform;
+    const saved = name.startsWith(AUTO_UPDATE_PREFIX) ? this.#repository.saved.get(name) : undefined;
+    if (saved?.author === undefined || authority.actsAsAdmin(caller)) return;
+    const { author, version } = saved;
+    const isAuthor = author.key === undefined ? author.node === caller.node : author.key === caller.key;
+    const isSuspended = authority.rightsOf(author, subjectOf(version)).ended !== null;
+    if (isAuthor || isSuspended) return;
+    const text = `only an admin may change or end the unattended updates that ${author.name} has scheduled`;
+    throw new Fault('RN-MESH-131', text, {
+      next: author.key === undefined ? `${USE_ADMIN_KEY} On ${author.name}, it needs no key.` : USE_ADMIN_KEY,
+    });
   }
 
   list(): WorkflowView[] {

@@ -1,6 +1,7 @@
 /** Plans and carries out the revert of one node's changes. It relies on what this node observed: who sent a change, and when it arrived. */
 import { isFault } from '#core/errors/fault.ts';
 import type { Entry } from '#agent/lib/objects/catalog-entry.ts';
+import { BUCKET_SETTINGS } from '#agent/lib/objects/store-types.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import type { TrashEntry } from './trash.ts';
@@ -20,6 +21,11 @@ export interface RevertPlan {
   readonly reversals: Reversal[];
   readonly skips: { readonly name: string; readonly reason: string }[];
 }
+
+/** An expiry rule or public access that stayed would do its harm after the undo. */
+const isRevertible = (name: string): boolean => !name.startsWith(SYSTEM_PREFIX) || name.startsWith(BUCKET_SETTINGS);
+
+export const shownName = (name: string): string => name.replace(BUCKET_SETTINGS, 'the bucket setting ');
 
 /** An operator's signature comes only with a push, so a version that names an operator without one stays unless `includeUnverified` is set. */
 export async function planRevert(
@@ -48,7 +54,7 @@ export async function planRevert(
     isChanged: (item: Item) => boolean,
   ): Promise<void> => {
     for (let items = read(0); items.length > 0; items = read(items.at(-1)?.seq ?? 0)) {
-      for (const item of items) if (isChanged(item) && !item.name.startsWith(SYSTEM_PREFIX)) names.add(item.name);
+      for (const item of items) if (isChanged(item) && isRevertible(item.name)) names.add(item.name);
       await new Promise<void>((resolve) => env.after(0, resolve));
     }
   };
@@ -99,6 +105,8 @@ export async function revert(writer: Writer, { reversals, skips }: RevertPlan, a
     const { name, restore } = reversal;
     try {
       if (restore === undefined) await writer.remove(name, options);
+      else if (name.startsWith(BUCKET_SETTINGS))
+        await writer.put(name, [], { ...options, attributes: () => restore.attributes ?? {} });
       else await writer.copy(name, [restore], { ...options, etag: restore.etag, metadata: restore.metadata });
       done.reversals.push(reversal);
     } catch (error) {

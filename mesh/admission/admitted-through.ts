@@ -1,0 +1,20 @@
+/** What a member has done to let other machines in. */
+import type { Millis } from '#core/time/time.ts';
+import { aidText } from '#mesh/hcth/identity-text.ts';
+import type { Member, Registry } from './registry.ts';
+
+export interface AdmittedThrough {
+  /** The ids of the invitations that were requested on it. */
+  readonly invitations: readonly string[];
+  /** The names of the present members that used one of those, or were approved on it. */
+  readonly members: readonly string[];
+}
+
+export function admittedThrough(registry: Registry, node: string, since: Millis): AdmittedThrough {
+  const tokens = [...registry.tokens.all].filter(({ by, madeAt }) => aidText(by) === node && madeAt >= since);
+  const invited = new Set(tokens.flatMap(({ usedBy }) => usedBy.map(aidText)));
+  const isApproved = ({ way, admittedAt }: Member): boolean =>
+    way.kind === 'approval' && aidText(way.by) === node && admittedAt >= since;
+  const members = [...registry.members.values()].filter((member) => invited.has(member.text) || isApproved(member));
+  return { invitations: tokens.map(({ text }) => text), members: members.map(({ name }) => name) };
+}
