@@ -243,6 +243,8 @@ describe('a member without a key', { timeout: 240_000 }, () => {
     for (const name of ['reused', 'theirs']) await b.client.call('s3.add-key', { name });
     for (const method of ['s3.remove-key', 's3.add-key']) await a.client.call(method, { name: 'reused' });
     await b.platform('ingress').store.delete('trusted/names/printer');
+    // As the rollback of a failed update, this is the agent's own work.
+    await b.platform('services').api.call('services.restart', { name: 'web' });
     expect(await counted()).toBe(earlier + 2);
     expect((await undo(since, {}, b.client)).failures).toMatchObject([
       { error: expect.stringContaining('need an admin') },

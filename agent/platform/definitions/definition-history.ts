@@ -131,6 +131,8 @@ export class DefinitionHistory<Value> {
       data: { name },
       ...this.#options.describe(name, value, before),
     });
+    const isAutomaticRollback = by?.kind === 'agent' && before !== null && value !== null;
+    if (isAutomaticRollback) return before;
     if (by !== undefined && now - by.at < RECENT_MS)
       activity.record(by.node, this.#options.activity, { operator: isByOperator ? by.name : undefined });
     else if (signed === undefined && writer !== undefined) activity.record(writer, this.#options.activity);
