@@ -257,6 +257,7 @@ describe('a member without a key', { timeout: 240_000 }, () => {
     expect(linesOf(result, 'skips')).toEqual([
       'reused: it was changed afterwards',
       expect.stringMatching(/^printer.*--unverified/),
+      expect.stringMatching(/^web.*automatic change/),
     ]);
     expect(linesOf(await undo(since, { includeUnverified: true }), 'changes')).toEqual(['printer: restore it']);
   });

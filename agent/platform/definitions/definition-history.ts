@@ -187,6 +187,8 @@ export class DefinitionHistory<Value> {
         (nodeOf(last) === undefined && last.seenAt >= since)
       )
         skips.push({ name, reason: 'the node that changed it is unknown' });
+      else if (kept === last && last.by?.kind === 'agent' && isSuspect(last))
+        skips.push({ name, reason: 'the node states that this was an automatic change, such as a rollback' });
       else if (kept === last && last.value !== null && isSuspect({ ...last, seenAt: last.arrivedAt ?? last.seenAt }))
         skips.push({
           name,
