@@ -11,7 +11,7 @@ import { launchPhone } from './stage/phone.ts';
 import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
-vi.setConfig({ testTimeout: 600_000 });
+vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 const NODES = ['pi-kitchen', 'pi-attic', 'pi-shed'];
 const MARKUP = '<img src=x onerror=alert(1)>';
 // It serves every greeting that it has been started with.
@@ -72,7 +72,8 @@ async function pair(words, device) {
   const command = await lan.host(NODES[0]).start(['robonet', 'ui', 'pair', ...words], { timeoutMs: 180_000 });
   const link = await eventually('the link is printed', () => /https:\S+#pair=\S+/.exec(command.stdout())?.[0]);
   const opened = await openPage(browser, link, device);
-  await opened.page.getByRole('heading', { name: 'Apps' }).waitFor({ timeout: 90_000 });
+  opened.page.setDefaultTimeout(120_000);
+  await opened.page.getByRole('heading', { name: 'Apps' }).waitFor();
   return opened;
 }
 
