@@ -25,7 +25,14 @@ const POLL_MS = 700;
 /** The plan's first sentence says what these mean. */
 const IMPLIED_FIELDS = /^(?:generation|secrets?)$/;
 
-const FIELD_WORDS: Readonly<Record<string, string>> = { environment: 'variable', mounts: 'folder' };
+const FIELD_WORDS: Readonly<Record<string, string>> = {
+  env: 'variable',
+  environment: 'variable',
+  mounts: 'folder',
+  on: 'choice of nodes',
+  publish: 'published name',
+  restart: 'restart policy',
+};
 
 /** For the effects whose own text is a line of a diff, or written for a terminal. */
 const EFFECT_SENTENCES: Readonly<Record<string, string>> = {
@@ -130,14 +137,16 @@ function fieldSentences({ change, fields }: DeploymentPlan): string[] {
 
 /** The plan of a new app lists only its main fields. Grants are among its effects. */
 function newFieldSentence({ container, field, key, after }: FieldDiff): string | undefined {
-  if (container == null || after === null) return undefined;
+  if (container === undefined || after === null) return undefined;
   if (field === 'image') return `Container ${container} runs ${after}.`;
   if (field === 'ports') return `Container ${container} publishes ${after}.`;
   return field === 'mounts' ? `Container ${container} gets ${key} from ${after}.` : undefined;
 }
 
 function fieldSentence({ container, field, key, before, after }: FieldDiff): string {
-  const words = FIELD_WORDS[field] ?? field.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  // The values of a service's own fields carry their unit.
+  const withoutUnit = container === undefined ? field.replace(/(?:Ms|Bytes)$/, '') : field;
+  const words = FIELD_WORDS[field] ?? withoutUnit.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
   const subject = [words, key, container && `of ${container}`].filter(Boolean).join(' ');
   if (after === null) return `Remove the ${subject}.`;
   return before === null ? `Set the ${subject} to ${after}.` : `Change the ${subject} from ${before} to ${after}.`;

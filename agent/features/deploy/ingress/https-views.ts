@@ -7,6 +7,7 @@ import type { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type HttpsView, type KeyKind, keyKind, orderOf, type RenewalRecord } from './https-records.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import { NOT_VERIFIED } from './mesh-keys.ts';
 import { elapsedShare, OVERDUE_SHARE, URGENT_SHARE } from './renewal-policy.ts';
 
 const RENEW_COMMANDS = { local: 'robonet https local --renew', domain: 'robonet https renew' } as const;
@@ -55,7 +56,7 @@ export function viewHttps(platform: Platform, directory: Directory, gateway: Gat
   };
 }
 
-export function httpsProblems({ clock }: Platform, directory: Directory, gateway: Gateway): Problem[] {
+export function httpsProblems({ clock, members }: Platform, directory: Directory, gateway: Gateway): Problem[] {
   if (!directory.hasHttps) return [];
   const { keys } = gateway;
   const problems = domainProblems(directory, gateway, clock.wall());
@@ -67,7 +68,10 @@ export function httpsProblems({ clock }: Platform, directory: Directory, gateway
       severity: 'warning',
       subject: 'https',
       text: `it does not serve HTTPS: ${obstacle}`,
-      next: 'Remove the cause, or turn the setting ingress.proxy off on that node.',
+      next:
+        obstacle === NOT_VERIFIED
+          ? `Ask an admin to run \`robonet node verify ${members.self().name}\`.`
+          : 'Remove the cause, or turn the setting ingress.proxy off on that node.',
     });
   for (const kind of keyKind.options.filter((each) => keys.isExposed(each)))
     problems.push({

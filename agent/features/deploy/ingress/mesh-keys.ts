@@ -18,6 +18,7 @@ import {
   renewalRecord,
 } from './https-records.ts';
 
+export const NOT_VERIFIED = 'only a verified node gets its key';
 const FETCH_MS_MAX = 3 * SECOND;
 
 export interface HeldKey extends KeyBundle {
@@ -130,7 +131,7 @@ export class MeshKeys {
     let failure = 'no online node has its key';
     // Asking without the right would count against this node.
     const mayAsk = members.self().access?.rights.work === true;
-    if (!mayAsk) failure = `only a verified node gets its key; run \`robonet node verify ${members.self().name}\``;
+    if (!mayAsk) failure = NOT_VERIFIED;
     for (const { aid, self } of sources.sort((a, b) => Number(b.self) - Number(a.self))) {
       if (self ? kind !== 'local' : !mayAsk) continue;
       try {

@@ -278,6 +278,7 @@ test.each([
   ['Run `robonet node forget a` or `robonet node drain a --undo`.', [{ node: 'a', isOver: true }]],
   ['Run `robonet volume dismiss wiki`.', [{ volume: 'wiki' }]],
   ['robonet alerts acknowledge disk-full', [{ alert: 'disk-full' }]],
+  ['On shed: robonet volume dismiss wiki', [{ volume: 'wiki' }]],
   ['Run `robonet node verify shed`.', [{ node: 'shed' }]],
   ['Run `robonet state dismiss --on NODE`.', []],
   ['Run `robonet image prune --all`.', []],

@@ -39,7 +39,7 @@ export function summary({
   // An older agent sends no such field.
   if ((complete as boolean | undefined) === false) return `at least ${size}; the index is being rebuilt`;
   if (unavailable > 0) return `${size}; ${counted(unavailable, 'version')} cannot be read`;
-  if (degraded > 0) return `${size}; ${counted(degraded, 'version')} with fewer than ${copiesWanted} copies`;
+  if (degraded > 0) return `${size}; some files have fewer than ${copiesWanted} copies`;
   return `${size}, ${redundancy({ copies: copiesWanted, copiesWanted })}`;
 }
 

@@ -28,7 +28,7 @@ export function problemNotices(
   { problems, unchecked = [] }: Pick<StatusAnswer, 'problems'> & Partial<StatusAnswer>,
 ): readonly Notice[] {
   const notices = problems.map(({ severity, text, next: step }): Notice => {
-    const next = step.startsWith('robonet ') ? `Run \`${step}\`.` : step;
+    const next = step.replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.');
     const commands = Array.from(next.matchAll(/`robonet\s([^`]+)`/g), ([, command = '']) => command);
     return {
       tone: SEVERITY_TONES[severity],
