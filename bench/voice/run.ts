@@ -232,7 +232,7 @@ async function meaningOf(
   const { settings, phrasebook } = surroundings;
   const isQuestion = async (sentence: string): Promise<boolean> => {
     const plan = await agent.client.call('language.plan', { sentence });
-    return plan.kind === 'plan' && !plan.needsConfirmation;
+    return plan.kind === 'plan' && !plan.needsConfirmation && plan.ignored === undefined;
   };
   const { text, confidence } = await chooseTranscript(decoded, { phrasebook, settings, isQuestion });
   const heard = { type: 'heard', text: phrasebook.afterWakePhrase(text) || text, confidence } as const;

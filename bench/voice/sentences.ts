@@ -72,7 +72,7 @@ export async function meaningsOf(
   } as const;
   const isQuestion = async (sentence: string): Promise<boolean> => {
     const reading = await readOnNamedMesh(sentence);
-    return reading.kind === 'graph' && !changesSomething(reading);
+    return reading.kind === 'graph' && !changesSomething(reading) && reading.ignored === undefined;
   };
   const { text, confidence } = await chooseTranscript(
     { ...decoded, text: phrasebook.afterWakePhrase(decoded.text) || decoded.text },

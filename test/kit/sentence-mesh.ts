@@ -47,7 +47,10 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
 };
 
 /** Answers only the calls that list names. */
-export const namesApi = { call: (method: string) => Promise.resolve(ANSWERS[method] ?? []) } as unknown as ApiCaller;
+export const namesApi = {
+  call: (method: string) => Promise.resolve(ANSWERS[method] ?? []),
+  stream: () => [{ name: 'docs/deed.txt', deleted: true }],
+} as unknown as ApiCaller;
 
 export function readOnNamedMesh(sentence: string, previous?: string): Promise<Reading> {
   return interpret(sentence, { lexicon: namedLexicon, now: NOW }, features, namesApi, previous);

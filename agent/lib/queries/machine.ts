@@ -39,7 +39,7 @@ export const MACHINE_QUESTIONS = [
     tookMsMax: 2 * SECOND,
     speech: {
       nouns: phrases(
-        'health, health check, healthcheck, checkup, check up, diagnostics, diagnose, sanity check, power problem, power issue, power supply problem, throttled, throttling, undervoltage, under-voltage, under voltage',
+        'health, health check, healthcheck, checkup, check up, diagnostics, diagnose, sanity check, power problem, power issue, power supply problem, power warning, voltage warning, undervoltage warning, under-voltage warning, throttled, throttling, undervoltage, under-voltage, under voltage',
       ),
       generic:
         phrases(`status, state, condition, wrong, went wrong, gone wrong, should be aware of, should worry about, should be worried about, problem, issue, trouble, ok, okay, healthy, fine, alright, all right, good, well, normal, working properly, happy,

@@ -12,7 +12,7 @@ import {
 import type { Listing } from './contract.ts';
 
 const CATALOGUE = 'catalog, catalogue, app store, app catalog, app catalogue';
-const INSTALLABLE = `${CATALOGUE}, =i install, =we install, =i can install, =i could install, =else could i run, =else can i run, =apps to install, =available to install, =can be installed, installable`;
+const INSTALLABLE = `${CATALOGUE}, =can i install, =could i install, =should i install, =can we install, =could we install, =i can install, =i could install, =else could i run, =else can i run, =apps to install, =available to install, =can be installed, installable`;
 const ABOUT = 'app, application, available, offer, search, new, other, else, good';
 const INSTALL = 'install, set up, add, deploy';
 /** A shorter word is a part of too many others. */
@@ -123,7 +123,7 @@ export const vocabulary: Vocabulary = {
       commands: ['app install'],
       examples: ['install the app {app}'],
       verbs: INSTALL,
-      also: `${CATALOGUE}, from, new, mesh`,
+      also: `${CATALOGUE}, from, new, mesh, cluster, somewhere, here, server`,
       slots: { app },
       command: ({ app }) => ['app', 'install', app],
     }),
@@ -143,8 +143,10 @@ export const vocabulary: Vocabulary = {
       commands: ['app search'],
       examples: ['describe the app {app}'],
       nouns: [
-        '=installed, =set up, available, describe, about, =what is, =what does, =i have, =we have, =i got, =we got, =you have, offer, search for, look for, find',
+        '=installed, =set up, available, describe, about, =what is, =what does, =i have, =we have, =i got, =we got, =you have, offer, search for, look for, find, run, work, up, where, status',
       ],
+      precedes: true,
+      also: 'more, good, used',
       isUnspoken: true,
       slots: { app },
       input: ({ app }) => ({ query: app }),

@@ -135,8 +135,12 @@ function changesOf(
 ): readonly { at: number | null; action: string; author: string | null }[] {
   const isRestart = ({ action, spec }: HistoryEntry, before: HistoryEntry | undefined): boolean =>
     action === 'updated' && before !== undefined && (spec?.generation ?? 0) > (before.spec?.generation ?? 0);
+  const actionOf = (entry: HistoryEntry, before: HistoryEntry | undefined): string => {
+    if (entry.action === 'scaled' && entry.spec?.replicas === 0) return 'stopped';
+    return isRestart(entry, before) ? 'restarted' : entry.action;
+  };
   return all
-    .map((entry, index) => ({ ...entry, action: isRestart(entry, all[index - 1]) ? 'restarted' : entry.action }))
+    .map((entry, index) => ({ ...entry, action: actionOf(entry, all[index - 1]) }))
     .filter(({ at }) => at === null || isWithin(at, range))
     .toReversed();
 }
@@ -241,7 +245,7 @@ function publish({ name, as }: { readonly name: string; readonly as: string | un
 }
 
 const stopped = ({ unconfirmed }: { readonly unconfirmed: readonly string[] }, { name }: { name: string }): Answer => ({
-  text: `${name} is stopped; \`robonet service restore ${name}\` brings it back.${unconfirmed.length === 0 ? '' : ` It may still run on ${listOf(unconfirmed)}.`}`,
+  text: `${name} is stopped and removed; \`robonet service restore ${name}\` brings it back.${unconfirmed.length === 0 ? '' : ` It may still run on ${listOf(unconfirmed)}.`}`,
 });
 const rolledBack = (_: unknown, { name }: { name: string }): Answer => ({
   text: `${name} returns to its last healthy version.`,
@@ -330,7 +334,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['what is running [on {node}]'],
       nouns: [
-        '=what is running, =what runs, =anything running, =what is currently running, =what is still running, =what is on, =what lives on, =what is installed on, =what is hosted on, =what depends on, =what am i running, =what are we running',
+        '=what is running, =what runs, =anything running, =what is currently running, =what is still running, =what is on, =what lives on, =what is installed on, =what is hosted on, =what depends on, =hosting anything, =running anything, =what am i running, =what are we running',
       ],
       precedes: SERVICE,
       isUnspoken: true,
@@ -440,7 +444,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
           started, live, about, show, there, placed, deployed, serving, answering, look, behaving, update on, update go through, update work, update succeed, update finish, finished, done, came back, come back, not load,
-        not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, accepting connections, taking requests, serving requests, slow, sluggish, flaky, flapping`,
+        not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, accepting connections, taking requests, serving requests, slow, sluggish, flaky, flapping, off, turned off, switched off, paused, turned on, switched on`,
       ],
       coversNegation: true,
       also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts,
@@ -476,7 +480,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['service list'],
       examples: ['status of {name} and {other}'],
-      nouns: [`${STATE_WORDS}, how, where`],
+      nouns: [`${STATE_WORDS}, how, where, same node, same machine`],
       coversNegation: true,
       also: ABOUT_STATE,
       slots: { name, other: name },
@@ -522,17 +526,20 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['how long has {name} been running'],
       nouns: ['how long, uptime, since when'],
-      also: STATE_WORDS,
+      also: `${STATE_WORDS}, stopped, off`,
       slots: { name },
       input: ({ name }) => ({ name }),
-      answer: (all, { name }, context) =>
-        all.every(isUp)
-          ? { text: [...all.map(stateOf), `The uptime of ${name} is unknown.`].join(' ') }
+      answer: async (all, { name }, context) => {
+        const history = historyOf(await context.api.call('services.history', { name }), { name, range: undefined });
+        if (all.some(({ spec }) => spec.replicas === 0)) return withLead(history, ...all.map(stateOf));
+        return all.every(isUp)
+          ? { text: [...all.map(stateOf), `The uptime of ${name} is unknown.`, history.text].join(' ') }
           : problemsOf(
               undefined,
               { name, range: { from: context.now - 7 * DAY, to: undefined, text: 'in the last 7 days' } },
               context,
-            ),
+            );
+      },
     }),
     frame({
       method: 'services.list',
@@ -555,7 +562,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['what image does {name} run'],
       nouns: [
-        'what image, which image, what tag, which tag, what command, which command, image of, command of, command line, =version, =tag, =what version, =which version, what release, which release',
+        'what image, which image, what tag, which tag, what command, which command, image of, command of, command line, =version, =tag, =image, =what version, =which version, what release, which release',
       ],
       also: 'run, use, using, container, docker, start, execute, installed, deployed, number, image',
       slots: { name },
@@ -644,7 +651,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.history',
       commands: ['service history'],
       examples: ['what happened to {name} {range}'],
-      nouns: ['happened to, happened with'],
+      nouns: ['happened to, happened with, =moved, =moved to another'],
       slots: { name, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: ({ name }) => ({ name }),
       answer: async (all, asked, context) =>
@@ -656,7 +663,7 @@ export const vocabulary: Vocabulary = {
       examples: ['when was {name} last updated [{range}]'],
       nouns: [
         'when, since when, who, was, been',
-        'updated, upgraded, deployed, last restarted, last started, created, started, stopped, installed, redeployed, last deploy, last update',
+        'updated, upgraded, deployed, last restarted, last started, created, started, stopped, installed, redeployed, last deploy, last update, set up, added, turn off, switch off',
       ],
       also: LATEST_WORDS,
       slots: {
@@ -942,6 +949,15 @@ export const vocabulary: Vocabulary = {
       slots: { port: { type: 'number' } },
       input: () => ({}),
       answer: portsAnswer,
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['is anything stopped'],
+      nouns: ['anything stopped, =what is stopped, anything paused, =what is not running, anything not running'],
+      isUnspoken: true,
+      input: () => ({}),
+      answer: (all, _, context) => overviewWithStopped(all, {}, context),
     }),
     frame({
       method: 'services.list',

@@ -23,12 +23,19 @@ const VOLUME: NameType = {
   sharedNouns: 'volume',
   aliases: (reference) => reference.split('/').slice(1),
 };
+const WITHOUT_VOLUME: NameType = {
+  nouns: 'app, service',
+  list: async (api) => {
+    const owners = await VOLUME.list(api);
+    return (await api.call('services.list', {})).map(({ name }) => name).filter((name) => !owners.includes(name));
+  },
+};
 const volume = { type: VOLUME, isRequired: true } as const;
 const COPIES =
   'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, would take over, will take over, takes over, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
         second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
-        copied, ago, how long ago, at risk, lose, if node dies, if its node dies, if node fails, if it failed over, survive, belong, has, when, last, was, pi, elsewhere, else, photo, file, page, document`;
+        copied, ago, how long ago, at risk, lose, if node dies, if its node dies, if node fails, if it failed over, more than one, survive, belong, has, when, last, was, pi, elsewhere, else, photo, file, page, document`;
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
 
@@ -86,7 +93,9 @@ export const vocabulary: Vocabulary = {
         '(list|show [me]) the volumes [of {volume}] [on {node}]',
         'are [all] (the|my) volumes (okay|healthy|replicated|in sync)',
       ],
-      nouns: ['volume, standby, replication lag, failover, replication'],
+      nouns: [
+        'volume, standby, replication lag, failover, replication, persistent data, app data, apps have data, apps store data',
+      ],
       coversNegation: true,
       also: ABOUT_VOLUMES,
       precedes: true,
@@ -130,6 +139,17 @@ export const vocabulary: Vocabulary = {
       slots: { volume },
       input: ({ volume }) => ({ volume }),
       answer: overview,
+    }),
+    frame({
+      method: 'volumes.list',
+      commands: ['volume list'],
+      examples: ['does {app} have a volume'],
+      nouns: ['volume, data, snapshot, standby, replicated, disk space, much space, much storage'],
+      also: `${ABOUT_VOLUMES}, using, take up`,
+      isUnspoken: true,
+      slots: { app: { type: WITHOUT_VOLUME, isRequired: true } },
+      input: () => ({}),
+      answer: (_, { app }) => ({ text: `${app} has no volume, so the mesh keeps and copies no data for it.` }),
     }),
     frame({
       method: 'volumes.snapshots',

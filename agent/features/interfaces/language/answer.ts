@@ -10,7 +10,6 @@ import { OUTDATED } from '#agent/lib/queries/watch.ts';
 import type { ListedProblem } from '#agent/lib/status/verdict.ts';
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { describeNodes } from './describe.ts';
-import { ONLY_PRESENT } from './tense.ts';
 import { filterWords, measureWords, predicateOf, valueWords } from './wording.ts';
 
 type Answers = Conclusion['answered'][number]['answers'];
@@ -25,9 +24,9 @@ export function answerOf(
   conclusion: Conclusion,
   verbs: Verbs,
   problems: readonly ListedProblem[] = [],
-  isAboutPast = false,
+  caveats: readonly string[] = [],
 ): string {
-  if (isAboutPast) return `${ONLY_PRESENT} ${answerOf(stage, conclusion, verbs, problems)}`;
+  if (caveats.length > 0) return [...caveats, answerOf(stage, conclusion, verbs, problems)].join(' ');
   const names = [...new Set(conclusion.answered.flatMap(({ answers }) => answers.map(({ name }) => name)))];
   const offline = conclusion.silent.filter(({ why }) => why === 'offline').map(({ name }) => name);
   const mute = [...conclusion.silent, ...conclusion.failed]
@@ -135,7 +134,7 @@ function mainClauses(stage: Graph, conclusion: Conclusion, names: readonly strin
     if (odd.length > 0)
       return [`${listOf(odd)} ${odd.length === 1 ? 'stands' : 'stand'} out among ${counted(names.length, 'node')}`];
     if (!lacksPeers(stepOf(stage, 'scatter')?.questions ?? [], names.length))
-      return [`nothing stands out among ${counted(names.length, 'node')}`];
+      return [`nothing stands out among ${counted(names.length, 'node')}`, ...versionClauses(conclusion)];
   }
   const isComplete = unknown.length + silent.length + failed.length === 0;
   const used = [...conditionsOf(stage), ...stage.filter((step) => step.kind === 'rank')].map(
@@ -150,6 +149,17 @@ function mainClauses(stage: Graph, conclusion: Conclusion, names: readonly strin
   if (found === null) return described;
   const decided = names.filter((name) => ![...unknown, ...silent, ...failed].some((node) => node.name === name));
   return found.length + decided.length === 0 ? [] : [matchClause(stage, conclusion, decided, verbs), ...described];
+}
+
+/** Answers "are all nodes on the same version?". */
+function versionClauses({ answered }: Conclusion): readonly string[] {
+  const rows =
+    answered.find(({ question }) => question === 'inventory')?.answers.flatMap((answer) => answer.rows) ?? [];
+  const valuesOf = (column: string): string =>
+    listOf([...new Set(rows.map((row) => String(row[column] ?? 'unknown')))]);
+  return rows.length === 0
+    ? []
+    : [`they run ${valuesOf('os')}, kernel ${valuesOf('kernel')} and agent ${valuesOf('agent')}`];
 }
 
 function matchClause(

@@ -13,6 +13,8 @@ export interface SentencePlan {
   readonly steps: Graph;
   /** After a correction, the whole sentence to pass to `language.run`. */
   readonly sentence?: string;
+  /** Words of a question that the plan does not account for. Its answer names them. */
+  readonly ignored?: readonly string[];
   /** One sentence to read back, such as "Reboot 2 nodes: attic and cellar." */
   readonly summary: string;
   /** The selected nodes, before any condition is checked. */

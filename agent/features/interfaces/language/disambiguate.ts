@@ -353,7 +353,7 @@ const running: Rule = (tokens) =>
       ? !has(earlier, 'topic')
       : earlier[0]?.before.includes('what') === true && earlier.every(({ kind }) => kind === 'name');
     const isHeading =
-      (at === 0 || (at === 1 && /^(anything|something)$/.test(tokens[0]?.text ?? ''))) &&
+      (at === 0 || (at === 1 && /^(anything|something|everything)$/.test(tokens[0]?.text ?? ''))) &&
       /^run(s|ning)$/.test(token.text) &&
       next?.before.includes('on') === true;
     if (
@@ -438,7 +438,7 @@ const genericNouns: Rule = (tokens) =>
     if (
       token.text.startsWith('the other') &&
       !tokens.some((other) => other !== token && questionOf(other) === 'ping') &&
-      has(tokens.toSpliced(at, 1), 'topic')
+      has(tokens.toSpliced(at, 1), 'topic', 'online', 'implied')
     )
       ask('other than which node? Say for example "all nodes except attic".');
     if (

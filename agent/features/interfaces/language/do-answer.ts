@@ -41,11 +41,11 @@ export interface StageRun {
 export async function printAnswer(
   { client, plan, stage, mesh, conclusion }: StageRun,
   { output, signal }: VerbContext,
-  isAboutPast = false,
+  caveats: readonly string[] = [],
 ): Promise<ExitCode> {
   const { verbs } = mesh.lexicon;
   const { answered, anomalies, failed, silent } = conclusion;
-  const answer = answerOf(stage, conclusion, verbs, await problemsFor(stage, bound(client, { signal })), isAboutPast);
+  const answer = answerOf(stage, conclusion, verbs, await problemsFor(stage, bound(client, { signal })), caveats);
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   output.document('sentence', { ...plan, answer, ...conclusionDocument(conclusion, verbs) });
   output.line(printable(answer));

@@ -9,6 +9,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { caveatsOf } from './caveat.ts';
 import { callIntent } from './do-answer.ts';
 import { runParts } from './do-parts.ts';
 import { runStages } from './do-stages.ts';
@@ -73,7 +74,7 @@ export async function doSentence(
   if (reading.parts !== undefined) return runParts(client, plan, reading.parts, mesh, features, invocation, context);
   if (reading.intent !== undefined)
     return callIntent(client, plan, reading.intent, mesh, features, invocation, context);
-  return runStages(client, plan, reading.isAboutPast === true, mesh, invocation, context);
+  return runStages(client, plan, caveatsOf(reading), mesh, invocation, context);
 }
 
 /** At a terminal, the user picks one of the choices. Otherwise they are part of the error. */

@@ -9,6 +9,7 @@ import { afterEarlierSteps, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { caveatsOf } from './caveat.ts';
 import { callIntent, type Plan } from './do-answer.ts';
 import { runStages } from './do-stages.ts';
 import { outlookOf, targetsOf } from './outlook.ts';
@@ -51,7 +52,7 @@ export async function runParts(
     const own = { ...plan, steps: part.graph };
     const running =
       part.intent === undefined
-        ? runStages(client, own, part.isAboutPast === true, mesh, invocation, context, true)
+        ? runStages(client, own, caveatsOf(part), mesh, invocation, context, true)
         : callIntent(client, own, part.intent, mesh, features, invocation, context, {
             isLast: at === parts.length - 1,
           });

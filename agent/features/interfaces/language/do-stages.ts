@@ -19,7 +19,7 @@ import { summaryOf } from './wording.ts';
 export async function runStages(
   client: AgentClient,
   plan: Plan,
-  isAboutPast: boolean,
+  caveats: readonly string[],
   mesh: Mesh,
   invocation: Invocation,
   context: VerbContext,
@@ -74,7 +74,7 @@ export async function runStages(
       run = { client, plan, stage, mesh, conclusion };
       const ended =
         stepOf(stage, 'act') === undefined
-          ? await printAnswer(run, context, isAboutPast)
+          ? await printAnswer(run, context, caveats)
           : (await import('./do-act.ts')).reportTargets(run, context);
       if (exit === EXIT.ok) exit = ended;
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);

@@ -55,7 +55,7 @@ test.each(['install Uptime Kuma', "I'd like to try uptime-kuma, can you set it u
   async (sentence) => {
     const call = async (method) =>
       method === 'catalog.search' ? { apps: [{ id: 'uptimekuma' }] } : namesApi.call(method);
-    const reading = await interpret(sentence, { lexicon: namedLexicon, now: NOW }, features, { call });
+    const reading = await interpret(sentence, { lexicon: namedLexicon, now: NOW }, features, { ...namesApi, call });
     expect(reading.intent.command).toEqual(['app', 'install', 'uptimekuma']);
   },
 );
@@ -98,7 +98,7 @@ test('a question that begins with "do" is no order', async () => {
 test('a name that cannot be loaded is not called meaningless', async () => {
   const call = (method) =>
     method === 'services.list' ? Promise.reject(new Fault('RN-MESH-021', 'late')) : namesApi.call(method);
-  const reading = await interpret('is immich up', { lexicon: namedLexicon, now: NOW }, features, { call });
+  const reading = await interpret('is immich up', { lexicon: namedLexicon, now: NOW }, features, { ...namesApi, call });
   expect(reading.message).toMatch(/^the mesh did not list its .*service/);
 });
 

@@ -6,8 +6,9 @@ import { textOf } from './tokenize.ts';
 
 const PERIODIC =
   /\b(nightly|daily|weekly|hourly|schedules?|scheduled|recurring|planned|(every|each) (\d+ )?(night|morning|evening|minute|hour|week|\w*day)s?)\b/;
+const POWER_ON =
+  /^(?:(?:wake|boot|start|power|turn|switch)(?: up| on)? (.+?)(?: back)?(?: up| on)?|bring (.+?) back(?: up| online)?)(?: again)?$/;
 const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn off|get rid of)\b/;
-export const PIS = /^(r?pis?|raspis?|raspberry|raspberries)$/;
 
 /** All patterns of a reason must match. */
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
@@ -55,6 +56,17 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
     'sentences do not predict the effect of this failure. Ask "what happens if NODE fails". `robonet store status` and `robonet volume list` show the copies of your data',
   ],
   [
+    [/^(?:(?:take|make|create|do) an? (?:\w+ )?snapshot|snapshot)\b/],
+    'volumes get their snapshots automatically, and before each update. "Snapshots of APP" lists them, and "back up now" makes a backup',
+  ],
+  [
+    [
+      /\bhow (?:to|(?:do|can) (?:i|we)) (?:add|join|set up)\b/,
+      /\b(?:new|another|fifth) (?:raspberry )?(?:pi|node|machine)\b/,
+    ],
+    '`provision USER@HOST` adds a machine over SSH, and `robonet invite` lets one join by itself',
+  ],
+  [
     [/^(search|grep)\b/, /\b(logs?|output)\b/],
     "a sentence searches only the agents' logs. For a service's output, use `robonet service logs NAME | grep TEXT`",
   ],
@@ -74,19 +86,18 @@ export function explained(rejection: Rejection, sentence: string, lexicon: Lexic
   const text = textOf(words);
   if (/^how (?:to|(?:do|can|should) (?:i|we)) /.test(text) && rejection.command !== undefined)
     return { ...rejection, message: `see \`robonet ${rejection.command} --help\``, choices: [], command: undefined };
+  const asleep = POWER_ON.exec(text)
+    ?.slice(1)
+    .join('')
+    .replace(/^(?:the|my) /, '');
+  if (asleep !== undefined && lexicon.isName(asleep))
+    return { kind: 'refused', message: 'the mesh cannot power a node on. Reconnect its power supply', choices: [] };
   const app = /^install ([a-z][\w-]+)$/.exec(text)?.[1];
   if (app !== undefined && rejection.choices.length === 0 && rejection.lacksNames !== true)
     return { ...rejection, message: `no catalogue of the mesh has an app called "${app}"`, command: 'app search' };
   // A command would suggest that something is to be done.
   if (rejection.isNotAnOrder === true && limitOf(text) === undefined) return { ...rejection, command: undefined };
-  const lacksPis =
-    lexicon.get('pis') === undefined &&
-    lexicon.tag(words).tokens.some((token) => token.kind === 'unknown' && PIS.test(token.text));
-  const message =
-    limitOf(text) ??
-    (lacksPis && rejection.kind !== 'refused'
-      ? 'no node reports a Raspberry Pi as its model or has "pi" in its name. Say "nodes", or name them'
-      : undefined);
+  const message = limitOf(text);
   return message === undefined || (rejection.kind === 'unclear' && rejection.choices.length > 0)
     ? rejection
     : { ...rejection, message, choices: [], command: undefined };

@@ -61,6 +61,8 @@ export interface Filling {
   /** Higher if more of the sentence is the frame's own. */
   readonly score: number;
   readonly fills: readonly Fill[];
+  /** The positions of the words that the frame has no use for. */
+  readonly omitted: readonly number[];
 }
 
 interface Move {
@@ -69,6 +71,7 @@ interface Move {
   /** The verb, nouns and slots that it supplies. */
   readonly bits: number;
   readonly fill?: Fill;
+  readonly isOmission?: true;
 }
 
 export interface FillOptions {
@@ -76,6 +79,8 @@ export interface FillOptions {
   /** Any few words may be a name of a type that is not loaded. */
   readonly guessesNames?: boolean;
   readonly allowsMissingSlots?: boolean;
+  /** At each position, what it costs to leave the word out. A word without a cost must be assigned. */
+  readonly omissionCosts?: readonly (number | undefined)[] | undefined;
   /** Verbs of change. A question may contain one only as a name, or inside a longer phrase of its own. */
   readonly changes?: readonly { readonly at: number; readonly next: number }[];
 }
@@ -85,6 +90,8 @@ interface Search extends FillOptions, Candidate {
 }
 
 const SCORES = { phrase: 10, verb: 6, noun: 4, name: 5, slot: 3, generalNoun: 2, unlisted: 1 } as const;
+/** No gain in score makes up for an omission. */
+const OMISSION_SCORE = -100;
 const PARTICLE = /^(back|down|off|on|up|out|again|offline|over)$/;
 const UNLISTED = /^(published|exposed|installed|scheduled|defined|saved|pulled|downloaded)$/;
 const LIGHT_VERB = /^(give|do|perform|run|force)$/;
@@ -194,20 +201,24 @@ export function fillFrame(search: Search): Filling | undefined {
   const moves: (readonly Move[] | undefined)[] = [];
   const best = new Map<number, Filling | undefined>();
   const from = (at: number, have: number): Filling | undefined => {
-    if (at === said.grams.length) return (have & wanted) === wanted ? { score: 0, fills: [] } : undefined;
+    if (at === said.grams.length) return (have & wanted) === wanted ? { score: 0, fills: [], omitted: [] } : undefined;
     const state = have * 256 + at;
     if (best.has(state)) return best.get(state);
     let result: Filling | undefined;
     moves[at] ??= movesAt(at, search, slotBit);
-    for (const { next, score, bits, fill } of moves[at]) {
+    for (const { next, score, bits, fill, isOmission = false } of moves[at]) {
       const isRepeat = (bits & have) === bits;
       if (fill !== undefined && isRepeat && (!takesSeveral(fill.slot) || fill.slot.isSingle === true)) continue;
       // Free text begins after everything else.
       if (fill?.slot.type === 'text' && ((have | bits) & wanted) !== wanted) continue;
       const rest = from(next, have | bits);
-      const total = (rest?.score ?? 0) + (isRepeat && fill === undefined ? 0 : score);
-      if (rest !== undefined && total > (result?.score ?? -1))
-        result = { score: total, fills: fill === undefined ? rest.fills : [fill, ...rest.fills] };
+      const total = (rest?.score ?? 0) + (isRepeat && fill === undefined && !isOmission ? 0 : score);
+      if (rest !== undefined && total > (result?.score ?? -Infinity))
+        result = {
+          score: total,
+          fills: fill === undefined ? rest.fills : [fill, ...rest.fills],
+          omitted: isOmission ? [at, ...rest.omitted] : rest.omitted,
+        };
     }
     best.set(state, result);
     return result;
@@ -261,6 +272,8 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
     if (!isChange && isSkippable && !negatesValue(gram, said) && !contradictsRollback(gram, at, search))
       moves.push({ next, score: 0, bits: 0 });
   }
+  const cost = search.omissionCosts?.[at];
+  if (cost !== undefined) moves.push({ next: at + 1, score: cost * OMISSION_SCORE, bits: 0, isOmission: true });
   return moves;
 }
 
@@ -270,6 +283,7 @@ function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): 
   const after = said.grams[next]?.[0]?.text ?? '';
   if (/^(was|were)$/.test(text))
     return !/^(wondering|hoping|thinking)$/.test(after) && !compiled.slots.some(({ type }) => type === 'range');
+  if (text === 'if' && before === undefined && said.lexicon.isName(after)) return true;
   if (/^(if|whether)$/.test(text))
     return before !== undefined && !ASKS_WHETHER.test(before) && !/^(it|they)$/.test(after);
   if (text === 'who')

@@ -54,8 +54,8 @@ export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/
 /** The same for "fails", "failed" and "failing". */
 export function stemOf(word: string): string {
   if (word.length <= 3 || /^(news|goes|does|used|using|backed)$/.test(word)) return word;
-  // "Fill" would have the stem of "file".
-  if (/^fill(s|ed|ing)?$/.test(word)) return 'fill';
+  // "Fill" would have the stem of "file", and "notes" that of "not".
+  if (/^(?:fill(?:s|ed|ing)?|note[sd]?)$/.test(word)) return word.slice(0, 4);
   const singular = word.replace(/ie[sd]$/, 'y').replace(/(?<![sui])s$/, '');
   if (singular.length <= 3) return singular;
   return singular

@@ -41,7 +41,7 @@ const MISSING: Readonly<Record<string, string>> = {
   moment: 'to which time?',
 };
 const PROHIBITION =
-  /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) (?!.* (dies|died|fails|failed|breaks|broke|(goes|went) down)$))/;
+  /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) (?!.* (dies|died|fails|failed|breaks|broke|crashes|(goes|went) (down|offline))$))/;
 /** Verbs of orders that can also ask for something. */
 const ALSO_ASKS = /^(print|open|search|scan|inspect|verify|validate|go|use|hold)$/;
 /** A sentence is matched several times, with more names each time, and always against the same frames. */
@@ -54,7 +54,7 @@ const OTHER_VERBS =
   /^(quarantine|isolate|restrict|flag|trust|snapshot|schedule|backup|replicate|protect|pin|serve|host|load|alert|page|route|point|fail|crash|break|lose|corrupt|damage|rebuild|mirror|version|attack|hack|elect|lead|vote|power|cool|heat|warm|fill|free|finish|complete|process|link|silence|secure)$/;
 /** Orders whose verb usually asks: "get the blog running again". */
 const RESULT_WANTED =
-  /^get (?!me |us |an? |(the )?(list|status|state) ).*\b(running|going|working|started|online|up|up to date|updated|upgraded|back)( again)?$|^(time for )?an? (\w+ )?backup$|^get .+ ready\b|^let (?!me |us )|^do an? (\w+ )?backup\b(?! check| status)/;
+  /^get (?!me |us |an? |(the )?(list|status|state) ).*\b(running|going|working|started|online|up|up to date|updated|upgraded|installed|set up|back)( again)?$|^have (?!i |we |you |any).* (running|going) again$|^(time for )?an? (\w+ )?backup$|^get .+ ready\b|^let (?!me |us )|^do an? (\w+ )?backup\b(?! check| status)/;
 /** "Give it a restart" does not ask about restarts. */
 const BEFORE_ORDER_AS_NOUN = /(\bgive (it|them)|(,|\bso) do) an?( quick)?$/;
 const YES_OR_NO = /^(?!.*\b(any|anything|anywhere)\b)(is|are|was|were|does|do|did|has|have|can)\b|\b(why|how come)\b/;
@@ -70,13 +70,14 @@ export function matchesOf(said: Said, frames: readonly CompiledFrame[], options:
     changes: changesIn(said, frames),
   };
   prepared.set(said, known);
-  const { names, guessesNames = false, allowsMissingSlots = false } = options;
+  const { names, guessesNames = false, allowsMissingSlots = false, omissionCosts } = options;
   return known.candidates
     .flatMap(({ compiled, secondPart }) => {
       const filling = fillFrame({
         names,
         guessesNames,
         allowsMissingSlots,
+        omissionCosts,
         changes: known.changes,
         compiled,
         secondPart,
@@ -153,6 +154,7 @@ function changesIn(
       RESULT_WANTED.test(words.slice(at).join(' '))
     )
       return [{ at, next: at + 1 }];
+    if (/^(?!wh|any)\S+ can be$/.test(before) && tag?.kind === 'change') return [{ at, next: at + 1 }];
     if (word === 'let' && /^(it|them)$/.test(words[at + 1] ?? '')) return [{ at, next: at + 1 }];
     if (/\b(should|must)( not| never)? be$/.test(before) && tag?.kind === 'change') return [{ at, next: at + 1 }];
     if (at === 1 && /^(app|service) down \S/.test(words.join(' '))) return [{ at, next: at + 1 }];
@@ -162,7 +164,7 @@ function changesIn(
     if (next === undefined) return [];
     const isVerb =
       at === 0
-        ? !/^\w+ (status|history|count|logs?|list|state|doctor|diagnostics|sure|of)$|^(store|queue)( \w+)?$/.test(
+        ? !/^\w+ (status|ok|okay|history|count|logs?|list|state|doctor|diagnostics|sure|of)$|^(store|queue)( \w+)?$/.test(
             words.slice(0, 2).join(' '),
           )
         : isReport ||

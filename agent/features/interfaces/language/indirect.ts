@@ -4,7 +4,7 @@ import type { Known } from './reason.ts';
 import { anyOf, BYSTANDERS, MANNERS, TEMPORARY } from './word-classes.ts';
 
 const MANNER = new RegExp(
-  `(?:,? (?:${anyOf(MANNERS)}|for (?:my|our|the) ${anyOf(BYSTANDERS)}))+$|(?<=^|\\ba )(?:quick|manual|clean|proper|little) `,
+  `(?:,? (?:${anyOf(MANNERS)}|for (?:my|our|the) ${anyOf(BYSTANDERS)}))+$|(?<=^|\\ban? )(?:quick|manual|clean|proper|little|extra|full|gentle|graceful|safe|one-off|immediate) `,
   'g',
 );
 const WANTED = '(?:i want|get|have|make|put|bring)';
@@ -19,10 +19,13 @@ const CATALOGUE = '(?:the )?(?:app )?(?:catalog|catalogue|app store)';
 const IN_CATALOGUE = `(?: (?:in|from) ${CATALOGUE}| (?:that )?i (?:can|could) (?:install|use|run)| available| to install)?`;
 const NO_PURPOSE = anyOf('me, us, i, we, is, are, has, have, be, do, needs?, looks?, worry, deal, sort out');
 const PASSIVES = [
+  /^(?<object>(?:the |my )?[\w-]+) can be (?<verb>\w+ed)$/,
   /^get (?<object>.+?)(?<! be) (?<verb>\w+ed)(?<rest> .+)?$/,
   /^(?<object>(?:the |my )?(?!(?:any|every|some|no)(?:thing|body|one))[\w-]+(?: pi)?) needs (?:to be )?(?<verb>\w+(?:ed|ing))(?<rest> .+)?$/,
 ];
 const TAKING_DOWN = '(?:reboot|restart|unplug|pull the plug on|(?:turn|switch|power|shut) (?:off|down))';
+const CHANGING_NODES =
+  '(?:reboot|restart|update|upgrade|patch|(?:shut|power|turn|switch)(?: down| off)?|\\w+ .*(?:updates|upgrades?|packages|os) on)';
 const TROUBLE = new RegExp(
   `\\b${anyOf(`50\\d, 404, bad gateway, blank page, white screen, error page, an error, timing out, times out, timed out, spinning, spins,
     refus\\w+, not (?:get|log) (?:in|into|on|onto|to), not (?:load|open|respond|answer|work|sync|connect|reach|access)\\w*`)}\\b`,
@@ -33,7 +36,43 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   // The state that is wanted.
   [`${WANTED} (.+?) (?:back on|back up|back online|running|switched on|turned on|up and running)`, 'start $1'],
   ['i want (.+?) (?:(?:switched|turned|powered) off|off|shut down|offline)', 'shut down $1'],
-  ['bring (\\S+|the \\S+) back', 'start $1'],
+  ['bring (\\S+|the \\S+) back|(?:revive|unstop|bring back) (.+)|(\\S+) (?:back )?on', 'start $1$2$3'],
+  ['(?:i|we) do not (?:need|want) (.+) (?:running|on)(?: any ?more| at the moment| for now)?', 'stop the app $1'],
+  ['(?:i|we) do not (?:need|want) (.+) installed(?: any ?more)?|((?:the )?\\S+) can go', 'uninstall $1$2'],
+  ['give (.+) a (?:kick|nudge|bounce|poke|power cycle)|(?:unstick|unfreeze) (.+)', 'restart $1$2'],
+  [
+    '(?:empty|clear out|(?:move|get|take|clear|migrate|shift) (?:everything|(?:all )?(?:the |my )?(?:apps|stuff|work|services)) (?:away from|off of|off|from)) (.+)',
+    'drain $1',
+  ],
+  [
+    '(?:take|cross|remove|delete|drop) (.+) (?:off|from) (?:the|my) (?:node )?(?:list|network|setup)|forget about (.+)',
+    'forget $1$2',
+  ],
+  [
+    '(?:which (?:one|node|box|board) is (.+),|make (.+?)) (?:make it )?(?:blink|flash)(?: it| its \\w+)?|(?:help me find|identify|light up) (.+?)(?: (?:with|by) its \\w+)?',
+    'blink $1$2$3',
+  ],
+  ['(?:can|could) (.+) (?:go|run|live) on (.+)', 'move $1 to $2'],
+  [
+    '(?:put|get|bring) (.+) back(?: where it was| in (?:the )?\\S+| from the \\w+)?|(?:can|could) (?:i|we) (?:get|have) (.+) back',
+    'restore the file $1$2',
+  ],
+  [
+    `(${CHANGING_NODES}) (?:(?:all (?:of )?)?(?:the|my|our)|all \\d+) (?:nodes|machines)( off| down)?|(.+ on) all of them`,
+    '$1$3 all nodes$2',
+  ],
+  ['(?:go ahead|proceed|carry on) with (?:the )?(.+) (update|upgrade|restart|reboot|rollback)', '$2 $1'],
+  ['(undo|revert|roll back) (?:yesterday|today|last night|this morning) (.*(?:update|upgrade).*)', '$1 the last $2'],
+  ['(?:update|upgrade) (?:robonet|the agents?)(?: itself)?', 'update the agent on all nodes'],
+  [
+    '(?:save|copy) (?:everything|my \\w+) to the (?:usb|backup|external)(?: disk| drive)?|backup(?: now)?|back up|back it all up',
+    'back up now',
+  ],
+  ['((?:(?:do|run|make|take|start) .*backup|back .*up).*?) (?:today|before the .+)', '$1'],
+  [
+    '(?:restore (?:from )?(?:the|my|a) backup to (?:see|check|make sure)|(?:do|run) a (?:practice|trial|dry run|dummy) restore)\\b.*',
+    'test the backup',
+  ],
   ['(?:take|get) (.+) off (?:the|my) (?:mesh|cluster)', 'remove $1'],
   ['time for (an? (?:\\w+ )?backup)', 'make $1'],
   ['put (.+) on (?:hold|pause|ice)', 'pause $1'],
@@ -42,10 +81,15 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ['(?:get|make) (.+) ready (?:to (?:be )?|for )(?:unplug|remov|mov)\\w*', 'drain $1'],
   ['(?:let|have) (.+) (?:take|accept|get|do) (?:work|tasks|jobs|apps)', 'undrain $1'],
   [
-    '(?:i want (?:try |try out |use )?|try out |get me |download and install )(\\S+)|give (\\S+) a (?:try|go|spin|shot)',
+    '(?:i want (?:try |try out |use )?|try out |try |get me |spin up |grab |download |download and install )(\\S+)|give (\\S+) a (?:try|go|spin|shot)',
     'install $1$2',
   ],
   ['(?:put|run|host) (.+) (?:on|onto) (.+)', 'move $1 to $2'],
+  ['(?:put|run|host|get|i want) (.+?)(?: running)? (?:on|onto) (.+)', 'install $1 on $2'],
+  [
+    '(?:get|i want) (.+) (?:set up|running|going|up and running|installed)|(?:get|grab|download) (.+) from the .+',
+    'install $1$2',
+  ],
   // An order as a noun, a permission or a need.
   ['(?:an? )?(restart|reboot|update|upgrade|rollback|shutdown) of (.+)', '$1 $2'],
   ['(?:you (?:can|may)|go on,?|go and) (.+)', '$1'],
@@ -55,7 +99,10 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ],
   // What the order does anyway.
   [`((?:stop|pause|disable|shut|turn|switch|take) .+?),? ${anyOf(TEMPORARY)}`, '$1'],
-  ['(stop|remove|delete|uninstall|update) (?:the )?([\\w-]+),? (?:but|and) keep (?:its|the|my) data', '$1 the app $2'],
+  [
+    '(stop|remove|delete|uninstall|update) (?:the )?([\\w-]+)(?: app)?,? (?:but|and) (?:keep|leave) (?:its|the|my) data(?: alone)?',
+    '$1 the app $2',
+  ],
   // Standing orders.
   [
     '(?:i want|make|let|have|set) (.+?) (?:to )?(?:auto.?update|(?:update|(?:stay|be kept) (?:up to date|updated)) (?:itself|themselves|automatically|on its own|by itself))',
@@ -67,9 +114,59 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     '(?:stop|keep|prevent) (.+?) (?:from )?(?:auto.?updating|updating (?:itself|automatically|on its own|by itself))',
     'turn off automatic updates for $1',
   ],
+  [
+    '(?:do not|i do not want) (?:auto.?update (.+?)|(.+?) (?:to auto.?update|(?:to update|updating) (?:itself|automatically|by itself|on its own)))(?: any ?more)?',
+    'turn off automatic updates for $1$2',
+  ],
+  [
+    'make (.+?)(?: updates)? automatic|(?:have|let|make) (.+) (?:install|get) (?:their |its )?(?:own )?(?:security )?updates (?:automatically|by \\w+)',
+    'turn on automatic updates for $1$2',
+  ],
   // What a change would affect.
-  [`(?:is it|would it be) (?:safe|ok|okay|fine|alright) (?:to|if i) ${TAKING_DOWN} (.+)`, 'what happens if $1 fails'],
-  [`can (?:i|we) ${TAKING_DOWN} (.+) without \\w+ing(?: \\w+)?`, 'what happens if $1 fails'],
+  [
+    `(?:what (?:happens|would happen|will happen|breaks)|(?:will|would|does) anything (?:break|stop|go down)|(?:will|would|do) i lose (?:anything|data)) (?:if|when) (?:i|we) ${TAKING_DOWN} (.+)`,
+    'what happens if $1 fails',
+  ],
+  [
+    'does it matter (?:that|if) (.+) is \\w+|(?:does|did) anything (?:\\w+ )?(?:depend|rely) on (.+)|what is affected by (.+) being \\w+|do i (?:still |really )?need (.+)',
+    'what happens if $1$2$3$4 fails',
+  ],
+  [
+    '(?:will|would|does|can) (.+) (?:survive|cope with|cope|(?:still )?work|keep \\w+ing) (?:losing |without |if )?(.+?)(?: dying| failing| going down| dies| died| fails| goes down)?',
+    'will $1 survive if $2 fails',
+  ],
+  [
+    'if (.+?) (?:dies|died|fails|failed|breaks|goes down),? (?:will|would|does|do|is|what) .+',
+    'what happens if $1 fails',
+  ],
+  [
+    '(?:can|could|how many|what) .*\\b(?:los(?:e|ing) (?:another|one more|a second)|(?:another|one more|a second) (?:node |one )?(?:fail|die|dying|go)|nodes (?:can|could) (?:fail|die|go|(?:i|we) (?:afford to )?lose)).*',
+    'do we have a quorum',
+  ],
+  ['(?:would|will|could|can) (?:i|we) (?:get (.+) back|(?:restore|recover) (.+)) if .+', 'is $1$2 backed up'],
+  [
+    '(?:should (?:i|we)|do (?:i|we) (?:need|have) to|is it time to) (?:update|upgrade|patch) (.+)|(?:check|see) (?:if|whether) (.+) can be up(?:dat|grad)ed',
+    'is $1$2 up to date',
+  ],
+  ['how far back can (?:i|we) \\w+ (?:back |with )?(.+)', 'oldest snapshot of $1'],
+  [
+    '(?:who|what|which \\w+|is anything|is something) (?:is )?(?:using|uses|has|on|listening on|listens on|running on) (\\d{2,5})|is (?:port )?(\\d{4,5}) .+',
+    'which app uses port $1$2',
+  ],
+  ['is (.+?) an? (?:raspberry )?pi (?:\\d|zero).*', 'what model is $1'],
+  [
+    '(?:will|am|are) (?:i|we|(.+?)) (?:going to |about to )?(?:run out of (?:disk |storage )?(?:space|storage|room|disk)|fill up).*',
+    'disk space $1',
+  ],
+  [
+    '(?:give me |show me )?(?:the |a |my )?(week|month)ly (?:summary|report|recap|check.?up|check|overview)',
+    'summarize the last $1',
+  ],
+  [
+    `(?:is it|would it be) (?:safe|ok|okay|fine|alright) (?:to|if i) ${TAKING_DOWN} (.+?)(?: for .+)?`,
+    'what happens if $1 fails',
+  ],
+  [`can (?:i|we) ${TAKING_DOWN} (.+) (?:without \\w+ing|for)(?: \\w+)*`, 'what happens if $1 fails'],
   [
     'what (?:(?:would|will) )?(?:stops?|breaks?|go(?:es)? down)(?: working)? (?:if i (?:pull(?:ed)? the plug on|unplug(?:ged)?|lose|lost)|without) (.+)',
     'what happens if $1 fails',
@@ -78,11 +175,17 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     `(?:will|would|does) (.+) (?:stay up|keep (?:running|working)|survive|still work|be ok) (?:if|when|while) i ${TAKING_DOWN} (.+)`,
     'will $1 survive if $2 fails',
   ],
-  ['(?:did|have) (?:i|we) (?:remove|uninstall|delete)d? (.+)|was (.+?)(?: ever)? installed', 'is $1$2 installed'],
+  [
+    '(?:did|have) (?:i|we) (?:ever |already )?(?:removed?|(?:un)?install(?:ed)?|deleted?|set up) (.+)|was (.+?)(?: ever)? installed',
+    'is $1$2 installed',
+  ],
   ['when (?:will|does|is) (.+?) (?:next )?(?:be |get )?updated?(?: next)?', 'show the automatic updates of $1'],
   ['can (.+) be (?:recovered|restored|undeleted)', 'versions of the file $1'],
   ['(?:has|is) (?:there )?a new(?:er)? (.+?) (?:come out|been released|out|available)', 'is $1 up to date'],
-  ['why (?:can not i|can i not) (?:log in|get in|connect|get on) to (.+)', 'status of $1'],
+  [
+    'why (?:can not i|can i not) (?:log in to|log into|get in to|get into|connect to|get on to|get to|open|reach|access|see|use|load) (.+)',
+    'status of $1',
+  ],
   [
     'can (?:i|we) (?:still )?(?:roll back|downgrade) (.+)|what version was (.+?) (?:on |running )?before',
     'list the versions of $1$2',
@@ -104,12 +207,30 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     `(?:what|which) (?:([a-z -]+) apps|([a-z -]+ ${KIND_OF_APP}s)) (?:are there|are available|can i install|do you have)`,
     'find an app for "$1$2"',
   ],
+  [
+    `(?:what (?:can|could|should) i (?:use|install|run)|(?:i want|is there) (?:somewhere|a place|a way)|which apps? (?:can i use|is good)) (?:to|for) ([a-z -]+)`,
+    'find an app for "$1"',
+  ],
+  [
+    '(?:i want|how (?:can|do) i|can i) ((?:block|stream|watch|host|self-host|manage) [a-z -]+?)(?:, (?:what|any|is there|got) .+)?',
+    'find an app for "$1"',
+  ],
+  [
+    '(?:do you (?:have|offer)|have you got|can (?:i|we) install) ([a-z-]+(?: [a-z]+)?)|can (?:i|we) (?:get|run) ([a-z -]+?) (?:on )?(?:here|this|the mesh|my nodes)',
+    'find an app for "$1$2"',
+  ],
+  ['(?:what|which)(?: other)? apps (?:do you (?:offer|have)|can i (?:get|add|choose from))', 'search the catalogue'],
   // A worry without a subject.
   [
     '(?:(?:is there )?(?:anything|something)(?: that)? (?:(?:i|we) (?:should|need to|have to|ought to)|to|for me to)|should (?:i|we)|do (?:i|we) (?:need|have) to) (?:be )?(?:look at|looking at|worr\\w+|concerned|fix|deal with|sort out|check|know|report)(?: about)?(?: anything)?',
     'is everything ok',
   ],
   ['(?:is|are) (.+) (?:all )?there|(?:see|any (?:sign of|word from|news of)) (.+)', 'is $1$2 online'],
+  ['roll call|head ?count', 'which nodes are online'],
+  [
+    'why is (?:the )?(?:status|mesh|dashboard) (?:not \\w+|red|yellow|orange|degraded|unhappy|complaining)',
+    'what is wrong',
+  ],
 ];
 const PATTERNS = CONSTRUCTIONS.map(([pattern, request]) => [new RegExp(`^(?:${pattern})$`), request] as const);
 
@@ -121,16 +242,23 @@ export function directRequests(
   const [first = '', ...rest] = words.map(({ text, raw }) => (/\w[./]\w|\//.test(text) ? raw : text));
   const whole = [allowsGerund ? baseFormOf(first, known) : first, ...rest].join(' ').replaceAll(' ,', ',');
   const plain = activeOf(whole.replaceAll(MANNER, ''), known);
-  const requests = [plain, ...(isWish ? [`i want ${plain}`] : [])].flatMap((text) => [
-    ...PATTERNS.filter(([pattern]) => pattern.test(text)).map(([pattern, request]) => text.replace(pattern, request)),
-    text,
-  ]);
+  const requests = [plain, ...(isWish || (allowsGerund && words.length === 1) ? [`i want ${plain}`] : [])].flatMap(
+    (text) => [
+      ...PATTERNS.filter(([pattern]) => pattern.test(text)).map(([pattern, request]) => text.replace(pattern, request)),
+      text,
+    ],
+  );
   const names = words.filter(({ text }) => known.isName(text));
   const hasVerb = words.some(({ text }) => !/^(?:get|log|connect|sync|give)$/.test(text) && known.isVerbOfChange(text));
   const isComplaint = names.length === 1 && TROUBLE.test(whole) && !hasVerb && !/^(?:wh[aeio]\w*|do not)\b/.test(whole);
+  const isBareName = isQuestion && words.length === 1 && names.length === 1;
   const searchesForName = (request: string): boolean =>
     names.some(({ text }) => known.isRunning(text)) && request.startsWith('find an app');
-  return [...requests, ...(isComplaint ? [`status of the service ${names[0]?.text ?? ''}`] : [])]
+  return [
+    ...requests,
+    ...(isComplaint ? [`status of the service ${names[0]?.text ?? ''}`] : []),
+    ...(isBareName ? [`status of ${first}`] : []),
+  ]
     .filter((request) => !searchesForName(request))
     .map((request) => (isQuestion ? `${request}?` : request));
 }
@@ -144,5 +272,9 @@ function activeOf(text: string, known: Known): string {
 
 function baseFormOf(inflected: string, known: Known): string {
   const stem = inflected.replace(/(?:ing|ed)$/, '');
-  return [stem, `${stem}e`, stem.slice(0, -1)].find((verb) => known.isVerbOfChange(verb)) ?? inflected;
+  return (
+    [stem, `${stem}e`, stem.slice(0, -1)].find(
+      (verb) => known.isVerbOfChange(verb) || /^(?:give|get|do)$/.test(verb),
+    ) ?? inflected
+  );
 }

@@ -24,8 +24,9 @@ export const SENTENCE_LIMITS = {
   typosMax: 4,
   /** Corrected sentences that are tried. */
   correctionsMax: 4,
-  /** Phrases of a question without a plan that may be replaced or left out, and the rewordings that are tried. */
-  rewordedPhrasesMax: 3,
+  /** For a question without a plan: the sets of synonyms, the cost of omitted words, and the rewordings that are tried. */
+  synonymSetsMax: 12,
+  rewordingCostMax: 9,
   rewordingsMax: 64,
   /** Characters of a sentence that a correction is applied to. */
   correctedCharactersMax: 200,

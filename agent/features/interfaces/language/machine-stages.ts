@@ -125,7 +125,16 @@ export function machineStages(
               (name) => ` ${order.preposition}${name}`,
             )),
       );
-    if (order.target === undefined && previous !== undefined)
+    const followsReason =
+      at === 1 &&
+      order.pronoun === 'it' &&
+      guard === undefined &&
+      !isRecurring &&
+      isStatement(clauses[0] ?? [], words, lexicon);
+    if (followsReason && target.query.on.length === 1) {
+      const selection = { query: target.query, questions: [], conditions: [], anyOf: undefined, rank: undefined };
+      stages[0] = { selection, acts };
+    } else if (order.target === undefined && previous !== undefined)
       referBack(
         stages,
         previous,
@@ -142,6 +151,12 @@ export function machineStages(
     leadingGuard = undefined;
   }
   return stages.flatMap((stage) => stepsOfStage(stage, lexicon));
+}
+
+/** "Shed is hot, reboot it" gives a reason, and "shed is hot? reboot it" a condition. */
+function isStatement(clause: readonly Word[], sentence: readonly Word[], lexicon: Lexicon): boolean {
+  const isAsked = sentence.find(({ start }) => start >= spanOf(clause).end)?.raw === '?';
+  return beginsWithName(clause, lexicon) && /\b(?:is|has|seems|looks|feels|gets)\b/.test(textOf(clause)) && !isAsked;
 }
 
 function namesOtherNode(words: readonly Word[], { query }: Selection, lexicon: Lexicon): boolean {

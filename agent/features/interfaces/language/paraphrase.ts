@@ -134,6 +134,8 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/^when did (?:i|we) lose (.+?)(\??)$/i, 'when did $1 go offline$2'],
   [/^why (?:did|has|was) (.+) moved?(\??)$/i, 'what happened to $1$2'],
   [/(?<=\b(?:shut|power|turn|switch)\b.*) for (?:now|the moment|the time being)$/i, ''],
+  [/^(?:can|could) (?:i|we) safely /i, 'is it safe to '],
+  [/^which (?:one|pi|node) is (.+?)[?,.] (?:make it|can you make it) (?:blink|flash)\??$/i, 'blink $1'],
   [/^systemctl (restart|status|stop)\b/i, '$1'],
   [/^(?:docker(?: compose)?|podman) (logs|restart|stop|images)\b/i, '$1'],
   [/^journalctl(?: -u)?\b/i, 'logs'],

@@ -111,6 +111,8 @@ function withDefaults(phrase: Phrase, words: readonly Word[], lexicon: Lexicon, 
   const aspect = tokens.find((token) => token.kind === 'aspect');
   if (aspect !== undefined)
     ask(`${aspect.text}: disk, memory or CPU?`, { start: aspect.start, end: aspect.start }, 'disk ', 'memory ', 'cpu ');
+  // Only the security scan can rule out something suspicious.
+  if (implied.length > 0 && tokens.some(({ text }) => /^(?:suspicious|fishy)$/.test(text))) return add('security');
   const specific = implied.find(({ question }) => question !== 'health') ?? implied[0];
   if (specific !== undefined) return add(specific.question);
   if (words[0]?.text === 'how' && has(tokens, 'name', 'all') && phrase.fillers.length === 1) return add('health');

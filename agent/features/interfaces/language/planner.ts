@@ -7,8 +7,9 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';
 import type { AnyProgress, NameType } from '#agent/platform/contract/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { ignoring } from './caveat.ts';
 import { correctionIn } from './correction.ts';
-import { explained, hasKnownLimit, PIS } from './explain.ts';
+import { explained, hasKnownLimit } from './explain.ts';
 import { saidOf } from './fill-frame.ts';
 import { compileFrame, type Names } from './frame-words.ts';
 import { changeVerbsOf } from './frames.ts';
@@ -20,6 +21,8 @@ import { loadNames, type Unavailable } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
 import { withNodeNames } from './node-set.ts';
 import { paraphrase } from './paraphrase.ts';
+import { PIS, withNodesForPis } from './pis.ts';
+import { questionsIn } from './question-clause.ts';
 import { hasUnknownWord, readExactly, readSentence, utteranceOf } from './read-sentence.ts';
 import {
   applyEdits,
@@ -68,9 +71,16 @@ export async function interpret(
   api: ApiCaller,
   previous?: string,
 ): Promise<Reading> {
-  const direct = await readInAnyWording(sentence, mesh, features, api, previous);
-  const dated = await inItsTense(direct, sentence, mesh, features, api);
-  const reading = dated.kind === 'graph' ? dated : await readReworded(dated, sentence, mesh, features, api);
+  const read = async (text: string): Promise<Reading> =>
+    inItsTense(await readInAnyWording(text, mesh, features, api, previous), text, mesh, features, api);
+  const general = withNodesForPis(sentence, mesh.lexicon);
+  let reading = await read(sentence);
+  if (reading.kind !== 'graph' && general !== sentence) {
+    const plan = await read(general);
+    if (plan.kind === 'graph') reading = { ...plan, sentence: plan.sentence ?? general };
+    else if (reading.choices.length === 0) reading = plan;
+  }
+  if (reading.kind !== 'graph') reading = await readReworded(reading, general, mesh, features, api);
   return reading.kind === 'graph'
     ? readRestated(reading, sentence, mesh, features, api)
     : explained(reading, sentence, mesh.lexicon);
@@ -201,20 +211,24 @@ async function readReworded(
   if (unavailable.size > 0) return rejection;
   const declared = { frames, intents, names, now };
   const known = knownWords(lexicon, frames, names);
-  const bare = [sentence, ...withoutReason(sentence, known)];
+  const bare = [...new Set([sentence, ...withoutReason(sentence, known), ...questionsIn(sentence, known)])];
   const requests = bare
     .flatMap((text) => utteranceOf(text, lexicon) ?? [])
     .flatMap((utterance) => directRequests(utterance, known))
     .flatMap((text) => [text, paraphrase(text) ?? text]);
+  const direct = [...new Set(requests)].find((text) => readExactly(text, lexicon, declared).kind === 'graph');
   const reworded =
-    [...new Set(requests)].find((text) => readExactly(text, lexicon, declared).kind === 'graph') ??
-    bare
-      .values()
-      .map((text) => rewordedQuestion(text, lexicon, declared, (word) => known.isName(word)))
-      .find((text) => text !== undefined);
+    direct === undefined
+      ? bare
+          .values()
+          .map((text) => rewordedQuestion(text, lexicon, declared, known))
+          .find((one) => one !== undefined)
+      : { sentence: direct, ignored: [] };
   if (reworded === undefined) return rejection;
-  const plan = await readWithNames(reworded, mesh, features, api, undefined);
-  return plan.kind === 'graph' ? inItsTense({ ...plan, sentence: reworded }, reworded, mesh, features, api) : rejection;
+  const plan = await readWithNames(reworded.sentence, mesh, features, api, undefined);
+  if (plan.kind !== 'graph') return rejection;
+  const dated = await inItsTense({ ...plan, sentence: reworded.sentence }, reworded.sentence, mesh, features, api);
+  return dated.kind === 'graph' && reworded.ignored.length > 0 ? ignoring(dated, reworded.ignored) : dated;
 }
 
 function knownWords(lexicon: Lexicon, frames: Declared['frames'], names: Names): Known {
@@ -223,10 +237,15 @@ function knownWords(lexicon: Lexicon, frames: Declared['frames'], names: Names):
     [...names].flatMap(([type, list]) => {
       const isListed = list.includes(word) || list.includes(word.replace('-', ''));
       const isPath = word.includes('.') && type.unlisted?.test(word) === true;
-      return isListed || isPath ? [type] : [];
+      const isAlias =
+        type.isExact === true &&
+        lexicon.get(word) === undefined &&
+        list.some((name) => type.aliases?.(name).includes(word));
+      return isListed || isPath || isAlias ? [type] : [];
     });
   return {
     isName: (word) => isNode(word) || typesOf(word).length > 0,
+    isNode,
     isRunning: (word) => isNode(word) || typesOf(word).some(({ isProgram }) => isProgram === true),
     isVerbOfChange: (word) =>
       changeVerbsOf(frames).has(word) || (lexicon.get(word)?.kind === 'change' && !/(?:ing|s)$/.test(word)),

@@ -26,6 +26,7 @@ import { labelOf, literalsOf } from './template.ts';
 import { RANGE_WORDS } from './time-range.ts';
 import { NUMBER_WORDS, textOf, tokenize, type Word } from './tokenize.ts';
 import { type Declared, Vocabularies } from './vocabularies.ts';
+import { CLASSED_WORDS } from './word-classes.ts';
 
 const frameWords = new WeakMap<
   readonly CompiledFrame[],
@@ -218,7 +219,7 @@ function spellingOf(
 ): { readonly unknown: readonly Word[]; readonly typos: readonly Typo[] } {
   const { unknown, dictionary } = unknownWordsOf(sentence, lexicon, declared);
   const typos = (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
-    const suggestion = suggest(word.text, dictionary, lexicon);
+    const suggestion = CLASSED_WORDS.has(word.text) ? undefined : suggest(word.text, dictionary, lexicon);
     return suggestion === undefined ? [] : [{ word, ...suggestion }];
   });
   return { unknown: unknown.filter(({ text }) => !/^\d/.test(text)), typos };

@@ -11,6 +11,8 @@ export interface PlanReading {
   readonly sentence?: string;
   /** A query of the machines, which know only the present, was asked in a past tense. */
   readonly isAboutPast?: true;
+  /** Words of a question that the plan does not account for. */
+  readonly ignored?: readonly string[];
   /** What the id is made of, if the graph depends on the present time. */
   readonly timeless?: Graph;
   /** Present if the graph has a call and more: its consecutive parts without the time. Each is one call, or stages on machines. */

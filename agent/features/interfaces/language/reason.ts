@@ -6,45 +6,73 @@ import { anyOf } from './word-classes.ts';
 
 const CONJUNCTION =
   anyOf(`because of, because, 'cause, cause, cos, coz, cuz, since, as, seeing as, given that, now that,
-  so that, so, before, while, in case, just in case, in order to, due to, otherwise, to, for`);
-const BOUNDARY = new RegExp(`(?:[,;:.!?]+| [-–—]+) +(?:(${CONJUNCTION}) )?|—| \\(| (${CONJUNCTION}) `, 'gi');
+  so that, so, before, while, in case, just in case, in order to, due to, ahead of, bc, otherwise, to, for`);
+/** Begins a clause even without punctuation: "restart feeds its stuck". */
+const RUN_ON = `(?<!\\b(?:${CONJUNCTION}|if|when|whether|unless|once|until|after|and|but|that|think|sure|where|what|how) )${anyOf(`it's,
+  its(?= (?:not|been|so|too|really|stuck|frozen|slow|broken|dead|down|hung|\\w+ing)\\b)(?! \\w+ing \\w+s$), it (?:keeps|froze|hangs|won'?t), i'?m, we're, i (?:need|have to|want to|don'?t|never), nobody`)}`;
+const BOUNDARY = new RegExp(
+  `(?:[,;:.!?]+| [-–—]+) +(?:(${CONJUNCTION}) )?|—| \\(| (${CONJUNCTION}) | (?=${RUN_ON} )`,
+  'gi',
+);
 const PRONOUN =
   anyOf(`i, im, ive, we, it, its, they, he, she, there, theres, that, thats, this, nobody, no one, nothing,
   someone, somebody, something, everyone, everybody, everything, people, things`);
 const FINITE_VERB =
   anyOf(`is, are, was, were, has, have, had, can, cannot, will, does, did, \\w+n'?t, keeps?, kept, seems?,
   looks?, feels?, sounds?, needs?, wants?, says?, gets?, got, went, came, broke, froze, hangs?, takes?, makes?, made, ran,
-  should be, runs, uses, eats, shows, gives, \\w{2,}ed`);
+  should be, runs, uses, eats, works, loads, crashes, freezes, sucks, fell, lost, left, took, gave, said, told, bought, sold, could, might, shows, gives, \\w{2,}ed`);
 /** A subject and a verb, or a statement without its "I" or "it". */
 const STATEMENT = new RegExp(
-  `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s \\w+ing\\b|` +
-    `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|been|seems|looks|keeps|too|can'?t) |(?:\\w+ )?\\w{2,}ing\\b)`,
+  `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s (?:\\w+(?:ing|ed)|here|not|been|gone|dead|down|stuck|frozen|slow|broken|full|on|off|out|an?|too|so)\\b|` +
+    `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|been|seems|looks|keeps|too|can'?t|won'?t|just|still|never|no longer|no new|heard|saw|found|bought|sold|forgot|tired|sick|done|off to|new|might as well) |` +
+    `(?!the |my )(?:\\w+ ){0,2}(?:\\w{2,}(?:ing|ed)|stuck|frozen|hung|slow|dead|broken|again|time|cut|outage|storm|overdue)\\b)`,
   'i',
 );
+const FULL_STATEMENT = new RegExp(`^${PRONOUN}\\b|\\b${FINITE_VERB}\\b`, 'i');
 const PURPOSE = new RegExp(
   `^${anyOf(`save, free, be, make, fix, clear, get, let, see, keep, avoid, pick up, apply, swap, replace, clean, cool, give,
-    test, check, finish, help, reduce, maintenance, repairs?, cleaning, safety, good measure, peace of mind`)}\\b`,
+    test, check, finish, help, block, watch, stream, host, store, manage, try, unstick, stop the, put, change, do, work, add, install, cut,
+    the (?:holidays?|winter|summer|move|storm|electrician), (?:a|an|the) (?:\\w+ )+(?:swap|change|move|fix), (?:my|our) (?:\\w+ )?(?:films|movies|music|passwords|code|projects), reduce, maintenance, repairs?, cleaning, safety, good measure, peace of mind`)}\\b`,
   'i',
 );
 const QUESTION =
   /^(?:is|are|was|were|has|have(?! to)|do|does|did|can(?!'t)|could|would|will|should|what|why|which|who|how|where|when)\b/i;
-/** A clause with one of these limits, delays, corrects, quotes or withdraws the request. */
+/** A clause with one of these limits, corrects, quotes or withdraws the request. */
 const QUALIFIER = new RegExp(
-  `\\b${anyOf(`if, unless, when, whenever, once, until, till, provided, providing, assuming, long as, soon as, only, except,
-    excluding, including, keeping, leaving out, skipping, using the, starting, but, then, first, also, as well, without,
-    instead, rather, meant?, ignore, skip, (?<!^(?:i|we) )leave, leave (?!for)\\w+, keep running,
-    stays?, remains?, alone, exempt, other, others, rest, the one, that one,
-    later, tomorrow, tonight, midnight, noon, afterwards, wait, yet, next \\w+, every \\w+, on (?!holiday)\\w+day, at \\d\\w*,
-    in \\w+ (?:minutes?|hours?|days?), mind, kidding, joking, joke, (?:that|it) back, cancel, forget, scratch, maybe,
-    perhaps, sure, wonder, wondering, idea, hypothetically, pretend, example, dry run, already, myself, mistake to, forbid\\w*,
+  `\\b${anyOf(`if, unless, once, until, till, provided, providing, assuming, long as, soon as, except,
+    excluding, including, keeping, leaving out, skipping, meant?, ignore, skip, (?<!^(?:i|we) )leave, leave (?!for)\\w+, keep running,
+    stays?, remains?, alone, exempt, the one, that one, wait, hold (?:on|off), second thoughts?,
+    mind, kidding, joking, joke, take (?:that|it) back, cancel, forget, scratch, maybe,
+    perhaps, (?<!(?:be|make) )sure, wonder, wondering, idea, hypothetically, pretend, example, dry run, mistake to, forbid\\w*,
     not to, not (?:allowed|supposed), wrong (?:one|node|pi|app), would (?!like|love|help|be (?:great|nice|good|lovely))\\w+,
-    (?:has|have|needs?) to (?:finish|complete|end), must (?:finish|complete|end),
-    (?<!\\b(?:i|we|it|they|is) )never, never (?:said|asked|want\\w*|told|do), must not, mustn'?t, should not, shouldn'?t, (?:not|\\w+n'?t) (?:want|need) (?:you|that|to), not (?:now|needed|necessary)`)}\\b` +
-    `|^(?:no(?! one)|not|don'?t|do not|and|or|after)\\b|\\b(?:said|says?|typed|wrote|asked|told \\w+|not|\\w+n't)$`,
+    (?:has|have|needs?) to (?:finish|complete|end), must (?:finish|complete|end), (?:did|done) (?:it|that), (?<!want to |rather )do (?:it|that),
+    never (?:said|asked|want\\w*|told|do), must not, mustn'?t, should not, shouldn'?t, (?:not|\\w+n'?t) (?:want|need) (?:you|that), not (?:now|yet|needed|necessary)`)}\\b` +
+    `|^(?:no(?! one| longer| new)|not(?! \\w+ing)|(?:don'?t|do not|never)(?! (?:need|use|like|read)\\w* \\w)|and|or|but|then|only|when\\w*|after|starting|using|without|some ?time|any ?time)\\b` +
+    `|^(?:\\w+ )?(?:the )?(?:morning|afternoon|evening|night|weekend|week|time)$|\\b(?:said|says?|typed|wrote|asked|told \\w+|not|\\w+n't)$`,
+  'i',
+);
+/** These may delay or narrow a request, which matters unless it is harmless or says "now". */
+const POSSIBLE_QUALIFIER = new RegExp(
+  `\\b${anyOf(`when, whenever, only, using the, but, then, first, also, as well, without, instead, rather, other, others, rest,
+    later, tomorrow, tonight, midnight, noon, afterwards, yet, next \\w+, every \\w+, on (?!holiday)\\w+day, at \\d\\w*,
+    in \\w+ (?:minutes?|hours?|days?), already, myself, (?:not|\\w+n'?t) (?:want|need) to`)}\\b`,
+  'i',
+);
+const HARMLESS =
+  /\b(?:start|install|set up|back ?up|back .+ up|blink|undelete|back on|auto\S*|(?<!for )now)\b|^(?:is|are|wh\w+|how|show|list)\b/i;
+/** Remarks that agree with any order. */
+const ASSENT = new RegExp(
+  `(?:,|\\.| -)? ${anyOf(`(?:so |please )?(?:go ahead|go for it|do it|do that)(?: please| now)?, i think, i guess, i suppose, i reckon,
+    sorry(?: my \\w+)?, my (?:mistake|bad|fault), (?:maybe|hopefully|(?:and |to )?see if) (?:that|it)(?:'ll| will)? (?:helps?|fix(?:es)? it|works?|comes back),
+    (?:instead of|rather than) waiting.*, (?:don'?t|no need to) wait for .+, (?:but )?(?:don'?t|do not|no need to) (?:delete|remove|uninstall|wipe) (?:it|anything)(?<=^.*(?:stop|pause|off|down) .*),
+    i'?ll (?:start|turn|switch|bring|plug) it (?:back|on|up|again).*`)}$`,
   'i',
 );
 const SEVERAL = /\b(?:all|every\w*|each|both|nodes|machines|pis|apps|services)\b/i;
-const REFERENCE = /\b(?:it|its|them|that one|th(?:e|at) (?:app|thing))\b/i;
+const REFERENCE = /\b(?:it|its|them|that (?:one|pi|node|box)|th(?:e|at) (?:app|thing))\b/i;
+/** These can only mean the app or node that the reason names, wherever the name stands. */
+const OF_APP = /\b(?:restart|bounce|kick|start|update|upgrade|install|roll|automatic)\b/i;
+const OF_NODE = /\b(?:that (?:pi|node|box)|reboot|drain|blink|shut it down)\b/i;
 const DOUBT = /^(?:is (?:it|that (?:true|right|so))|(?:can|could) you (?:check|look)|any ideas?(?: why)?|why)\??$/i;
 /** Circumstances that do not change what a question about the present asks. */
 const CIRCUMSTANCE =
@@ -57,6 +85,7 @@ export interface Known {
   isName(word: string): boolean;
   /** Whether it names a node, an app or a service. */
   isRunning(word: string): boolean;
+  isNode(word: string): boolean;
   isVerbOfChange(word: string): boolean;
 }
 
@@ -67,6 +96,8 @@ export function mayHaveReason(sentence: string): boolean {
 /** The requests that remain without a reason before them, after them or both. The longest is first. */
 export function withoutReason(sentence: string, known: Known): readonly string[] {
   const text = sentence.replaceAll('’', "'").replace(/[\s.!)]+$/, '');
+  const plain = text.replace(ASSENT, '');
+  if (plain !== text) return [plain, ...withoutReason(plain, known)];
   const boundaries = [...text.matchAll(BOUNDARY)].slice(0, BOUNDARIES_MAX).map((match) => ({
     start: match.index + (match[0].startsWith('?') ? 1 : 0),
     end: match.index + match[0].length,
@@ -83,7 +114,8 @@ export function withoutReason(sentence: string, known: Known): readonly string[]
       [undefined, ...endings].flatMap((ending) => {
         const request = text.slice(opening?.end, ending?.start);
         const reason = `${text.slice(0, opening?.start ?? 0)} ${text.slice(ending?.end ?? text.length)}`.trim();
-        return request === '' || reason === '' ? [] : (complete(request, reason, known) ?? []);
+        const isQualified = POSSIBLE_QUALIFIER.test(reason) && !(HARMLESS.test(request) && FULL_STATEMENT.test(reason));
+        return request === '' || reason === '' || isQualified ? [] : (complete(request, reason, known) ?? []);
       }),
     )
     .sort((a, b) => b.length - a.length);
@@ -109,7 +141,9 @@ function isReason(text: string, conjunction: string | undefined, known: Known): 
     // "Power is out" and "update broke it" begin with a noun.
     const isSubject = new RegExp(`^(?:${FINITE_VERB}|cut|outage|supply)$`).test(second);
     return (
-      QUESTION.test(clause) || /^(?:show|list|tell|check)$/.test(first) || (known.isVerbOfChange(first) && !isSubject)
+      QUESTION.test(clause) ||
+      /^(?:show|list|tell|check|let|get|give)$/.test(first) ||
+      (known.isVerbOfChange(first) && !isSubject)
     );
   };
   if (text.includes('?') || clauses.some((clause) => QUALIFIER.test(clause))) return false;
@@ -121,7 +155,10 @@ function isReason(text: string, conjunction: string | undefined, known: Known): 
     /^\w+ (?:was|were|\w{2,}[^e]ed|broke|left|went|last)\b/.test(text)
   )
     return false;
-  if (/^(?:before|while)$/.test(conjunction ?? '')) return /^(?:i|we)\b|\b(?:is|are) being\b/i.test(text);
+  if (/^(?:before|while|ahead of)$/.test(conjunction ?? ''))
+    return /^(?:i|we|it \w+s|\w+ing|(?:the|my|our) (?:storm|holiday|trip|move|electrician|power))\b|\b(?:is|are) being\b/i.test(
+      text,
+    );
   return (
     /^(?:because|due to)/.test(conjunction ?? '') || /^just (?:in case|to be safe)$/i.test(text) || STATEMENT.test(text)
   );
@@ -132,8 +169,10 @@ function complete(request: string, reason: string, known: Known): string | undef
   const own = wordsIn(request).filter((word) => known.isName(word));
   const others = [...new Set(wordsIn(reason))].filter((word) => known.isName(word) && !own.includes(word));
   const [other] = others;
-  const topic =
-    own.length === 0 && other !== undefined && others.length === 1 && isTopic(other, reason) ? other : undefined;
+  const isMeant = (name: string): boolean =>
+    isTopic(name, reason) ||
+    (known.isNode(name) ? OF_NODE.test(request) && !isPlace(name, reason) : OF_APP.test(request));
+  const topic = own.length === 0 && other !== undefined && others.length === 1 && isMeant(other) ? other : undefined;
   if (topic !== undefined && DOUBT.test(request)) return `status of ${topic}`;
   // "The wiki update went badly, undo it".
   const isOfUpdate = topic !== undefined && /\b(?:update|upgrade|new version)\b/i.test(reason);
@@ -151,6 +190,13 @@ function complete(request: string, reason: string, known: Known): string | undef
   return mayChangeTargets ? undefined : request;
 }
 
+/** "The router in the kitchen" and "the kitchen radio" are no nodes. */
+function isPlace(name: string, reason: string): boolean {
+  const words = wordsIn(reason);
+  const isOfMachine = words.some((word) => /^(?:pi|node|card|disk|drive|fan|case|power|rewiring)$/.test(word));
+  return !isOfMachine && words[words.indexOf(name) - 1] === 'the';
+}
+
 /** Whether the name is the subject or object itself. In "the light in the kitchen is on", it is neither. */
 function isTopic(name: string, reason: string): boolean {
   const words = wordsIn(reason).filter(
@@ -160,11 +206,14 @@ function isTopic(name: string, reason: string): boolean {
   const before = words[at - 1] ?? '';
   const after = words[at + 1];
   const endsPhrase =
-    after === undefined || new RegExp(`^(?:${FINITE_VERB}|should|to|by|any|anymore|now|again)$`).test(after);
+    after === undefined ||
+    new RegExp(
+      `^(?:${FINITE_VERB}|should|to|by|any|anymore|now|again|for|and|so|back|this|today|yesterday|earlier|last|at|in|from|much|these|please|\\w+ing|stuck|frozen|dead|down|slow)$`,
+    ).test(after);
   return endsPhrase && !/^(?:in|on|of|at|to|from|by|near|for|behind|under)$/.test(before);
 }
 
-function wordsIn(text: string): readonly string[] {
+export function wordsIn(text: string): readonly string[] {
   return (
     text
       .toLowerCase()

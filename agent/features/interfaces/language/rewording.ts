@@ -1,127 +1,174 @@
 /**
- * The last attempt at a sentence without a plan: the fewest synonyms and omissions that give it one. All words come from
- * closed classes, so a name, number, time, negation or unknown word is never lost. Pure.
+ * The last attempt at a question without a plan: the synonyms and omissions of the lowest cost that give it one. Frames
+ * and queries of the machines compete in one ranking. Pure.
  */
 import { stepOf } from '#agent/lib/plans/graph.ts';
 import { phrases } from '#agent/lib/queries/question.ts';
-import { FILLER_KEYS, GENERAL_KEYS, keyOf, stemOf } from './frame-words.ts';
+import { type Said, saidOf } from './fill-frame.ts';
+import { GENERAL_KEYS, keyOf } from './frame-words.ts';
+import { matchesOf } from './frames.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import { OMISSION_COSTS, omissionsOf } from './omission.ts';
 import { readExactly, utteranceOf } from './read-sentence.ts';
 import { applyEdits, changesSomething, type Edit, type PlanReading } from './reading.ts';
-import { RANGE_WORDS } from './time-range.ts';
+import type { Known } from './reason.ts';
 import { textOf } from './tokenize.ts';
 import type { Declared } from './vocabularies.ts';
-import { anyOf, BYSTANDERS, LIGHT_WORDS, MODIFIERS, SYNONYMS } from './word-classes.ts';
+import { anyOf, BYSTANDERS, SYNONYMS } from './word-classes.ts';
 
-interface Change extends Edit {
-  /** What the plan must have found in other words, because the omitted word might have been that. */
-  readonly needs?: 'topic' | 'topic and name';
+export interface Rewording {
+  readonly sentence: string;
+  /** The omitted words that may have mattered. */
+  readonly ignored: readonly string[];
+}
+
+interface Candidate extends Rewording {
+  readonly cost: number;
+  /** The omitted words other than modifiers. */
+  readonly omitted: readonly string[];
 }
 
 const QUESTION = new RegExp(
   `^(?:(?:on|in|at|to|for|from) (?=wh|how))?${anyOf(`names of, is, are, am, was, were, has, have, do i, do we, do you, do the, do my, do any, do all, does, did, what, which, who, where,
     whereabouts, when, since when, why, how, any, anything, anyone, everything, all, show, list, tell, give me, send me, remind me,
-    let me, check, checking, see, know, find out, i forgot, i forget, i wonder, can i trust, can i rely, can i see, can i still, can i restore`)} `,
+    let me, check, checking, see, know, find out, i forgot, i forget, i wonder, can i trust, can i rely, can i see, can i still, can i restore, can i really, could i, would, can all, can the, got, do they, do both, make sure, confirm, look for, (?:need )?the (?:link|url|address|port|ip)`)} `,
 );
 /** These ask for instructions or a prediction, not about the state. */
-const NOT_ABOUT_STATE = /^how (?:to|(?:do|can|should) (?:i|we)) |^what .*\bif\b|\bwill\b|^remind me to |^let me know /;
-/** Function words that carry a tense, a condition, an agent or a list. */
-const MEANINGFUL =
-  /^(?:was|were|did|had|if|whether|who|whose|and|or|where|how|from|by|over|average|level|long|often|times?|next|report|installed|missing)$/;
-const NEGATION = /\b(?:not|no|never|without)\b/;
+const NOT_ABOUT_STATE =
+  /^how (?:to|(?:do|can|should) (?:i|we)) |^(?:what|would) .*\bif\b|^if |\bwill\b|^remind me to |^let me know /;
+const ASKS_FOR_STATE =
+  /^(?:is|are|has|have|does|did|why|how (?:is|are|come)|any\w*|everything|all|check|tell me|make sure) /;
 const BYSTANDER = new RegExp(`(?:\\b(?:for|to)|(?<=\\b(?:give|send|tell))) (?:my|our|the) ${anyOf(BYSTANDERS)}\\b`);
 const PRESENT_TIME = /(?<=^(?:how )?(?:is|are) .*) (?:today|this (?:morning|afternoon|evening))$/;
 /** The occasion of a question, at its end. */
 const OCCASION =
   / (?:(?:after|despite|following) (?:the|that|this|all|my) [a-z ]+|(?<=\bsurvived? )the [a-z ]+|since (?:i|we) [a-z ]+|(?:for|to run|to install) (?:another|one more|a new) \w+|(?:that )?(?:i|we) (?:have not|should|need to|ought to) \w+(?: about| at| of)?(?: yet)?)$/;
 
-const keysOf = (list: string): ReadonlySet<string> => new Set(phrases(list).map(stemOf));
-const MODIFIER_KEYS = keysOf(MODIFIERS);
-const LIGHT_KEYS = keysOf(LIGHT_WORDS);
+/** A circumstance, a purpose or an expectation, at the end of a question. */
+const ADJUNCTS = [
+  / (?:with|when|since|now|now that|after|while) (?:the )?\S+ (?:is |being |has |went )?(?:offline|down|gone|dead|died|off|out|missing|failed)$/,
+  / (?:that|when (?:it|they)) should(?: not)?(?: be)?$| without (?:a )?re(?:boot|start)\w*$/,
+  /(?<=\b(?:enough|room|space)\b.*) (?:for|to \w+) [\w -]+$/,
+  / to (?:send|give|share|put|bookmark|tell|ssh|log in) .*$/,
+  / or (?:something|anything|what|so)$/,
+];
+const SYNONYM_COST = 0.9;
 const SYNONYM_PATTERNS = Object.entries(SYNONYMS).map(
   ([text, list]) => [text, new RegExp(`(?<!\\S)${anyOf(list)}(?!\\S)`, 'g')] as const,
 );
 
-/** A question with a read-only plan. `isName` tells the names of this mesh, which must all be in `declared`. */
+/** A question with a read-only plan. `declared` must have all the names of this mesh. */
 export function rewordedQuestion(
   sentence: string,
   lexicon: Lexicon,
   declared: Declared,
-  isName: (word: string) => boolean,
-): string | undefined {
+  known: Known,
+): Rewording | undefined {
   const words = utteranceOf(sentence, lexicon)?.words ?? [];
   const normal = textOf(words);
-  const isQuestion = QUESTION.test(normal) || lexicon.get(words[0]?.text ?? '')?.kind === 'topic';
-  if (!isQuestion || NOT_ABOUT_STATE.test(normal)) return undefined;
+  const first = words[0]?.text ?? '';
+  const isElliptic =
+    lexicon.get(first)?.kind === 'topic' ||
+    (sentence.endsWith('?') && !words.some(({ text }) => known.isVerbOfChange(text)));
+  if (!(QUESTION.test(normal) || isElliptic) || NOT_ABOUT_STATE.test(normal)) return undefined;
   // The name of a file keeps its case.
   const question = words.map(({ text, raw }) => (/\w[./]\w/.test(text) ? raw : text)).join(' ');
-  const changes = changesOf(question, lexicon, declared.frames).filter(
-    ({ start, end }) => !question.slice(start, end).split(' ').some(isName),
+  const replacements = replacementsIn(question).filter(
+    ({ start, end, text }) =>
+      text === '' ||
+      !question
+        .slice(start, end)
+        .split(' ')
+        .some((word) => known.isName(word)),
   );
-  for (const chosen of subsetsOf(changes).take(LIMITS.rewordingsMax)) {
-    const text = applyEdits(question, chosen).replaceAll(/ +/g, ' ').trim();
-    const plan = readExactly(text, lexicon, declared);
+  const candidates = subsetsOf(replacements)
+    .filter(areApart)
+    .slice(0, LIMITS.synonymSetsMax)
+    .flatMap((edits) =>
+      shortenings(applyEdits(question, edits), lexicon, declared, known).map((candidate) => ({
+        ...candidate,
+        cost: candidate.cost + edits.length * SYNONYM_COST,
+      })),
+    )
+    .filter(({ cost }) => cost <= LIMITS.rewordingCostMax)
+    .sort((a, b) => a.cost - b.cost)
+    .slice(0, LIMITS.rewordingsMax);
+  let general: Rewording | undefined;
+  for (const candidate of candidates) {
+    const plan = readExactly(candidate.sentence, lexicon, declared);
     if (plan.kind !== 'graph' || changesSomething(plan) || stepOf(plan.graph, 'schedule') !== undefined) continue;
-    const needs = new Set(chosen.flatMap((change) => change.needs ?? []));
-    const hasName = plan.intent?.filled?.some(({ typed }) => isName(typed)) === true;
-    if (needs.has('topic and name') && !hasName) continue;
-    if (needs.size === 0 || hasTopic(plan, text)) return text;
+    if (candidate.omitted.length === 0 || hasTopic(plan, candidate.sentence)) return candidate;
+    // Any omitted word may have been the topic.
+    general ??= { sentence: candidate.sentence, ignored: candidate.omitted };
   }
-  return undefined;
+  const mayAskForState = ASKS_FOR_STATE.test(normal) && !words.some(({ text }) => known.isVerbOfChange(text));
+  return mayAskForState ? general : undefined;
 }
 
-/** Those that keep the most meaning are first. */
-function changesOf(question: string, lexicon: Lexicon, frames: Declared['frames']): readonly Change[] {
+function replacementsIn(question: string): readonly Edit[] {
   const replacing = (match: RegExpExecArray, text: string): Edit => ({
     start: match.index,
     end: match.index + match[0].length,
     text,
   });
-  const words = [...question.matchAll(/\S+/g)].filter(([word]) => !MEANINGFUL.test(word));
-  // A function word of the frames or of the queries is one of both.
-  const isFunctionWord = (word: string): boolean =>
-    FILLER_KEYS.question.has(stemOf(word)) && lexicon.get(word) === undefined;
-  const isModifier = ([word]: RegExpExecArray): boolean => MODIFIER_KEYS.has(stemOf(word)) || isFunctionWord(word);
-  const isLight = ([word]: RegExpExecArray): boolean =>
-    LIGHT_KEYS.has(stemOf(word)) ||
-    (lexicon.get(word)?.kind === 'filler' && keyOf(word) !== '' && !FILLER_KEYS.question.has(stemOf(word)));
-  const isIncidental = ([word]: RegExpExecArray): boolean =>
-    /^(?:filler|change|unsupported)$/.test(lexicon.get(word)?.kind ?? 'filler') &&
-    !RANGE_WORDS.includes(word) &&
-    !FILLER_KEYS.question.has(stemOf(word)) &&
-    frames.some(({ verbs, also }) => verbs.size === 0 && also.has(stemOf(word)));
-  const asides = [OCCASION, BYSTANDER, PRESENT_TIME]
+  const asides = [OCCASION, BYSTANDER, PRESENT_TIME, ...ADJUNCTS]
     .map((pattern) => pattern.exec(question))
     .filter((match) => match !== null);
-  // A negation may belong to a light word.
-  const omissible = NEGATION.test(question) ? [] : words.filter((word) => !isModifier(word));
   return [
     ...SYNONYM_PATTERNS.flatMap(([text, pattern]) =>
       [...question.matchAll(pattern)].map((match) => replacing(match, text)),
     ),
-    ...words.filter(isModifier).map((word) => replacing(word, '')),
     ...asides.map((aside) => replacing(aside, '')),
-    ...omissible.filter(isLight).map((word) => ({ ...replacing(word, ''), needs: 'topic' as const })),
-    ...omissible
-      .filter((word) => !isLight(word) && isIncidental(word))
-      .map((word) => ({ ...replacing(word, ''), needs: 'topic and name' as const })),
   ];
 }
 
-/** The sets of changes that do not overlap, smallest first. */
-function* subsetsOf(changes: readonly Change[]): Generator<readonly Change[]> {
-  function* extend(chosen: readonly Change[], from: number, size: number): Generator<readonly Change[]> {
-    if (chosen.length === size) {
-      yield chosen;
-      return;
-    }
-    for (const [at, change] of changes.entries()) {
-      const isApart = chosen.every(({ start, end }) => end <= change.start || start >= change.end);
-      if (at >= from && isApart) yield* extend([...chosen, change], at + 1, size);
-    }
-  }
-  for (let size = 1; size <= LIMITS.rewordedPhrasesMax; size += 1) yield* extend([], 0, size);
+/** The question itself, and for each frame and for the queries, the question without the words that are left over. */
+function shortenings(question: string, lexicon: Lexicon, declared: Declared, known: Known): readonly Candidate[] {
+  const { frames, names, now } = declared;
+  const utterance = utteranceOf(question, lexicon);
+  if (utterance === undefined) return [];
+  const said = saidOf(question, { start: 0, end: question.length }, utterance, lexicon, now);
+  const omissions = omissionsOf(said, frames, known);
+  const omissionCosts = omissions.map((omission) => omission && OMISSION_COSTS[omission]);
+  const ofFrames = matchesOf(said, frames, { names, omissionCosts })
+    .filter(({ compiled }) => compiled.verbs.size === 0)
+    .map(({ omitted }) => omitted);
+  return [[], ...ofFrames, ...leftOverByQueries(said, omissionCosts)].map((omitted) => {
+    const words = omitted.flatMap((at) => said.grams[at]?.[0] ?? []);
+    const edits = words.map(({ start, typed }) => ({ start, end: start + typed.length, text: '' }));
+    return {
+      sentence: applyEdits(question, edits).replaceAll(/ +/g, ' ').trim(),
+      ignored: words.filter(({ next }) => omissions[next - 1] === 'content').map(({ text }) => text),
+      cost: omitted.reduce((sum, at) => sum + (omissionCosts[at] ?? Infinity), 0),
+      omitted: words.filter(({ next }) => omissions[next - 1] !== 'modifier').map(({ text }) => text),
+    };
+  });
+}
+
+/** The positions of the words that no query knows, each time with up to two known ones, which may have another sense. */
+function leftOverByQueries(
+  { grams, lexicon, utterance }: Said,
+  costs: readonly (number | undefined)[],
+): readonly (readonly number[])[] {
+  const { tokens } = lexicon.tag(utterance.words);
+  const kinds = grams.map(
+    ([word]) => tokens.find(({ start, end }) => word !== undefined && word.start >= start && word.start < end)?.kind,
+  );
+  const positions = [...grams.keys()].filter((at) => kinds[at] !== undefined);
+  const foreign = positions.filter((at) => /^(?:unknown|unsupported|change)$/.test(kinds[at] ?? ''));
+  const others = positions.filter((at) => !foreign.includes(at) && costs[at] !== undefined);
+  return subsetsOf(others).map((more) => [...foreign, ...more]);
+}
+
+/** Those of at most two items, smallest first. */
+function subsetsOf<Item>(items: readonly Item[]): readonly (readonly Item[])[] {
+  const pairs = items.flatMap((item, at) => items.slice(at + 1).map((other) => [item, other]));
+  return [[], ...items.map((item) => [item]), ...pairs];
+}
+
+function areApart([one, other]: readonly Edit[]): boolean {
+  return one === undefined || other === undefined || one.end <= other.start || other.end <= one.start;
 }
 
 /** Whether the sentence asks for something other than the general state, which almost any words about a name do. */

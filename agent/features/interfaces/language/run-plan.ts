@@ -10,6 +10,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { answerOf, rowsOf } from './answer.ts';
+import { caveatsOf } from './caveat.ts';
 import type { SentenceResult } from './contract.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { targetsOf } from './outlook.ts';
@@ -129,7 +130,7 @@ async function runStages({ sentence, reading, mesh, platform, context }: Run, re
           conclusion,
           verbs,
           isQuestion ? await problemsFor(stage, api) : [],
-          reading.isAboutPast,
+          caveatsOf(reading),
         );
         report({
           answer: isQuestion ? answer : answer.replace(/\.$/, ', so nothing was done.'),

@@ -87,6 +87,7 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
     id: planId(reading),
     steps: graph,
     ...(reading.sentence !== undefined && { sentence: reading.sentence }),
+    ...(reading.ignored !== undefined && { ignored: reading.ignored }),
     summary: stepOf(graph, 'call') === undefined ? phrases.join() : summaryOfParts(graph, phrases),
     targets,
     risk: risk === 'none' && stepOf(graph, 'call') !== undefined && changesSomething(reading) ? 'change' : risk,

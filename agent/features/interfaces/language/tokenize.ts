@@ -71,6 +71,9 @@ const REPLACEMENTS = new Map(
       wk: 'week',
       wks: 'weeks',
       rn: 'now',
+      b4: 'before',
+      pics: 'pictures',
+      pic: 'picture',
       atm: 'now',
       ur: 'your',
       abt: 'about',
@@ -133,7 +136,7 @@ const IDIOMS: readonly (readonly [RegExp, string])[] = [
   ],
   [
     new RegExp(
-      `(?<=\\b(?:than|over|under|above|below|least|at|top|bottom) )one\\b(?! of)|\\bone(?= (?:${TIME_UNIT}|gig|gb|gigabyte|percent|am|pm|core)\\b)`,
+      `(?<=\\b(?:than|over|under|above|below|least|at|top|bottom) )one\\b(?! of| (?:node|pi|machine|place|disk|copy)\\b)|\\bone(?= (?:${TIME_UNIT}|gig|gb|gigabyte|percent|am|pm|core)\\b)`,
     ),
     '1',
   ],

@@ -22,7 +22,8 @@ export const LIGHT_WORDS = `put, set, make, made, take, took, taken, send, sent,
   care, worry, mention, complain, hit, reach, land, wait, happen, become, remain, carry, cope, handle, suffer, experience, assign,
   configure, enter, type, point, paste, visit, ssh, connect, up, out, back, away, ready, due, good, ok, okay, fine, right, correct,
   real, main, fresh, available, possible, worth, important, total, amount, state, situation, sign, chance, way, moment, news,
-  story, name, its`;
+  story, name, its, more, same, new, big, bigger, mounted, plugged, attached, useful, docker, behind, first, since, last, old, using,
+  usb, home, house, system, server, network, today, day, trouble, access, level, look, percent, need`;
 
 /** Those on whose behalf something is asked. */
 export const BYSTANDERS = `wife, husband, partner, son, daughter, kids, children, family, friend, friends, mum, mom, dad, parents,
@@ -67,6 +68,18 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   'mac address': 'mac',
   address: 'addy, web link, login page, homepage',
   'needs attention': 'needs (?:fixing|doing|sorting|looking at|a look)',
+  status: 'state of play, state of affairs, lowdown, verdict, damage',
+  'all nodes': 'the other nodes, the others, the rest, the remaining nodes',
+  all: 'all \\d(?= apps| services| of)',
+  suspicious: 'dodgy, sketchy, shady, nasty, untoward, sus',
+  'what is running':
+    '(?:everything|all|what) (?:that )?(?:runs|is running|lives), (?:was|is) anything (?:running|hosted), what (?:was running|ran|was)(?= on)',
+  'most memory': '(?:biggest|worst) (?:memory|ram) hog',
+  'last seen': 'last (?:alive|up|on|around|reachable|working|respond|answer|check in|report in), stop reporting',
+  down: 'downtime, outages?',
+  connection: '(?:wifi|wi-fi|network|ethernet) (?:link|connection|signal)',
+  'pending updates':
+    '(?:packages|things) (?:are )?(?:waiting|need|ready) to be (?:upgraded|updated|installed), (?:apt|os|debian|kernel) (?:updates|upgrades)',
   problems: 'hiccups, glitches, gremlins, dramas, fires, surprises, complaints, worries, concerns, red flags, troubles',
   stopped: 'paused, disabled, suspended, switched off, turned off',
 };
@@ -74,8 +87,13 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
 /** Phrases that say how an order is meant, and change neither its targets nor its time. */
 export const MANNERS = `instead, again, anyway, properly, nicely, carefully, completely, fully, quick, manually, one at a time,
   one by one, one after the other, one after another, in turn, and see if that helps, and see if it helps, to see if that helps,
-  from now on, right now, now, straight away`;
+  from now on, right now, now, straight away, first, for real, after all, already, over, once more, as well, too, then`;
 
 /** These agree with a stop, and contradict a removal. */
-export const TEMPORARY = `for now, for a bit, for a while, for a moment, for the time being, temporarily, until i say so,
+export const TEMPORARY = `for now, for a bit, for a while, for a moment, for the time being, for a few minutes, for a few days, for a little while, for the night, for today, temporarily, until i say so,
   until further notice, without deleting it, without removing it, but keep it installed`;
+
+/** These are no typos, although no vocabulary may have them. */
+export const CLASSED_WORDS: ReadonlySet<string> = new Set(
+  [MODIFIERS, LIGHT_WORDS, BYSTANDERS, ...Object.values(SYNONYMS)].join(' ').match(/[a-z]+/g),
+);

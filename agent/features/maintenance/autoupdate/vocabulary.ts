@@ -22,7 +22,7 @@ const APP: NameType = {
 };
 const app = { type: APP, isRequired: true } as const;
 const AUTOMATIC =
-  'automatic update, auto update, auto-update, autoupdate, unattended update, unattended upgrade, update schedule';
+  'automatic update, auto update, auto-update, autoupdate, unattended update, unattended upgrade, update schedule, nightly update, automatic upgrade';
 const BY_ITSELF = 'automatically, by itself, on its own';
 
 function appWords({ name, schedule, checkedAt, available, last }: Overview['apps'][number]): string {
@@ -99,7 +99,7 @@ function switches(state: 'on' | 'off', verbs: string): readonly AnyFrame[] {
       examples: [`turn ${state} automatic updates for the nodes`],
       verbs,
       nouns: [`${AUTOMATIC}, automatic, unattended`, '=nodes, =machines, package, system, os'],
-      also: 'all, update, upgrade',
+      also: 'all, update, upgrade, security',
       command: () => ['auto-update', 'nodes', ...flags],
     }),
   ];
@@ -131,8 +131,8 @@ export const vocabulary: Vocabulary = {
       commands: ['auto-update list'],
       examples: ['which apps have updates'],
       nouns: [
-        'app, application',
-        '=updates, need updating, need update, update available, up to date, out of date, outdated, new version, newer version',
+        'app, application, container, image',
+        '=newer, can be updated, =updates, need updating, need update, update available, up to date, out of date, outdated, new version, newer version',
       ],
       also: 'available, pending, waiting',
       precedes: APP,
@@ -146,9 +146,9 @@ export const vocabulary: Vocabulary = {
       examples: ['did the updates [of {app}] succeed [{range}]'],
       nouns: [
         'update, upgrade, =patched',
-        '=did anything, =what was, =what got, =were, =get, =been, fail, succeed, successful, work, go, went, break, broke',
+        '=did anything, =what was, =what got, =were, =get, =been, fail, succeed, successful, work, go, went, =did any, break, broke',
       ],
-      also: 'why, when, last, latest, recent, well, ok, okay, wrong, smoothly',
+      also: 'why, when, last, latest, recent, well, ok, okay, wrong, smoothly, automatic, auto, app',
       isUnspoken: true,
       slots: { app: { type: APP }, range: { type: 'range' } },
       input: () => ({}),

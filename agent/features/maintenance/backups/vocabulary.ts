@@ -1,4 +1,5 @@
 /** Sentences about backups of the object store. */
+import { FILE } from '#agent/lib/objects/file-names.ts';
 import { isWithin, listOf, momentWords, withLead } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import {
@@ -41,9 +42,12 @@ const APP: NameType = {
 };
 const app = { type: APP, isRequired: true } as const;
 const STORED: NameType = {
-  nouns: 'file, folder',
-  list: async (api) => (await api.call('objects.list', { delimiter: '/' })).folders.map((name) => name.slice(0, -1)),
-  isExact: true,
+  ...FILE,
+  nouns: `${FILE.nouns}, folder`,
+  list: async (api) => {
+    const { folders } = await api.call('objects.list', { delimiter: '/' });
+    return [...folders.map((name) => name.slice(0, -1)), ...(await FILE.list(api))];
+  },
   unlisted: /^[^/.:][^:]*[/.]\w/,
 };
 const IN_BACKUP =
@@ -128,15 +132,22 @@ async function storedAnswer(
   context: AnswerContext,
 ): Promise<Answer> {
   let changedAt: number | undefined;
+  let isDeleted: boolean | undefined;
   for await (const { name, storedAt, deleted } of context.api.stream('objects.versions', {
     name: path,
     isPrefix: true,
   })) {
     const isMeant = name === path || name.startsWith(`${path}/`);
+    if (name === path) isDeleted ??= deleted;
     if (isMeant && !deleted) changedAt = Math.max(changedAt ?? 0, storedAt);
   }
   const answer = await overview(backups, context);
   if (changedAt === undefined) return withLead(answer, `The store has nothing called ${path}.`);
+  if (isDeleted === true)
+    return withLead(
+      answer,
+      `${path} is deleted, and whether a backup has it is unknown. The store still has its last version: say "restore ${path}".`,
+    );
   const backedUpAt = Math.max(0, ...backups.map(({ lastGood }) => lastGood?.at ?? 0));
   const verdict =
     changedAt < backedUpAt
@@ -153,10 +164,15 @@ function started(_: unknown, { backup }: { readonly backup: string }): Answer {
   return { text: `The backup to ${backup} has started; \`robonet store backups\` shows how it ends.` };
 }
 
-function toEachDestination(): Restatement {
+const toEachDestination = (): Restatement => toDestinations('');
+
+function toDestinations(prefix: string): Restatement {
   return {
-    sentences: async (api) => (await SCHEDULED.list(api)).map((backup) => `back up the store to ${backup}`),
-    ifNone: 'no backup is scheduled, so name a folder: "back up the store to /mnt/usb/backup"',
+    sentences: async (api) =>
+      (await SCHEDULED.list(api))
+        .filter((backup) => backup.startsWith(prefix))
+        .map((backup) => `back up the store to ${backup}`),
+    ifNone: 'no such backup is scheduled, so name a folder: "back up the store to /mnt/usb/backup"',
   };
 }
 
@@ -184,7 +200,7 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, ${LATEST_WORDS}, ${CONTENTS}, old, ran, succeed, successful, successfully, finish, complete, done, up to date, fresh, stale, overdue, late, go, went, made, taken, next, due,
         scheduled, schedule, often, set up, configured, kept, saved, written, destination, location, big, size, large, history, usb, usb disk, offsite, generation, happen, being,
         will, were, right, work, run, running, go through, there, ok, recent enough, disk, drive, copy, exist, protected, photo, document, picture, weekly, daily, nightly,
-        regularly, regular, stored, where, many, who, since, ago, long, age, result, take, doing, made it, safe`,
+        regularly, regular, stored, where, many, who, since, ago, long, age, result, take, doing, made it, safe, error, warning, automatic, automatically, target, folder, path, every day, every night, frequently`,
       slots: { range: { type: 'range' }, node },
       input: () => ({}),
       answer: async (backups, asked, context) => withLead(await overview(backups, context), ...scopeOf(backups, asked)),
@@ -216,7 +232,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store backup'],
       examples: ['back up the store'],
       verbs: BACK_UP,
-      nouns: ['store, data, file, everything, now, =apps, stuff, mesh, usb'],
+      nouns: ['store, data, file, everything, now, =apps, stuff, mesh, usb, =photos, =documents, =docs'],
       also: `${CONTENTS}, usb, usb disk, usb drive, backup disk, external disk, external drive`,
       restate: toEachDestination,
     }),
@@ -226,8 +242,18 @@ export const vocabulary: Vocabulary = {
       examples: ['run the store backup'],
       verbs: START,
       nouns: ['=backup, store backup, backup of store, scheduled backup'],
-      also: `${CONTENTS}, manual, manually, usb, usb disk, usb drive, backup disk, external disk, external drive`,
+      also: `${CONTENTS}, manual, manually, another, daily, nightly, early, one more, usb, usb disk, usb drive, backup disk, external disk, external drive`,
       restate: toEachDestination,
+    }),
+    restatedFrame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['run the store backup on {node}'],
+      verbs: `${START}, ${BACK_UP}`,
+      nouns: ['=backup, store, data, everything, now'],
+      also: `${CONTENTS}, usb, usb disk, usb drive`,
+      slots: { node: { type: 'node', isRequired: true, after: 'to, on' } },
+      restate: ({ node }) => toDestinations(`${node}:`),
     }),
     commandFrame({
       method: 'backups.run',
@@ -265,7 +291,7 @@ export const vocabulary: Vocabulary = {
       examples: ['which apps are backed up'],
       nouns: [
         IN_BACKUP,
-        'app, application, service, =what is in, =what is not, =no backup, =without backup, missing, left out, include, cover, contain',
+        'app, application, service, =what is in, =what is not, =what gets, =what exactly, =what is being, =everything, =no backup, =without backup, missing, left out, include, cover, contain',
       ],
       also: ABOUT_APPS,
       coversNegation: true,
@@ -299,7 +325,7 @@ export const vocabulary: Vocabulary = {
       examples: ['test the backup'],
       verbs: 'test, drill, rehearse, test-restore, verify, validate, prove',
       nouns: ['backup, restore'],
-      also: 'that, whether, if, can be, really, actually, work, last, latest, from',
+      also: 'that, whether, if, can be, really, actually, work, last, latest, from, last night, newest, most recent, usb, is, are, ok, good, intact, restorable, i can, still',
       slots: { app: { type: APP, isSingle: true } },
       command: () => ['store', 'drill'],
     }),
@@ -309,6 +335,8 @@ export const vocabulary: Vocabulary = {
       examples: ['run a restore test'],
       verbs: START,
       nouns: ['restore test, restore drill, backup test, backup drill, test restore'],
+      also: 'backup, from, last, latest',
+      slots: { app: { type: APP, isSingle: true } },
       command: () => ['store', 'drill'],
     }),
     restatedFrame({

@@ -14,6 +14,8 @@ const SUSPICION =
   'sentinel, quarantine, suspicious, suspiciously, misbehave, behave, behaviour, behavior, compromised, hacked, intruder, intrusion, attack, isolated, flagged, restricted, throttled by sentinel, threat, rogue, blocked, malicious, shady, sketchy, hacker, ransomware, tampering, breach, security alert, security incident, security event, acting strangely, acting weird, acting oddly';
 const ALSO = `${STATE_WORDS}, activity, strangely, oddly, weird, weirdly, badly, normally, acting, under, put, mode, found, seen, notice, detect, caught, think, say, pi, peer, sign, being, spotted, report, traffic, recent, happening, member, end up, odd, strange, unusual, fishy, recently, lately`;
 
+const SCOPE = 'This covers what nodes do in the mesh; "run a security scan" checks their accounts, keys and programs';
+
 function overview({ peers, mode, doubt }: OutputOf<Api['sentinel.status']>): Answer {
   const unusual = peers.filter(({ stage }) => stage !== 'normal');
   const notices = peers.flatMap((peer) => peer.notices);
@@ -23,6 +25,7 @@ function overview({ peers, mode, doubt }: OutputOf<Api['sentinel.status']>): Ans
     ...notices,
     `Sentinel's mode is ${mode}`,
     ...(doubt === null ? [] : [doubt]),
+    SCOPE,
   ];
   return {
     text: `${sentences.join('. ')}.`,
@@ -83,7 +86,9 @@ export const vocabulary: Vocabulary = {
       answer: (peer) => {
         const { name, stage, next, notices } = peer;
         const calm =
-          notices.length === 0 ? `${name} behaves normally, and is not quarantined` : `${name} is not quarantined`;
+          notices.length === 0
+            ? `${name} behaves normally, and is not quarantined. ${SCOPE}`
+            : `${name} is not quarantined`;
         return {
           text: `${[...(stage === 'normal' ? [calm] : [describeStage(peer), `Next: ${next}`]), ...notices].join('. ')}.`,
         };

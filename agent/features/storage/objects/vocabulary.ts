@@ -26,19 +26,12 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Listing, ScrubReport, StoreStatus } from './contract.ts';
+import { currentNames, deletedNames, FILE } from '#agent/lib/objects/file-names.ts';
 import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { redundancy, refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
 
-/** The first page of names. Any other file is named by its path. */
-const FILE: NameType = {
-  nouns: 'file, object, stored file, stored object, document',
-  list: async (api) => (await api.call('objects.list', {})).objects.map(({ name }) => name),
-  isExact: true,
-  aliases: (name) => [name.replace(/.*\//, ''), name.replace(/.*\//, '').replace(/\.\w+$/, '')],
-  unlisted: /^[^/.].*(\/\w|\.(?!(local|internal|service)$)[a-z])/,
-};
 /** Without the word "store", only the whole name of a stored file is deleted: any other may be a local file. */
-const STORED_FILE: NameType = { nouns: FILE.nouns, list: (api) => FILE.list(api), isExact: true };
+const STORED_FILE: NameType = { nouns: FILE.nouns, list: currentNames, isExact: true };
 const LOCAL_PATH: NameType = { nouns: 'file, folder, directory', list: () => Promise.resolve([]), unlisted: /[/.]\w/ };
 const FOLDER: NameType = {
   nouns: 'folder, directory, bucket',
@@ -53,6 +46,10 @@ const STORE =
 const DATA = 'data, file, object, document, stuff, photo, picture, paper, family photos, videos';
 const name = { type: FILE, isRequired: true, after: 'file, object' } as const;
 
+const FILE_ORDERS = {
+  size: 'biggest, largest, most space, most room',
+  time: 'newest, latest, most recent, added, changed, modified, new',
+};
 const RESTORE_TO = 'restore, recover, revert, roll back, rollback, put back, bring back, get back';
 const AS_OF = `${STORE}, from, at, as of, as, state, version, how, what, way, it was, its, back, like, they were, was, were, it looked, whole, everything, copy, me`;
 const REMOVE = 'delete, remove, rm, erase, trash, get rid of, throw away, throw out, discard, bin, chuck, drop, del';
@@ -118,11 +115,16 @@ function versionRow({ name, version, storedAt, storedBy, author, size, deleted }
   };
 }
 
-/** `versions` are those of the files in the folder, at any depth, with each file's newest first. */
-function folderAnswer(folder: string, versions: readonly ObjectInfo[]): Answer {
-  const current = [...Map.groupBy(versions, ({ name }) => name).values()]
+/** The newest version of each file, latest first. */
+function newestOf(versions: readonly ObjectInfo[]): readonly ObjectInfo[] {
+  return [...Map.groupBy(versions, ({ name }) => name).values()]
     .flatMap((own) => own.slice(0, 1))
     .sort((a, b) => b.storedAt - a.storedAt);
+}
+
+/** `versions` are those of the files in the folder, at any depth, with each file's newest first. */
+function folderAnswer(folder: string, versions: readonly ObjectInfo[]): Answer {
+  const current = newestOf(versions);
   const kept = current.filter(({ deleted }) => !deleted);
   const size = formatBytes(kept.reduce((sum, one) => sum + one.size, 0));
   const deletion = current.find(({ deleted }) => deleted);
@@ -293,11 +295,11 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `safe, replicated, replication, under-replicated, underreplicated, redundant, redundancy, protected, intact, at risk, degraded, enough copies, copies, lose, lost, corrupt,
           corrupted, corruption, bit rot, bitrot, damaged, rebuild, rebuilding, repairing, being repaired, repair progress, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
-        fully replicated, at least 2 copies, 2 copies, 3 copies`,
+        fully replicated, on more than one, in more than one, on only one, only on one, at least 2 copies, 2 copies, 3 copies`,
       ],
       coversNegation: true,
       also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer than, too few, finished, done, all, saved, stored, place, more than one, second,
-        extra, keep, if disk died, if disk dies, if disk fails, if node died, if node dies, if node fails, was, were, risk, danger, properly`,
+        extra, keep, anything, if disk died, if disk dies, if disk fails, if node died, if node dies, if node fails, was, were, risk, danger, properly`,
       input: () => ({}),
       answer: statusAnswer,
     }),
@@ -362,7 +364,8 @@ export const vocabulary: Vocabulary = {
       examples: ['versions of the file {name}'],
       nouns: [
         `version, revision, history, changed, modified, updated, edited, overwritten, uploaded, written, deleted, how big, how large, size, older copies, old copies, how old,
-        earlier copies, previous copies, changes, last saved, who saved, who stored, who put, who removed, who overwrote, who wrote, happened to, touched`,
+        earlier copies, previous copies, changes, last saved, who saved, who stored, who put, who removed, who overwrote, who wrote, happened to, touched,
+        removed, erased, gone, missing, lost, recoverable, in trash, in bin, when, added, much space`,
       ],
       also: `${STORE}, ${LATEST_WORDS}, old, older, earlier, previous, past, prior, available, kept, saved, was, were, who, stored, go back, made, change log`,
       slots: { name },
@@ -376,10 +379,10 @@ export const vocabulary: Vocabulary = {
       commands: ['store versions'],
       examples: ['which stored files were deleted [from {folder}] [{range}]'],
       nouns: [
-        '=deleted, =removed, anyone delete, someone delete, anybody delete, i delete, we delete, i remove, =erased, =deletions, in trash, in bin, in recycle bin',
+        '=deleted, =removed, anyone delete, someone delete, anybody delete, i delete, we delete, i remove, =erased, =deletions, in trash, in bin, in recycle bin, =trash, recycle bin, missing from, files missing, i undelete, recoverable',
         `was, were, did, who, which, what, has, have, got, any, anything, show, list`,
       ],
-      also: `${STORE}, from, file, object, document, recently, lately, last, latest, recent, accidentally, by accident, by mistake`,
+      also: `${STORE}, from, file, object, document, recently, lately, last, latest, recent, accidentally, by accident, by mistake, when, photo, picture`,
       slots: { range: { type: 'range' }, folder: { type: TOP_FOLDER } },
       input: ({ folder }) => ({ name: listInput({ folder }).prefix, isPrefix: true }),
       answer: (versions, { range }) => {
@@ -392,6 +395,39 @@ export const vocabulary: Vocabulary = {
           rows: deletions.map(versionRow),
         };
       },
+    }),
+    frame({
+      method: 'objects.versions',
+      isStream: true,
+      commands: ['store ls'],
+      examples: ['what are the {order} stored files [{range}]'],
+      nouns: [`${STORE}, to store, file, object, document`],
+      also: 'take up, using',
+      isUnspoken: true,
+      slots: { order: { type: { choices: FILE_ORDERS }, isRequired: true }, range: { type: 'range' } },
+      input: () => ({ name: '', isPrefix: true }),
+      answer: (versions, { order, range }) => {
+        const files = newestOf(versions).filter(({ deleted, storedAt }) => !deleted && isWithin(storedAt, range));
+        const sorted = order.includes('size') ? files.toSorted((a, b) => b.size - a.size) : files;
+        const names = sorted.map(
+          ({ name, size, storedAt }) => `${name} (${formatBytes(size)}, ${momentWords(storedAt)})`,
+        );
+        return { text: names.length === 0 ? `No file was stored${rangeWords(range)}.` : `${listOf(names, 5)}.` };
+      },
+    }),
+    restatedFrame({
+      method: 'objects.restore',
+      commands: ['store restore'],
+      examples: ['restore the deleted file [from {folder}]'],
+      verbs: 'restore, recover, undelete, bring back, get back, put back, undo',
+      nouns: ['=deleted, =removed, =deletion, last delete'],
+      also: 'file, document, that, what, whatever, i, was, got, last, from, accidentally, by accident, by mistake',
+      slots: { folder: { type: TOP_FOLDER } },
+      restate: ({ folder }) => ({
+        sentences: async (api) =>
+          (await deletedNames(api, listInput({ folder }).prefix)).map((name) => `restore the file ${name}`),
+        ifNone: 'no deleted file was found; `robonet store versions NAME` looks for one by its name',
+      }),
     }),
     frame({
       method: 'objects.conflicts',
@@ -428,7 +464,7 @@ export const vocabulary: Vocabulary = {
       verbs: `restore, recover, undelete, un-delete, revert, roll back, rollback, bring back, get back, put back, go back, undo, give back, resurrect, rescue, unerase, return,
         undo delete, un-erase`,
       also: `${STORE}, previous, earlier, old, older, prior, last, version, revision, copy, its, deleted, delete, from, change, edit, deletion, overwrite, trash, me, one,
-        before, how it was, way it was, as it was, lost, i deleted, that i deleted, back, most recent, latest change`,
+        before, how it was, way it was, as it was, lost, i deleted, accidentally, by accident, by mistake, removed, missing, bin, out of, that i deleted, back, most recent, latest change`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ({ from }) => ({ text: `Restored the previous version of ${from.name}.` }),

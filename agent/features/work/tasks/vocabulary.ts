@@ -16,7 +16,7 @@ function drainWords({ name, stage, account }: DrainView): string {
 
 const drain = (
   isOver: boolean,
-  words: Pick<AnyFrame, 'examples' | 'nouns' | 'also'> & { readonly verbs: string },
+  words: Pick<AnyFrame, 'examples' | 'nouns' | 'also' | 'precedes'> & { readonly verbs: string },
 ): AnyFrame =>
   frame({
     method: 'drain',
@@ -98,6 +98,7 @@ export const vocabulary: Vocabulary = {
         'out of service, for removal, for unplugging, all work off, jobs off, apps off, services off, workloads off, offline for maintenance, out of rotation, maintenance, work off, everything off',
       ],
       also: 'node, into, mode, all, ready, first',
+      precedes: true,
     }),
     drain(true, { examples: ['undrain {node}'], verbs: 'undrain, uncordon, stop draining', also: 'node' }),
     drain(true, {

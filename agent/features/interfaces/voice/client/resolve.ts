@@ -108,6 +108,11 @@ async function resolveSentence(
     return { type: 'reply', reply: { kind: 'not-understood', parts: [inEnglish(plan.message)] } };
   if (plan.kind === 'choices')
     return { type: 'choices', choices: plan.choices.map((text) => ({ command: 'sentence', text })) };
+  // An ignored word may be a misheard one.
+  if (plan.ignored !== undefined) {
+    const message = `"${plan.ignored.join(' ')}" has no meaning here`;
+    return { type: 'reply', reply: { kind: 'not-understood', parts: [inEnglish(message)] } };
+  }
   const sentence = plan.sentence ?? said;
   if (!plan.needsConfirmation) {
     const result = await client.call('language.run', { sentence }, { signal, timeoutMs: 0 });

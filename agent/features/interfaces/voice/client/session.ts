@@ -152,7 +152,7 @@ export class Session {
       const plan = await unlessFault(
         this.#client.call('language.plan', { sentence }, { signal: this.#context.signal }),
       );
-      return plan?.kind === 'plan' && !plan.needsConfirmation;
+      return plan?.kind === 'plan' && !plan.needsConfirmation && plan.ignored === undefined;
     };
     const { doubted, ...chosen } = await chooseTranscript(decoded, {
       phrasebook,

@@ -1,0 +1,26 @@
+/** What an answer says first if its plan does not cover the whole question. Pure. */
+import { listOf, withLead } from '#agent/platform/contract/answers.ts';
+import type { PlanReading } from './reading.ts';
+import { ONLY_PRESENT } from './tense.ts';
+
+/** The result has no `sentence`, so that a client runs the one that was typed, and gets the caveat. */
+export function ignoring({ sentence: _, ...plan }: PlanReading, ignored: readonly string[]): PlanReading {
+  const { intent, parts } = plan;
+  if (parts !== undefined) return { ...plan, ignored, parts: parts.map((part) => ignoring(part, ignored)) };
+  if (intent === undefined) return { ...plan, ignored };
+  const answer: typeof intent.answer = async (output, context) =>
+    withLead(await intent.answer(output, context), ...caveatsOf({ ignored }));
+  return { ...plan, ignored, intent: { ...intent, answer } };
+}
+
+export function caveatsOf({
+  isAboutPast,
+  ignored = [],
+}: Pick<PlanReading, 'isAboutPast' | 'ignored'>): readonly string[] {
+  return [
+    ...(ignored.length === 0
+      ? []
+      : [`This answer does not take ${listOf(ignored.map((word) => `"${word}"`))} into account.`]),
+    ...(isAboutPast === true ? [ONLY_PRESENT] : []),
+  ];
+}
