@@ -54,7 +54,7 @@ export const WATCH_QUESTIONS = [
     speech: {
       nouns:
         phrases(`security, secure, securely, insecure, hardened, security hole, security risk, weakness, vulnerability, vulnerabilities, vulnerable, failed login, failed login attempt, failed ssh login, failed ssh login attempt,
-        package, outdated, setuid, setuid file, ssh setting, weak ssh setting, failed to log in, root login, password login, break in, break into, tried to break in, tried to break into, intrusion, tampering, tampered with, messing with, messed with, login, login attempt, ssh key, authorized key, user account, sudoers, malware, rootkit, backdoor, sudo rule, world-writable, trying to log in, tried to log in, trying to break in, trying to get in, break-in attempt, login attempt, login failure, weak spot, weakness, security hole, security risk`),
+        package, outdated, setuid, setuid file, ssh setting, weak ssh setting, failed to log in, root login, password login, break in, break into, tried to break in, tried to break into, intrusion, tampering, tampered with, messing with, messed with, login, login attempt, tried logging in, ssh key, authorized key, user account, sudoers, malware, rootkit, backdoor, sudo rule, world-writable, trying to log in, tried to log in, trying to break in, trying to get in, break-in attempt, login attempt, login failure, weak spot, weakness, security hole, security risk`),
       adjectives: [
         {
           says: phrases(`updates, upgrades, patches, pending update, out of date, out-of-date, need updating, need an update, need update, need to be updated, need upgrading,

@@ -101,8 +101,11 @@ function forAllApps(verb: string, verbs: string, method: string): AnyFrame {
     commands: [`app ${verb}`],
     examples: [`${verb} all apps`],
     verbs,
-    nouns: ['=apps, =applications, =containers, every app, each app'],
-    also: verb === 'update' ? 'all, latest, newest, version' : 'all, again, back',
+    nouns: [`=apps, =applications, =containers, every app, each app${wantsStopped ? ', everything, whatever' : ''}`],
+    also:
+      verb === 'update'
+        ? 'all, latest, newest, version'
+        : `all, again, back${wantsStopped ? ', stopped, that is, that are, is, up' : ''}`,
     precedes: APP,
     restate: () => ({
       sentences: async (api) => {

@@ -53,6 +53,7 @@ const install: VerbSpec = {
   arguments: [{ form: '<app>', text: 'as `robonet app search` lists it' }],
   options: [
     { flags: '--name <name>', text: "the app's name in the mesh (default: the catalogue's)" },
+    { flags: '--on <node>', text: 'run it only on this node, without standbys (default: the mesh chooses)' },
     {
       flags: '--set <variable>',
       text: 'NAME=VALUE, or NAME to take the value from your environment',

@@ -1,4 +1,5 @@
 /** `robonet app install`. */
+import { parseDocument } from 'yaml';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runDeployment } from '#agent/lib/services/deploy.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -34,11 +35,18 @@ export async function installApp(invocation: Invocation, context: VerbContext): 
     output.note('The catalogue says:', ...app.notes.split('\n').map((line) => `  ${printable(line)}`));
   const target = {
     kind: 'compose',
-    source: { files: { 'compose.yaml': compose, ...(env !== '' && { '.env': env }) } },
+    source: { files: { 'compose.yaml': placed(compose, invocation.text('on')), ...(env !== '' && { '.env': env }) } },
   } as const;
   const found = await client.call('services.check', { name, target }, { signal });
   for (const warning of [...warnings, ...found.warnings.map(({ text }) => text)]) output.complain(printable(warning));
   return runDeployment(client, { name, target, ifRevision: 0 }, invocation, context);
+}
+
+function placed(compose: string, node: string | undefined): string {
+  if (node === undefined) return compose;
+  const document = parseDocument(compose);
+  document.setIn(['x-robonet', 'on'], [node]);
+  return String(document);
 }
 
 function assignmentOf(text: string, { env }: VerbContext): readonly [string, string] {

@@ -6,7 +6,7 @@ import {
   commandFrame,
   frame,
   type NameType,
-  restatedFrame,
+  optionWords,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import type { Listing } from './contract.ts';
@@ -36,7 +36,7 @@ const app = { type: LISTED, isRequired: true } as const;
 function stemsOf(query = ''): readonly string[] {
   return query
     .split(' ')
-    .filter((word) => !/^(?:an?|the|my|our|of|for|to|and|with)$/.test(word))
+    .filter((word) => !/^(?:an?|the|my|our|of|for|to|and|with|in|on|all|some|keep|host|i|can|use)$/.test(word))
     .map((word) => word.replace(/(?<=\w{4})(?:ing|ers?)$|(?<=\w\w)s$/, ''));
 }
 
@@ -121,22 +121,11 @@ export const vocabulary: Vocabulary = {
     commandFrame({
       method: 'catalog.render',
       commands: ['app install'],
-      examples: ['install the app {app}'],
+      examples: ['install the app {app} [on {node}]'],
       verbs: INSTALL,
       also: `${CATALOGUE}, from, new, mesh, cluster, somewhere, here, server`,
-      slots: { app },
-      command: ({ app }) => ['app', 'install', app],
-    }),
-    restatedFrame({
-      method: 'services.apply',
-      commands: ['app install'],
-      examples: ['install {app} on {node}'],
-      verbs: INSTALL,
-      slots: { app, node: { type: 'node', isRequired: true } },
-      restate: ({ app, node }) => ({
-        sentences: () => Promise.resolve([]),
-        ifNone: `the mesh chooses the node of a new app. Say "install ${app}", and afterwards "move ${app} to ${node}"`,
-      }),
+      slots: { app, node: { type: 'node', after: 'on, onto, to' } },
+      command: ({ app, node }) => ['app', 'install', app, ...optionWords('--on', node)],
     }),
     frame({
       method: 'catalog.search',

@@ -334,7 +334,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['what is running [on {node}]'],
       nouns: [
-        '=what is running, =what runs, =anything running, =what is currently running, =what is still running, =what is on, =what lives on, =what is installed on, =what is hosted on, =what depends on, =hosting anything, =running anything, =what am i running, =what are we running',
+        '=what is running, =what runs, =anything running, =what is currently running, =what is still running, =what is on, =what lives on, =what is installed on, =what is hosted on, =what depends on, =used for, =hosting anything, =running anything, =what am i running, =what are we running',
       ],
       precedes: SERVICE,
       isUnspoken: true,
@@ -955,6 +955,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['is anything stopped'],
       nouns: ['anything stopped, =what is stopped, anything paused, =what is not running, anything not running'],
+      precedes: SERVICE,
       isUnspoken: true,
       input: () => ({}),
       answer: (all, _, context) => overviewWithStopped(all, {}, context),

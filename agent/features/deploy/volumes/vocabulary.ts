@@ -5,12 +5,16 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
   ABOUT_STATE,
   type Answer,
+  type AnswerContext,
   commandFrame,
   frame,
   LATEST_WORDS,
   type NameType,
+  restatedFrame,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
 import type { VolumeView } from './contract.ts';
 import { describeLoss, describeState, lossesOf } from './describe.ts';
 
@@ -69,12 +73,18 @@ function overview(
   };
 }
 
-function sizeAnswer(volumes: readonly VolumeView[]): Answer {
-  const { text, rows = [] } = overview(volumes, {});
-  return {
-    text: `The size of a volume is unknown; \`robonet status\` warns when their disk is nearly full. ${text}`,
-    rows,
-  };
+async function sizeAnswer(volumes: readonly VolumeView[], _: unknown, { api }: AnswerContext): Promise<Answer> {
+  const sentences = volumes.map(async ({ service, name, holder }) => {
+    const sizes = await api.call('volumes.sizes', { volume: service }).catch((error: unknown) => {
+      if (isFault(error)) return undefined;
+      throw error;
+    });
+    const bytes = sizes?.[name];
+    return bytes == null
+      ? `The size of ${service}/${name} is unknown: ${holder} has not reported it yet.`
+      : `${service}/${name} takes ${formatBytes(bytes)} on ${holder}, as last measured.`;
+  });
+  return { ...overview(volumes, {}), text: (await Promise.all(sentences)).join(' ') || 'There are no volumes.' };
 }
 
 function restored({ service, at, undo }: OutputOf<Api['volumes.restore']>): Answer {
@@ -107,7 +117,10 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.list',
       commands: ['volume list'],
       examples: ['how big are the volumes [of {volume}]'],
-      nouns: ['volume', 'big, large, size, space, room, full, usage'],
+      nouns: [
+        'volume, app',
+        'big, large, size, space, room, full, usage, most disk, most space, most data, most storage',
+      ],
       also: 'take, take up, use, using, used, disk, free, left',
       precedes: VOLUME,
       slots: { volume: { type: VOLUME } },
@@ -121,7 +134,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         'disk space, much space, much disk, much storage, disk usage, how big, how large, size, much data, much room, enough space, enough room',
       ],
-      also: 'take, take up, use, using, used',
+      also: 'take, take up, use, using, used, hold, store, contain, occupy, need, keep, disk, grown',
       slots: { volume },
       input: ({ volume }) => ({ volume }),
       answer: sizeAnswer,
@@ -207,6 +220,51 @@ export const vocabulary: Vocabulary = {
       slots: { volume, time: { type: 'moment', isRequired: true } },
       input: ({ volume, time }) => ({ volume, at: time }),
       answer: restored,
+    }),
+    frame({
+      method: 'volumes.restore',
+      commands: ['volume restore'],
+      examples: ['restore {volume} to the snapshot {snapshot}'],
+      verbs: 'restore',
+      nouns: ['snapshot'],
+      isUnspoken: true,
+      slots: { volume, snapshot: { type: 'word', isRequired: true, after: 'snapshot' } },
+      input: ({ volume, snapshot }) => ({ volume, snapshot }),
+      answer: restored,
+    }),
+    restatedFrame({
+      method: 'volumes.restore',
+      commands: ['volume restore'],
+      examples: ['restore {volume} to its latest snapshot'],
+      verbs: 'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset, go back, return',
+      nouns: ['snapshot', 'last, latest, newest, most recent'],
+      also: 'from, its',
+      slots: { volume },
+      restate: ({ volume }) => ({
+        sentences: async (api) =>
+          (await api.call('volumes.snapshots', { volume }))
+            .slice(-1)
+            .map(({ id }) => `restore ${volume} to the snapshot "${id}"`),
+        ifNone: `${volume} has no reachable snapshot`,
+      }),
+    }),
+    frame({
+      method: 'volumes.list',
+      commands: ['volume snapshots'],
+      examples: ['list the snapshots'],
+      nouns: ['snapshot, restore point'],
+      also: `${LATEST_WORDS}, available, taken, made, kept, volume, app, was, often`,
+      coversPast: true,
+      isUnspoken: true,
+      input: () => ({}),
+      answer: async (volumes, _, { api }) => {
+        const sentences = [...new Set(volumes.map(({ service }) => service))].map(async (volume) => {
+          const snapshots = await api.call('volumes.snapshots', { volume });
+          const latest = snapshots.slice(-1).map(({ at }) => `; the latest is from ${momentWords(at)}`);
+          return `${volume} has ${counted(snapshots.length, 'reachable snapshot')}${latest.join('')}.`;
+        });
+        return { text: (await Promise.all(sentences)).join(' ') || 'There are no volumes.' };
+      },
     }),
     commandFrame({
       method: 'volumes.remove',

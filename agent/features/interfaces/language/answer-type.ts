@@ -14,8 +14,16 @@ const TYPES: readonly AnswerType[] = [
     value: /\d:\d\d|\d{4}-\d\d|\d ?(?:ms|s|min|h|d|second|minute|hour|day|week|month)s?\b|\b(?:every|now)\b/,
     subject: 'The time',
   },
-  { question: /\bhow (?:big|large)\b/, value: /\d ?(?:[kKMGT]i?)?B\b|\d bytes/, subject: 'The size' },
-  { question: /\bhow full\b/, value: /%|\b(?:free|full|left)\b/, subject: 'The free space' },
+  {
+    question: /\bhow (?:big|large|much (?:data|space|storage))\b/,
+    value: /\d ?(?:[kKMGT]i?)?B\b|\d bytes/,
+    subject: 'The size',
+  },
+  {
+    question: /\b(?:how|getting|nearly) full\b|\b(?:room|space) (?:is )?left\b/,
+    value: /%|\b(?:free|full|left)\b/,
+    subject: 'The free space',
+  },
   { question: /\bwhy\b.*\b(?:slow|sluggish)\b/, value: /%|\bslow/, subject: 'The cause' },
 ];
 /** The answer already says that there is no such value. */

@@ -16,7 +16,7 @@ const REQUESTS =
   |it would be (?:great|nice|good|helpful|lovely|awesome) if you(?: could| would)?|i (?:was wondering|wonder) if you(?: could| would| can)?|would it be possible (?:for you )?to
   |be (?:an?|so) \\w+ (?:and|as to)|(?:may|can|could|might) i (?:ask|get|trouble|bother) you to|i hate to \\w+(?: you)?(?: ,)? but|feel free to|help me(?: to)?(?= (?:re|up|sh|st|mo|ba))
   |(?:if|when|whenever) you (?:have|get|have got|find|can spare) (?:a|the|some) (?:spare |free )?(?:sec|second|minute|moment|chance|time)
-  |lets|(?:it is )?time to|try(?: to|(?= \\w+ing )|(?!.* again))|just|now|first(?! (?:\\d+|few|one|lines?|entry|entries|error|(?:run|backup|snapshot) of|version|time)\\b)|then|also|next(?! run of| backup| scheduled)|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
+  |i (?:think|guess|reckon)(?= (?:the )?\\S+ (?:pi )?(?:needs|could use) | it is time to )|lets|(?:it is )?time to|try(?: to|(?= \\w+ing )|(?!.* again))|just|now|first(?! (?:\\d+|few|one|lines?|entry|entries|error|(?:run|backup|snapshot) of|version|time)\\b)|then|also|next(?! run of| backup| scheduled)|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
     /\n */g,
     '',
   );

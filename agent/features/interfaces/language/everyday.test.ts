@@ -19,6 +19,10 @@ test.each([
   ['bring immich back up please', 'start immich'],
   ['please show the update history of immich', 'history of immich'],
   ['is mealie available to install please', 'search the catalogue for mealie'],
+  ['nas is acting up, give it a reboot', 'reboot nas'],
+  ['pls restart immich its stuck', 'restart immich'],
+  ["stop immich, I'll start it again later", 'stop immich'],
+  ['start immich, my daughter needs it tomorrow', 'start immich'],
   ['shut down nas for now', 'shut down nas'],
   ['immich is slow, do a restart', 'restart immich'],
   ['immich is down, get it running', 'start immich'],
@@ -44,6 +48,11 @@ test.each([
   'the light in the kitchen is on, turn it off',
   'the nas fan is loud, turn it off',
   'reboot nas as soon as the backup has finished',
+  'reboot nas, this evening',
+  'reboot nas, just asking',
+  'reboot nas, pending approval from my wife',
+  'delete the wiki, just the cache',
+  'the camera in attic hangs, reboot it',
   'stop web for an hour',
   'stop web, it is slow, and wipe the disk',
 ])('a clause that may limit or withdraw the order is no reason: %s', async (sentence) => {
@@ -73,6 +82,11 @@ test.each([
   ['attic is never coming back, remove it', 'remove pi-attic from the mesh'],
   ['I need an ad blocker', 'find an app for "ad block"'],
   ['what port did I put immich on', 'what port does immich use'],
+  ['check nas for anything suspicious', 'run a security scan on nas and report anomalies'],
+  ["the wiki won't load on my phone, is it down?", 'status of wiki'],
+  ["I'd like to have mealie installed", 'install mealie'],
+  ['I deleted the deed by mistake, get it back', 'restore docs/deed.txt'],
+  ['recover the file I deleted from docs', 'restore docs/deed.txt'],
   ['how many days has nas been on', 'uptime of nas'],
 ])('"%s" is "%s"', async (sentence, plain) => {
   expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });
@@ -85,6 +99,10 @@ test.each([
   'remove the wiki volume but keep the data',
   'get immich updated?',
   'is my phone backed up',
+  'disk usage of shed',
+  'how hot is the landing node',
+  'reboot all 3 nodes',
+  'delete the tax file from pictures',
   'which plugins are not set up',
   'how do I put immich away',
 ])('no rewording changes what is meant: %s', async (sentence) => {
@@ -123,6 +141,24 @@ test('answers with the port, and with the time when a node was last seen', async
   const nodes = [{ name: 'nas', liveness: 'down', lastSeen: NOW }];
   for (const sentence of ['is the nas dead', 'since when is nas offline'])
     expect(await answerTo(sentence, { nodes })).toMatch(/^nas is offline; it was last seen on .*14:30/);
+});
+
+test('an answer names the word that it ignores, also for a client that runs the planned sentence', async () => {
+  const sentence = 'is immich leaking memory';
+  expect(await readOnNamedMesh(sentence)).not.toHaveProperty('sentence');
+  expect(await answerTo(sentence, [])).toMatch(/^This answer does not take "leaking" into account/);
+});
+
+test('an app is not restored from a backup of another time than the one that was said', async () => {
+  const read = (backedUpAt) => {
+    const call = async (method) => (method === 'backups.apps' ? [{ name: 'wiki', backedUpAt }] : namesApi.call(method));
+    return interpret("restore the wiki from yesterday's backup", { lexicon: namedLexicon, now: NOW }, features, {
+      ...namesApi,
+      call,
+    });
+  };
+  expect((await read(NOW - 86_400_000)).graph).toMatchObject([{ method: 'backups.restore-app' }]);
+  expect((await read(NOW)).message).toContain('not from that time');
 });
 
 test('says whether an app is installed', async () => {

@@ -14,7 +14,7 @@ const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   [
     [/^(restore|recover|bring|get)\b.* from .*\bbackup\b/],
-    'a restore needs the place of the backup, which `robonet store backups` lists: `robonet store restore --from TARGET --app NAME`',
+    'a restore needs the place of the backup, which `robonet store backups` lists: `robonet store restore --from TARGET`',
   ],
   [
     [ENDS, /\bback(ing)? ?ups?\b/, PERIODIC],

@@ -54,7 +54,7 @@ const OTHER_VERBS =
   /^(quarantine|isolate|restrict|flag|trust|snapshot|schedule|backup|replicate|protect|pin|serve|host|load|alert|page|route|point|fail|crash|break|lose|corrupt|damage|rebuild|mirror|version|attack|hack|elect|lead|vote|power|cool|heat|warm|fill|free|finish|complete|process|link|silence|secure)$/;
 /** Orders whose verb usually asks: "get the blog running again". */
 const RESULT_WANTED =
-  /^get (?!me |us |an? |(the )?(list|status|state) ).*\b(running|going|working|started|online|up|up to date|updated|upgraded|installed|set up|back)( again)?$|^have (?!i |we |you |any).* (running|going) again$|^(time for )?an? (\w+ )?backup$|^get .+ ready\b|^let (?!me |us )|^do an? (\w+ )?backup\b(?! check| status)/;
+  /^get (?!me |us |an? |(the )?(list|status|state) ).*\b(running|going|working|started|online|up|up to date|updated|upgraded|installed|set up|back)( again)?$|^(time for )?an? (\w+ )?backup$|^get .+ ready\b|^let (?!me |us )|^do an? (\w+ )?backup\b(?! check| status)/;
 /** "Give it a restart" does not ask about restarts. */
 const BEFORE_ORDER_AS_NOUN = /(\bgive (it|them)|(,|\bso) do) an?( quick)?$/;
 const YES_OR_NO = /^(?!.*\b(any|anything|anywhere)\b)(is|are|was|were|does|do|did|has|have|can)\b|\b(why|how come)\b/;
@@ -154,7 +154,6 @@ function changesIn(
       RESULT_WANTED.test(words.slice(at).join(' '))
     )
       return [{ at, next: at + 1 }];
-    if (/^(?!wh|any)\S+ can be$/.test(before) && tag?.kind === 'change') return [{ at, next: at + 1 }];
     if (word === 'let' && /^(it|them)$/.test(words[at + 1] ?? '')) return [{ at, next: at + 1 }];
     if (/\b(should|must)( not| never)? be$/.test(before) && tag?.kind === 'change') return [{ at, next: at + 1 }];
     if (at === 1 && /^(app|service) down \S/.test(words.join(' '))) return [{ at, next: at + 1 }];

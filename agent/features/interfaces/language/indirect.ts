@@ -1,6 +1,7 @@
 /** The direct request behind a wish, a complaint or an order with words of manner. Pure. */
 import type { Utterance } from './courtesy.ts';
 import type { Known } from './reason.ts';
+import { textOf } from './tokenize.ts';
 import { anyOf, BYSTANDERS, MANNERS, TEMPORARY } from './word-classes.ts';
 
 const MANNER = new RegExp(
@@ -13,7 +14,7 @@ const KIND_OF_APP =
   downloader, planner, organizer, organiser, viewer`);
 const SEEKING =
   anyOf(`is there, are there, do you have, have you got, do you know, got, find, find me, recommend, suggest, search for,
-  look for, looking for, i am looking for, i am after, i want, what is, what can i use as, show me`);
+  install, add, set up, set me up with, get me, give me, can i (?:get|install|have), look for, looking for, i am looking for, i am after, i want, what is, what can i use as, show me`);
 const GOOD = '(?:(?:an?|any|some|good|decent|nice|simple|self-hosted) )*';
 const CATALOGUE = '(?:the )?(?:app )?(?:catalog|catalogue|app store)';
 const IN_CATALOGUE = `(?: (?:in|from) ${CATALOGUE}| (?:that )?i (?:can|could) (?:install|use|run)| available| to install)?`;
@@ -28,28 +29,31 @@ const CHANGING_NODES =
   '(?:reboot|restart|update|upgrade|patch|(?:shut|power|turn|switch)(?: down| off)?|\\w+ .*(?:updates|upgrades?|packages|os) on)';
 const TROUBLE = new RegExp(
   `\\b${anyOf(`50\\d, 404, bad gateway, blank page, white screen, error page, an error, timing out, times out, timed out, spinning, spins,
-    refus\\w+, not (?:get|log) (?:in|into|on|onto|to), not (?:load|open|respond|answer|work|sync|connect|reach|access)\\w*`)}\\b`,
+    refus\\w+, nothing loads, slow, sluggish, not (?:get|log) (?:in|into|on|onto|to), not (?:load|open|respond|answer|work|sync|connect|reach|access)\\w*`)}\\b`,
 );
 
 /** Each sees the sentence without courtesy and contractions. A wish begins with "i want". */
 const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = [
   // The state that is wanted.
-  [`${WANTED} (.+?) (?:back on|back up|back online|running|switched on|turned on|up and running)`, 'start $1'],
+  [
+    `${WANTED} (.+?) (?:back on|back up|back online|up|running|working|going|switched on|turned on|up and running)`,
+    'start $1',
+  ],
   ['i want (.+?) (?:(?:switched|turned|powered) off|off|shut down|offline)', 'shut down $1'],
-  ['bring (\\S+|the \\S+) back|(?:revive|unstop|bring back) (.+)|(\\S+) (?:back )?on', 'start $1$2$3'],
+  ['bring (\\S+|the \\S+) back|(?:revive|unstop|bring back|run) (.+)|(\\S+) (?:back )?on', 'start $1$2$3'],
   ['(?:i|we) do not (?:need|want) (.+) (?:running|on)(?: any ?more| at the moment| for now)?', 'stop the app $1'],
   ['(?:i|we) do not (?:need|want) (.+) installed(?: any ?more)?|((?:the )?\\S+) can go', 'uninstall $1$2'],
-  ['give (.+) a (?:kick|nudge|bounce|poke|power cycle)|(?:unstick|unfreeze) (.+)', 'restart $1$2'],
+  ['give (.+) a (?:kick|fresh start|nudge|bounce|poke|power cycle)|(?:unstick|unfreeze) (.+)', 'restart $1$2'],
   [
     '(?:empty|clear out|(?:move|get|take|clear|migrate|shift) (?:everything|(?:all )?(?:the |my )?(?:apps|stuff|work|services)) (?:away from|off of|off|from)) (.+)',
     'drain $1',
   ],
   [
-    '(?:take|cross|remove|delete|drop) (.+) (?:off|from) (?:the|my) (?:node )?(?:list|network|setup)|forget about (.+)',
+    '(?:take|cross|remove|delete|drop) (.+) (?:off|from) (?:the|my) (?:node )?(?:list|network|setup)|(?:forget about|drop|delete) ((?:the )?\\S+(?: node)?)',
     'forget $1$2',
   ],
   [
-    '(?:which (?:one|node|box|board) is (.+),|make (.+?)) (?:make it )?(?:blink|flash)(?: it| its \\w+)?|(?:help me find|identify|light up) (.+?)(?: (?:with|by) its \\w+)?',
+    '(?:which (?:one|node|box|board) is (.+),|make (.+?)) (?:make it )?(?:blink|flash)(?: it| its \\w+)?|(?:help me find|identify) (.+?)(?: (?:with|by) its \\w+)?',
     'blink $1$2$3',
   ],
   ['(?:can|could) (.+) (?:go|run|live) on (.+)', 'move $1 to $2'],
@@ -58,14 +62,14 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     'restore the file $1$2',
   ],
   [
-    `(${CHANGING_NODES}) (?:(?:all (?:of )?)?(?:the|my|our)|all \\d+) (?:nodes|machines)( off| down)?|(.+ on) all of them`,
+    `(${CHANGING_NODES}) (?:all (?:of )?)?(?:the|my|our) (?:nodes|machines)( off| down)?|(.+ on) all of them`,
     '$1$3 all nodes$2',
   ],
   ['(?:go ahead|proceed|carry on) with (?:the )?(.+) (update|upgrade|restart|reboot|rollback)', '$2 $1'],
   ['(undo|revert|roll back) (?:yesterday|today|last night|this morning) (.*(?:update|upgrade).*)', '$1 the last $2'],
   ['(?:update|upgrade) (?:robonet|the agents?)(?: itself)?', 'update the agent on all nodes'],
   [
-    '(?:save|copy) (?:everything|my \\w+) to the (?:usb|backup|external)(?: disk| drive)?|backup(?: now)?|back up|back it all up',
+    '(?:save|copy) (?:everything|my \\w+) to the (?:usb|backup|external)(?: disk| drive)?|backup(?: everything| all)?(?: now)?|back up|back it all up|(?:run|start|do) (?:tonight|today) backup(?: early)?',
     'back up now',
   ],
   ['((?:(?:do|run|make|take|start) .*backup|back .*up).*?) (?:today|before the .+)', '$1'],
@@ -90,6 +94,59 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     '(?:get|i want) (.+) (?:set up|running|going|up and running|installed)|(?:get|grab|download) (.+) from the .+',
     'install $1$2',
   ],
+  ['(?:get|take|fish|pull) (.+) (?:back )?(?:out of|from) the (?:trash|bin|recycle bin)', 'restore the file $1'],
+  [
+    '(?:keep|add|make|put|create|set up) an? (?:standby|second|spare|extra)(?: copy)? (?:of|for) (.+?)(?: on .+)?|give (.+) (?:an?|another|\\d) (?:second |more )?standby.*',
+    'standbys of $1$2',
+  ],
+  ['((?:install|set up) \\S+) for (?:my |the |our )?[a-z]+(?: [a-z]+)?', '$1'],
+  ['what (?:does|did|is) (.+) (?:run|host|hosting|do|for)', 'what is running on $1'],
+  ['can (?:i|we|the \\w+|my \\w+|people) (?:still )?use (.+)', 'status of $1'],
+  [
+    'why (?:will|does|is|can) (?:not (.+)|(.+) not) (?:load|open|start|work|respond|answer|connect|come up)(?:ing)?',
+    'status of $1$2',
+  ],
+  [
+    '(?:copy|save|send|put|download|pull) (.+) (?:(?:down )?(?:to|on|onto) (?:my|this) (?:laptop|computer|machine|pc|desktop)|here)',
+    'download the stored file $1',
+  ],
+  ['put (\\S+) on', 'install $1'],
+  ['(?:what|which) (\\S+) (?:are (?:there|stored|saved|on the \\w+)|do i have|have i got)', 'list stored files in $1'],
+  ['stop (.+?) (?:from )?running', 'stop $1'],
+  ['(?:have (.+) run|(.+) should (?:live|run)) on (.+)', 'move $1$2 to $3'],
+  ['send (.+) over to (.+)', 'move $1 to $2'],
+  ['(?:move|put|throw) (.+) (?:to|in|into) the (?:trash|bin)', 'delete the file $1'],
+  [
+    '(.+) can (?:take|run|have) (?:work|apps)|(?:end|finish|cancel) (?:the )?(?:maintenance|drain)(?: mode)? (?:on|of|for) (.+)',
+    'undrain $1$2',
+  ],
+  ['(?:run|do|start) a (?:recovery )?drill', 'test the backup'],
+  ['(?:give|send|hand) me (.+ (?:file|photo|document)|\\S+\\.\\w+)', 'download the stored file $1'],
+  [
+    '(?:do|does|would|will|could|can) (?:(?:my|the) backups? (?:\\w+ly )?restore|i (?:\\w+ly )?restore from (?:this|my|the) backups?)',
+    'did the restore test pass',
+  ],
+  [
+    '(?:what|which)(?: files)? (?:can i (?:still )?(?:recover|undelete|get back)|(?:did|have) i (?:thrown? (?:away|out)|bin|trash))',
+    'which files were deleted',
+  ],
+  ['is (.+) (?:done|finished|still) (?:updating|restarting|starting|moving)(?: yet)?', 'status of $1'],
+  [
+    'will (.+?) (?:get |be )?updated?(?: tonight| automatically| by itself| itself)?',
+    'show the automatic updates of $1',
+  ],
+  [
+    'is there an? (?:older|earlier|previous) (?:(\\S+) version|version of (.+?))(?: (?:to|i can) \\w+ back to)?',
+    'list the versions of $1$2',
+  ],
+  ['(?:would|will) i lose (.+) if (?:its|an?|the) .+', 'where is the data of $1'],
+  ['(?:which \\w+|who|what) (?:is|has) (?:the (?:ip|address) )?\\d+(?:\\.\\d+){3}', 'addresses of all nodes'],
+  ['what (?:should i|do i need to) (?:fix|look at|do|worry about)', 'is everything ok'],
+  [
+    `(?:which|what) app ((?:block|stream|play|manage|sync)s [a-z ]+)|any ([a-z -]+ ${KIND_OF_APP}s?)|is there an? self.hosted ([a-z -]+)`,
+    'find an app for "$1$2$3"',
+  ],
+  ['does the (?:store|shop) have (\\S+)', 'describe the app $1'],
   // An order as a noun, a permission or a need.
   ['(?:an? )?(restart|reboot|update|upgrade|rollback|shutdown) of (.+)', '$1 $2'],
   ['(?:you (?:can|may)|go on,?|go and) (.+)', '$1'],
@@ -105,7 +162,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ],
   // Standing orders.
   [
-    '(?:i want|make|let|have|set) (.+?) (?:to )?(?:auto.?update|(?:update|(?:stay|be kept) (?:up to date|updated)) (?:itself|themselves|automatically|on its own|by itself))',
+    '(?:i want|make|let|have|set) (.+?) (?:to )?(?:auto.?update|(?:update|(?:stay|be kept) (?:up to date|updated)) (?:itself|themselves|automatically|on its own|by itself))(?: automatically)?(?: at night| overnight)?',
     'turn on automatic updates for $1',
   ],
   ['keep (.+) (?:patched|updated|up to date)(?: automatically)?', 'turn on automatic updates for $1'],
@@ -150,12 +207,12 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ],
   ['how far back can (?:i|we) \\w+ (?:back |with )?(.+)', 'oldest snapshot of $1'],
   [
-    '(?:who|what|which \\w+|is anything|is something) (?:is )?(?:using|uses|has|on|listening on|listens on|running on) (\\d{2,5})|is (?:port )?(\\d{4,5}) .+',
+    '(?:who|what|which \\w+|is anything|is something) (?:is )?(?:already |still |else )?(?:using|uses|has|on|listening on|listens on|running on) (\\d{2,5})|is (?:port )?(\\d{4,5}) .+',
     'which app uses port $1$2',
   ],
   ['is (.+?) an? (?:raspberry )?pi (?:\\d|zero).*', 'what model is $1'],
   [
-    '(?:will|am|are) (?:i|we|(.+?)) (?:going to |about to )?(?:run out of (?:disk |storage )?(?:space|storage|room|disk)|fill up).*',
+    '(?:will|am|is|are) (?:i|we|(.+?)) (?:going to |about to )?(?:run out of (?:disk |storage )?(?:space|storage|room|disk)|fill up).*',
     'disk space $1',
   ],
   [
@@ -194,11 +251,11 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ['(?:do (?:i|we) have|have (?:i|we) got) ([\\w-]+[^s\\W])', 'is $1 installed'],
   // A need that an app may meet.
   [
-    `(?:${SEEKING} )?${GOOD}(?:apps?|something|anything|tools?|software|alternatives?|replacement) (?:for|(?<!anything )to(?= \\S+ )|(?<=alternatives? )to|like|that can|that|which) (?!${NO_PURPOSE}\\b)([a-z -]+?)${IN_CATALOGUE}`,
+    `(?:${SEEKING} )?${GOOD}(?:apps?|something|anything|tools?|software|alternatives?|replacement) (?:for|(?<!anything )to(?= \\S+ )|(?<=alternatives? )to|like|(?:that )?i (?:can|could) (?:use|install|run) (?:to|for)|that can|that|which) (?!${NO_PURPOSE}\\b)([a-z -]+?)${IN_CATALOGUE}`,
     'find an app for "$1"',
   ],
   [
-    `${SEEKING} (?=an? |any |some )${GOOD}(?:([a-z -]+) (?:apps?|tools?)|([a-z -]+ ${KIND_OF_APP}s?))${IN_CATALOGUE}`,
+    `${SEEKING} (?=an? |any |some )${GOOD}(?:([a-z -]+) (?:apps?|tools?)|([a-z -]+ ${KIND_OF_APP}s?))${IN_CATALOGUE}(?: for [a-z ]+)?`,
     'find an app for "$1$2"',
   ],
   [`(?:does ${CATALOGUE} (?:have|offer|list)|search ${CATALOGUE} for) ${GOOD}([a-z -]+)`, 'find an app for "$1"'],
@@ -208,7 +265,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     'find an app for "$1$2"',
   ],
   [
-    `(?:what (?:can|could|should) i (?:use|install|run)|(?:i want|is there) (?:somewhere|a place|a way)|which apps? (?:can i use|is good)) (?:to|for) ([a-z -]+)`,
+    `(?:what (?:can|could|should) i (?:use|install|run)|what (?:is there|is available|have you got|do you (?:have|recommend))|(?:i want|is there) (?:somewhere|a place|a way)|which apps? (?:can i use|is good)) (?:to|for) ([a-z -]+)`,
     'find an app for "$1"',
   ],
   [
@@ -219,7 +276,10 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     '(?:do you (?:have|offer)|have you got|can (?:i|we) install) ([a-z-]+(?: [a-z]+)?)|can (?:i|we) (?:get|run) ([a-z -]+?) (?:on )?(?:here|this|the mesh|my nodes)',
     'find an app for "$1$2"',
   ],
-  ['(?:what|which)(?: other)? apps (?:do you (?:offer|have)|can i (?:get|add|choose from))', 'search the catalogue'],
+  [
+    '(?:what|which)(?: other| kinds? of| sorts? of)? apps (?:do you (?:offer|have)|can i (?:get|add|choose from))',
+    'search the catalogue',
+  ],
   // A worry without a subject.
   [
     '(?:(?:is there )?(?:anything|something)(?: that)? (?:(?:i|we) (?:should|need to|have to|ought to)|to|for me to)|should (?:i|we)|do (?:i|we) (?:need|have) to) (?:be )?(?:look at|looking at|worr\\w+|concerned|fix|deal with|sort out|check|know|report)(?: about)?(?: anything)?',
@@ -234,14 +294,28 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
 ];
 const PATTERNS = CONSTRUCTIONS.map(([pattern, request]) => [new RegExp(`^(?:${pattern})$`), request] as const);
 
+const POLITE_WISH = /^(?:can|could) (?:i|we) (?=(?:get|have) .+ (?:back on|back up|running again)$)/;
+const WANTED_STATE =
+  /^have .+ (?:again|run on .+)$|^(?!wh|any)(?:the )?\S+ (?:can be \w+ed|needs re\w+ing|should (?:live|run) on .+)$/;
+
+/** "I want the wiki off" has the words of a question about its state. */
+export function statesWish(utterance: Utterance | undefined): boolean {
+  const text = textOf(utterance?.words ?? []);
+  const isWish =
+    utterance?.isWish === true &&
+    /^(?!see|know|check|ask).* (?:\w+ed|off|on|up|running|again|offline)(?: ,|$)/.test(text);
+  return isWish || POLITE_WISH.test(text) || WANTED_STATE.test(text);
+}
+
 /** The likeliest is first. A question keeps its question mark, and so never becomes an order. */
 export function directRequests(
   { words, isQuestion, isWish, allowsGerund }: Utterance,
   known: Known,
 ): readonly string[] {
   const [first = '', ...rest] = words.map(({ text, raw }) => (/\w[./]\w|\//.test(text) ? raw : text));
-  const whole = [allowsGerund ? baseFormOf(first, known) : first, ...rest].join(' ').replaceAll(' ,', ',');
-  const plain = activeOf(whole.replaceAll(MANNER, ''), known);
+  const verb = isWish && first === 'have' ? 'get' : first;
+  const whole = [allowsGerund ? baseFormOf(verb, known) : verb, ...rest].join(' ').replaceAll(' ,', ',');
+  const plain = activeOf(whole.replace(POLITE_WISH, '').replaceAll(MANNER, ''), known);
   const requests = [plain, ...(isWish || (allowsGerund && words.length === 1) ? [`i want ${plain}`] : [])].flatMap(
     (text) => [
       ...PATTERNS.filter(([pattern]) => pattern.test(text)).map(([pattern, request]) => text.replace(pattern, request)),
@@ -251,16 +325,17 @@ export function directRequests(
   const names = words.filter(({ text }) => known.isName(text));
   const hasVerb = words.some(({ text }) => !/^(?:get|log|connect|sync|give)$/.test(text) && known.isVerbOfChange(text));
   const isComplaint = names.length === 1 && TROUBLE.test(whole) && !hasVerb && !/^(?:wh[aeio]\w*|do not)\b/.test(whole);
+  const name = names[0]?.text ?? '';
   const isBareName = isQuestion && words.length === 1 && names.length === 1;
   const searchesForName = (request: string): boolean =>
     names.some(({ text }) => known.isRunning(text)) && request.startsWith('find an app');
   return [
     ...requests,
-    ...(isComplaint ? [`status of the service ${names[0]?.text ?? ''}`] : []),
+    ...(isComplaint ? [known.isNode(name) ? `is ${name} dead` : `status of the service ${name}`] : []),
     ...(isBareName ? [`status of ${first}`] : []),
   ]
     .filter((request) => !searchesForName(request))
-    .map((request) => (isQuestion ? `${request}?` : request));
+    .map((request) => (isQuestion && !POLITE_WISH.test(whole) ? `${request}?` : request));
 }
 
 /** "Get the wiki updated" and "the wiki needs updating" are "update the wiki". */

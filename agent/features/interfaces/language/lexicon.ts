@@ -78,7 +78,7 @@ const HOST_NAMES = new Set(
 );
 const PI = /^(r?pi|raspi|raspberry(pi)?)$/;
 const NAME_WITH_PI =
-  /^(?:raspberry pi|raspberry|raspi|r?pi) (?:called |named )?(.+)$|^(.+?) (?:raspberry pi|raspberry|raspi|r?pi)$/;
+  /^(?:raspberry pi|raspberry|raspi|r?pi) (?:called |named |in the |in my )?(.+)$|^(.+?) (?:raspberry pi|raspberry|raspi|r?pi)$/;
 const builtInEntries = new WeakMap<Verbs, ReadonlyMap<string, Tag>>();
 
 export class Lexicon {

@@ -17,12 +17,16 @@ export const OMISSION_COSTS = { modifier: 1, light: 2, content: 4 } as const;
 
 /** Function words that carry a negation, a condition, an agent or a list. */
 const MEANINGFUL =
-  /^(?:not|no|never|without|if|unless|who|whose|and|or|but|only|than|before|average|next|missing|backed|backups?)$/;
-const MEANINGFUL_KINDS = /^(?:name|service|need|condition|superlative|compare|except|number|offline|stopped|less)$/;
+  /^(?:not|no|never|without|if|unless|who|whose|and|or|but|only|than|before|average|next|missing|backed|backups?|was|were|did|had|will|where|when|why|how|long|hourly|daily|weekly|monthly)$/;
+const MEANINGFUL_KINDS =
+  /^(?:name|service|need|condition|superlative|compare|except|number|unit|offline|stopped|less)$/;
 const BEFORE_NOUN =
   /^(?:the|an?|my|our|your|its|their|this|that|which|what|many|much|any|some|of|on|in|for|from|about|with|at|is|are|was|were|does|did|has|show|list|check|and|or)$/;
-const NO_NOUN = /\w{2}(?:ing|ed|ly|able|ible|ful|ous)$/;
+const DETERMINER = /^(?:the|my|our|on|of|in|for)$/;
+const NO_NOUN = /\w{3}(?:ing|ed|ly|able|ible|ful|ous)$/;
 const NEGATION = /^(?:not|no|never|without)$/;
+/** Words after a negation that it may belong to. */
+const NEGATION_SCOPE = 3;
 
 const keysOf = (list: string): ReadonlySet<string> => new Set(phrases(list).map(stemOf));
 const MODIFIER_KEYS = keysOf(MODIFIERS);
@@ -44,14 +48,15 @@ export function omissionsOf(
     const isInTime = times.some((time) => time.start <= start && time.next >= next);
     if (known.isName(text) || MEANINGFUL.test(text) || /[\d./]/.test(text) || isInTime) return undefined;
     if (MODIFIER_KEYS.has(key)) return 'modifier';
-    const isNegated = words.slice(0, at).some((word) => NEGATION.test(word.text));
+    const isNegated = words.slice(Math.max(0, at - NEGATION_SCOPE), at).some((word) => NEGATION.test(word.text));
     if (isNegated) return undefined;
-    if (/^(?:was|were|did|had|will|where|when|why|how)$/.test(text)) return 'content';
     if (FILLER_KEYS.question.has(key)) return tag === undefined ? 'modifier' : 'light';
     if (LIGHT_KEYS.has(key) || tag?.kind === 'filler') return 'light';
     if (MEANINGFUL_KINDS.test(tag?.kind ?? '')) return undefined;
     if (GENERAL_KEYS.has(key)) return 'light';
-    if (tag?.kind === 'topic') return undefined;
+    // The last word of a question is usually what it asks for.
+    const isFocus = at === words.length - 1 || /^(?:been|being)$/.test(words[at - 1]?.text ?? '');
+    if (tag?.kind === 'topic' || tag?.kind === 'change' || isFocus) return undefined;
     const isIncidental = questions.some(({ also }) => also.has(key));
     const isTopic = questions.some(({ nouns }) => nouns[0]?.has(key) === true);
     if (isTopic && !isIncidental) return undefined;
@@ -66,7 +71,7 @@ function mayBeNoun(start: number, { utterance: { words }, lexicon }: Said, known
   const at = words.findIndex((word) => word.start === start);
   const text = words[at]?.text ?? '';
   const before = words[at - 1]?.text;
-  if (NO_NOUN.test(text)) return false;
+  if (NO_NOUN.test(text) && !DETERMINER.test(before ?? '')) return false;
   if (before === undefined || BEFORE_NOUN.test(before) || lexicon.get(text)?.kind === 'unsupported') return true;
   const followsAdjective = /^(?:the|an?|my|our|any)$/.test(words[at - 2]?.text ?? '');
   // After "does the wiki", the verb is still to come.

@@ -136,6 +136,8 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/(?<=\b(?:shut|power|turn|switch)\b.*) for (?:now|the moment|the time being)$/i, ''],
   [/^(?:can|could) (?:i|we) safely /i, 'is it safe to '],
   [/^which (?:one|pi|node) is (.+?)[?,.] (?:make it|can you make it) (?:blink|flash)\??$/i, 'blink $1'],
+  [/^(?:can|could) we (?:please (.+?)|(.+?),? please)\??$/i, '$1$2'],
+  [/\bthe (?:one|machine|box|node) in the (?=\w)/i, ''],
   [/^systemctl (restart|status|stop)\b/i, '$1'],
   [/^(?:docker(?: compose)?|podman) (logs|restart|stop|images)\b/i, '$1'],
   [/^journalctl(?: -u)?\b/i, 'logs'],

@@ -2,7 +2,8 @@
 import type { Lexicon } from './lexicon.ts';
 
 export const PIS = /^(r?pis?|raspis?|raspberry|raspberries)$/;
-const PI = /(?<![\w/.-])(?:(\S+) )??(?:raspberry pi|raspi|r?pi)(s|'s(?=\W*$))?(?![\w/-]| \d| hole| os\b| zero)/gi;
+const PI =
+  /(?<![\w/.-])(?:(\S+) )??(?:raspberry pi|raspi|r?pi)(s|'s(?=\W*$))?(?![\w/-]| \d| hole| in (?:the|my) (?!mesh|cluster|house)| os\b| zero)/gi;
 
 /** Unchanged if only some nodes are Raspberry Pis, because the word then selects them. */
 export function withNodesForPis(sentence: string, lexicon: Lexicon): string {

@@ -13,7 +13,7 @@ import { explained, hasKnownLimit } from './explain.ts';
 import { saidOf } from './fill-frame.ts';
 import { compileFrame, type Names } from './frame-words.ts';
 import { changeVerbsOf } from './frames.ts';
-import { directRequests } from './indirect.ts';
+import { directRequests, statesWish } from './indirect.ts';
 import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
 import { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
@@ -80,7 +80,9 @@ export async function interpret(
     if (plan.kind === 'graph') reading = { ...plan, sentence: plan.sentence ?? general };
     else if (reading.choices.length === 0) reading = plan;
   }
-  if (reading.kind !== 'graph') reading = await readReworded(reading, general, mesh, features, api);
+  const hidesOrder =
+    reading.kind === 'graph' && !changesSomething(reading) && statesWish(utteranceOf(general, mesh.lexicon));
+  if (reading.kind !== 'graph' || hidesOrder) reading = await readReworded(reading, general, mesh, features, api);
   return reading.kind === 'graph'
     ? readRestated(reading, sentence, mesh, features, api)
     : explained(reading, sentence, mesh.lexicon);
@@ -194,21 +196,25 @@ async function readInAnyWording(
   return reading;
 }
 
-/** Combines the ways to simplify a sentence: without its reason, as a direct request, and with other or fewer words. */
+/**
+ * Combines the ways to simplify a sentence: without its reason, as a direct request, and with other or fewer words. If
+ * the literal reading has a plan, only an order replaces it.
+ */
 async function readReworded(
-  rejection: Rejection,
+  literal: Reading,
   sentence: string,
   mesh: KnownMesh,
   features: readonly Feature[],
   api: ApiCaller,
 ): Promise<Reading> {
   const { lexicon, now, status } = mesh;
-  if (rejection.lacksNames === true || sentence.length > LIMITS.correctedCharactersMax) return rejection;
-  if (hasKnownLimit(sentence, lexicon)) return rejection;
+  if ((literal.kind !== 'graph' && literal.lacksNames === true) || sentence.length > LIMITS.correctedCharactersMax)
+    return literal;
+  if (hasKnownLimit(sentence, lexicon)) return literal;
   const { frames, intents } = await loadVocabularies(features);
   const unavailable: Unavailable = new Set();
   const names = await loadNames(nameTypesOf(frames), api, { skills: lexicon.skills, status }, unavailable);
-  if (unavailable.size > 0) return rejection;
+  if (unavailable.size > 0) return literal;
   const declared = { frames, intents, names, now };
   const known = knownWords(lexicon, frames, names);
   const bare = [...new Set([sentence, ...withoutReason(sentence, known), ...questionsIn(sentence, known)])];
@@ -216,7 +222,11 @@ async function readReworded(
     .flatMap((text) => utteranceOf(text, lexicon) ?? [])
     .flatMap((utterance) => directRequests(utterance, known))
     .flatMap((text) => [text, paraphrase(text) ?? text]);
-  const direct = [...new Set(requests)].find((text) => readExactly(text, lexicon, declared).kind === 'graph');
+  const direct = [...new Set(requests)].find((text) => {
+    const plan = readExactly(text, lexicon, declared);
+    return plan.kind === 'graph' && (literal.kind !== 'graph' || changesSomething(plan));
+  });
+  if (literal.kind === 'graph' && direct === undefined) return literal;
   const reworded =
     direct === undefined
       ? bare
@@ -224,9 +234,9 @@ async function readReworded(
           .map((text) => rewordedQuestion(text, lexicon, declared, known))
           .find((one) => one !== undefined)
       : { sentence: direct, ignored: [] };
-  if (reworded === undefined) return rejection;
+  if (reworded === undefined) return literal;
   const plan = await readWithNames(reworded.sentence, mesh, features, api, undefined);
-  if (plan.kind !== 'graph') return rejection;
+  if (plan.kind !== 'graph') return literal;
   const dated = await inItsTense({ ...plan, sentence: reworded.sentence }, reworded.sentence, mesh, features, api);
   return dated.kind === 'graph' && reworded.ignored.length > 0 ? ignoring(dated, reworded.ignored) : dated;
 }

@@ -24,7 +24,7 @@ const FINITE_VERB =
 /** A subject and a verb, or a statement without its "I" or "it". */
 const STATEMENT = new RegExp(
   `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s (?:\\w+(?:ing|ed)|here|not|been|gone|dead|down|stuck|frozen|slow|broken|full|on|off|out|an?|too|so)\\b|` +
-    `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|been|seems|looks|keeps|too|can'?t|won'?t|just|still|never|no longer|no new|heard|saw|found|bought|sold|forgot|tired|sick|done|off to|new|might as well) |` +
+    `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|been|seems|looks|keeps|too|can'?t|won'?t|just (?:got|bought|saw|\\w+ed)|never|no longer|no new|heard|saw|found|bought|sold|forgot|tired|sick|done|off to|new|might as well) |` +
     `(?!the |my )(?:\\w+ ){0,2}(?:\\w{2,}(?:ing|ed)|stuck|frozen|hung|slow|dead|broken|again|time|cut|outage|storm|overdue)\\b)`,
   'i',
 );
@@ -39,15 +39,15 @@ const QUESTION =
   /^(?:is|are|was|were|has|have(?! to)|do|does|did|can(?!'t)|could|would|will|should|what|why|which|who|how|where|when)\b/i;
 /** A clause with one of these limits, corrects, quotes or withdraws the request. */
 const QUALIFIER = new RegExp(
-  `\\b${anyOf(`if, unless, once, until, till, provided, providing, assuming, long as, soon as, except,
-    excluding, including, keeping, leaving out, skipping, meant?, ignore, skip, (?<!^(?:i|we) )leave, leave (?!for)\\w+, keep running,
+  `\\b${anyOf(`if, unless, once, until, till, provided, providing, assuming, long as, soon as, only (?:at|on|after|from|when), except,
+    excluding, including, keeping, leaving out, skipping, (?<!n'?t |not )meant?, ignore, skip, (?<!^(?:i|we) )leave, leave (?!for)\\w+, keep running,
     stays?, remains?, alone, exempt, the one, that one, wait, hold (?:on|off), second thoughts?,
     mind, kidding, joking, joke, take (?:that|it) back, cancel, forget, scratch, maybe,
-    perhaps, (?<!(?:be|make) )sure, wonder, wondering, idea, hypothetically, pretend, example, dry run, mistake to, forbid\\w*,
+    perhaps, (?<!(?:be|make) )sure, wonder, wondering, idea, hypothetically, (?:just|only) (?:asking|thinking|testing|saying), deciding, undecided, debating, considering, (?:can|could) be done, pretend, example, dry run, mistake to, forbid\\w*,
     not to, not (?:allowed|supposed), wrong (?:one|node|pi|app), would (?!like|love|help|be (?:great|nice|good|lovely))\\w+,
     (?:has|have|needs?) to (?:finish|complete|end), must (?:finish|complete|end), (?:did|done) (?:it|that), (?<!want to |rather )do (?:it|that),
     never (?:said|asked|want\\w*|told|do), must not, mustn'?t, should not, shouldn'?t, (?:not|\\w+n'?t) (?:want|need) (?:you|that), not (?:now|yet|needed|necessary)`)}\\b` +
-    `|^(?:no(?! one| longer| new)|not(?! \\w+ing)|(?:don'?t|do not|never)(?! (?:need|use|like|read)\\w* \\w)|and|or|but|then|only|when\\w*|after|starting|using|without|some ?time|any ?time)\\b` +
+    `|^(?:no(?! one| longer| new)|not(?! \\w+ing)|(?:don'?t|do not|never)(?! (?:need|use|like|read)\\w* \\w)|and|or|but|then|only|when\\w*|after|starting|using|pending|awaiting|depending|following|limited|scheduled|delayed|just (?:the|its|my)|without|some ?time|any ?time)\\b` +
     `|^(?:\\w+ )?(?:the )?(?:morning|afternoon|evening|night|weekend|week|time)$|\\b(?:said|says?|typed|wrote|asked|told \\w+|not|\\w+n't)$`,
   'i',
 );
@@ -156,7 +156,7 @@ function isReason(text: string, conjunction: string | undefined, known: Known): 
   )
     return false;
   if (/^(?:before|while|ahead of)$/.test(conjunction ?? ''))
-    return /^(?:i|we|it \w+s|\w+ing|(?:the|my|our) (?:storm|holiday|trip|move|electrician|power))\b|\b(?:is|are) being\b/i.test(
+    return /^(?:i|we|it \w+s|\w+ing|(?:the|my|our) (?:\w+ (?:arrives?|comes?|hits|gets? here)|storm|holiday|trip|move|electrician|power))\b|\b(?:is|are) being\b/i.test(
       text,
     );
   return (
@@ -181,7 +181,8 @@ function complete(request: string, reason: string, known: Known): string | undef
   // "The nas makes a noise, is the disk ok?"
   if (topic !== undefined && !SEVERAL.test(request) && (QUESTION.test(request) || /\b(?:back|undo)\b/i.test(request)))
     return request.replace(/\??$/, ` ${topic}$&`);
-  if (other === undefined) return request;
+  // A backup covers everything.
+  if (other === undefined || /^(?!wh|how|is |did ).*\b(?:a backup|back up now)\b/i.test(request)) return request;
   // "Reboot all nodes, the nas is busy" may exclude it, and "restart web, mqtt is stuck too" may include it.
   const mayChangeTargets =
     (own.length === 0 && (QUESTION.test(request) || others.some((word) => known.isRunning(word)))) ||
@@ -194,7 +195,7 @@ function complete(request: string, reason: string, known: Known): string | undef
 function isPlace(name: string, reason: string): boolean {
   const words = wordsIn(reason);
   const isOfMachine = words.some((word) => /^(?:pi|node|card|disk|drive|fan|case|power|rewiring)$/.test(word));
-  return !isOfMachine && words[words.indexOf(name) - 1] === 'the';
+  return !isOfMachine && /^(?:the|my|in|on|by|near|at)$/.test(words[words.indexOf(name) - 1] ?? '');
 }
 
 /** Whether the name is the subject or object itself. In "the light in the kitchen is on", it is neither. */
@@ -208,7 +209,7 @@ function isTopic(name: string, reason: string): boolean {
   const endsPhrase =
     after === undefined ||
     new RegExp(
-      `^(?:${FINITE_VERB}|should|to|by|any|anymore|now|again|for|and|so|back|this|today|yesterday|earlier|last|at|in|from|much|these|please|\\w+ing|stuck|frozen|dead|down|slow)$`,
+      `^(?:${FINITE_VERB}|should|to|by|any|anymore|now|again|not|for|and|so|back|this|today|yesterday|earlier|last|at|in|from|much|these|please|\\w+ing|stuck|frozen|dead|down|slow)$`,
     ).test(after);
   return endsPhrase && !/^(?:in|on|of|at|to|from|by|near|for|behind|under)$/.test(before);
 }

@@ -25,8 +25,8 @@ export interface Rewording {
 
 interface Candidate extends Rewording {
   readonly cost: number;
-  /** The omitted words other than modifiers. */
-  readonly omitted: readonly string[];
+  /** An omitted word may have been the topic, so the plan must have found one in other words. */
+  readonly needsTopic: boolean;
 }
 
 const QUESTION = new RegExp(
@@ -36,9 +36,7 @@ const QUESTION = new RegExp(
 );
 /** These ask for instructions or a prediction, not about the state. */
 const NOT_ABOUT_STATE =
-  /^how (?:to|(?:do|can|should) (?:i|we)) |^(?:what|would) .*\bif\b|^if |\bwill\b|^remind me to |^let me know /;
-const ASKS_FOR_STATE =
-  /^(?:is|are|has|have|does|did|why|how (?:is|are|come)|any\w*|everything|all|check|tell me|make sure) /;
+  /^how (?:to|(?:do|can|should) (?:i|we)) |^(?:what|would) .*\bif\b|^if |\bwill\b|^can i (?:have|get) |^remind me to |^let me know /;
 const BYSTANDER = new RegExp(`(?:\\b(?:for|to)|(?<=\\b(?:give|send|tell))) (?:my|our|the) ${anyOf(BYSTANDERS)}\\b`);
 const PRESENT_TIME = /(?<=^(?:how )?(?:is|are) .*) (?:today|this (?:morning|afternoon|evening))$/;
 /** The occasion of a question, at its end. */
@@ -51,6 +49,7 @@ const ADJUNCTS = [
   / (?:that|when (?:it|they)) should(?: not)?(?: be)?$| without (?:a )?re(?:boot|start)\w*$/,
   /(?<=\b(?:enough|room|space)\b.*) (?:for|to \w+) [\w -]+$/,
   / to (?:send|give|share|put|bookmark|tell|ssh|log in) .*$/,
+  /(?<=\b(?:log|say|print)\w*\b.*) (?:just |right )?before it \w+(?: down)?$/,
   / or (?:something|anything|what|so)$/,
 ];
 const SYNONYM_COST = 0.9;
@@ -91,19 +90,14 @@ export function rewordedQuestion(
         cost: candidate.cost + edits.length * SYNONYM_COST,
       })),
     )
-    .filter(({ cost }) => cost <= LIMITS.rewordingCostMax)
+    .filter(({ cost, ignored }) => ignored.length <= 1 && cost <= LIMITS.rewordingCostMax)
     .sort((a, b) => a.cost - b.cost)
     .slice(0, LIMITS.rewordingsMax);
-  let general: Rewording | undefined;
-  for (const candidate of candidates) {
-    const plan = readExactly(candidate.sentence, lexicon, declared);
-    if (plan.kind !== 'graph' || changesSomething(plan) || stepOf(plan.graph, 'schedule') !== undefined) continue;
-    if (candidate.omitted.length === 0 || hasTopic(plan, candidate.sentence)) return candidate;
-    // Any omitted word may have been the topic.
-    general ??= { sentence: candidate.sentence, ignored: candidate.omitted };
-  }
-  const mayAskForState = ASKS_FOR_STATE.test(normal) && !words.some(({ text }) => known.isVerbOfChange(text));
-  return mayAskForState ? general : undefined;
+  return candidates.find(({ sentence: text, needsTopic }) => {
+    const plan = readExactly(text, lexicon, declared);
+    if (plan.kind !== 'graph' || changesSomething(plan) || stepOf(plan.graph, 'schedule') !== undefined) return false;
+    return !needsTopic || hasTopic(plan, text);
+  });
 }
 
 function replacementsIn(question: string): readonly Edit[] {
@@ -141,7 +135,7 @@ function shortenings(question: string, lexicon: Lexicon, declared: Declared, kno
       sentence: applyEdits(question, edits).replaceAll(/ +/g, ' ').trim(),
       ignored: words.filter(({ next }) => omissions[next - 1] === 'content').map(({ text }) => text),
       cost: omitted.reduce((sum, at) => sum + (omissionCosts[at] ?? Infinity), 0),
-      omitted: words.filter(({ next }) => omissions[next - 1] !== 'modifier').map(({ text }) => text),
+      needsTopic: omitted.some((at) => omissions[at] !== 'modifier'),
     };
   });
 }

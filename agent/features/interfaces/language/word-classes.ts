@@ -37,7 +37,8 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
     doing its thing, doing their job, usable, sorted, fixed, recovered, survive, survived, good to go, back to normal, better`,
   online:
     'back(?=$| yet| now| again), back on, around, present, accounted for, on the network, visible, pingable, showing up, checking in',
-  offline: 'awol, mia, absent, dark, out of action, unplugged, dropped off, off the network, not there',
+  offline:
+    'awol, mia, absent, dark, out of action, unplugged, dropped off, off the network, not there, not (?:responding|answering|reachable|online|showing up|up)',
   'been up': 'been on, been going, been powered, been powered on, been awake, been switched on',
   'how long': 'how many days, how many hours, how many weeks',
   nodes: 'pis, raspberry pis, raspberries, rpis, raspis, units, boxen',
@@ -70,6 +71,7 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   'needs attention': 'needs (?:fixing|doing|sorting|looking at|a look)',
   status: 'state of play, state of affairs, lowdown, verdict, damage',
   'all nodes': 'the other nodes, the others, the rest, the remaining nodes',
+  any: 'any other',
   all: 'all \\d(?= apps| services| of)',
   suspicious: 'dodgy, sketchy, shady, nasty, untoward, sus',
   'what is running':
@@ -91,7 +93,7 @@ export const MANNERS = `instead, again, anyway, properly, nicely, carefully, com
 
 /** These agree with a stop, and contradict a removal. */
 export const TEMPORARY = `for now, for a bit, for a while, for a moment, for the time being, for a few minutes, for a few days, for a little while, for the night, for today, temporarily, until i say so,
-  until further notice, without deleting it, without removing it, but keep it installed`;
+  until further notice, until i am back, until we are back, until i need it, without deleting it, without removing it, but keep it installed`;
 
 /** These are no typos, although no vocabulary may have them. */
 export const CLASSED_WORDS: ReadonlySet<string> = new Set(

@@ -113,7 +113,7 @@ export const vocabulary: Vocabulary = {
       commands: ['auto-update list'],
       examples: ['show the automatic updates [of {app}]'],
       nouns: [
-        `${AUTOMATIC}, update automatically, automatically updated, update itself, update themselves, update by itself, next update, updated automatically`,
+        `${AUTOMATIC}, update automatically, automatically updated, update itself, update themselves, update by itself, next update, updated automatically, updates automatic, update on its own, update on their own`,
       ],
       also: `${ABOUT_STATE}, ${LATEST_WORDS}, next, run, was, go, set up, set to, will, turned on, off, pi, package, succeed`,
       coversNegation: true,
@@ -146,7 +146,7 @@ export const vocabulary: Vocabulary = {
       examples: ['did the updates [of {app}] succeed [{range}]'],
       nouns: [
         'update, upgrade, =patched',
-        '=did anything, =what was, =what got, =were, =get, =been, fail, succeed, successful, work, go, went, =did any, break, broke',
+        '=did anything, =what was, =what got, =were, =get, anything been, =what has been, apps been, fail, succeed, successful, work, go, went, =did any, break, broke',
       ],
       also: 'why, when, last, latest, recent, well, ok, okay, wrong, smoothly, automatic, auto, app',
       isUnspoken: true,

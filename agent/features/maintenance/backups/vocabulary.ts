@@ -52,7 +52,7 @@ const STORED: NameType = {
 };
 const IN_BACKUP =
   'backup, back-up, backed up, in backup, last backup, latest backup, have backup, backup include, backup cover, backup contain, backup of';
-const ABOUT_APPS = `${ABOUT_STATE}, ${LATEST_WORDS}, include, cover, contain, part, missing, left out, data, database, volume, photo, file, was, were, made, saved, nightly, usb, disk, restore, i restore, safe`;
+const ABOUT_APPS = `${ABOUT_STATE}, ${LATEST_WORDS}, include, cover, contain, part, missing, left out, data, database, volume, photo, file, was, were, made, saved, nightly, usb, disk, restore, i restore, safe, protected`;
 const BACK_UP = 'back up, backup store, backup files, backup data, backup everything, backup object store';
 const START = 'make, start, run, take, create, do, kick off, trigger';
 const CONTENTS = 'store, object store, stored, data, file, everything, all, whole, stuff, new, fresh, full';
@@ -291,7 +291,7 @@ export const vocabulary: Vocabulary = {
       examples: ['which apps are backed up'],
       nouns: [
         IN_BACKUP,
-        'app, application, service, =what is in, =what is not, =what gets, =what exactly, =what is being, =everything, =no backup, =without backup, missing, left out, include, cover, contain',
+        'app, application, service, =what is in, =what is not, =what gets, =what exactly, =what is being, =no backup, =without backup, missing, left out, include, cover, contain',
       ],
       also: ABOUT_APPS,
       coversNegation: true,
@@ -325,7 +325,7 @@ export const vocabulary: Vocabulary = {
       examples: ['test the backup'],
       verbs: 'test, drill, rehearse, test-restore, verify, validate, prove',
       nouns: ['backup, restore'],
-      also: 'that, whether, if, can be, really, actually, work, last, latest, from, last night, newest, most recent, usb, is, are, ok, good, intact, restorable, i can, still',
+      also: 'that, whether, if, can, be, really, actually, work, last, latest, from, last night, newest, most recent, usb, is, are, ok, good, intact, restorable, i can, still',
       slots: { app: { type: APP, isSingle: true } },
       command: () => ['store', 'drill'],
     }),
@@ -357,6 +357,36 @@ export const vocabulary: Vocabulary = {
       also: 'from, backup, at',
       slots: { app, folder },
       command: ({ app, folder }) => ['store', 'restore', '--from', folder, '--app', app],
+    }),
+    frame({
+      method: 'backups.restore-app',
+      commands: ['store restore'],
+      examples: ['restore {app} from the newest backup'],
+      verbs: 'restore, recover, bring back, get back, put back',
+      nouns: ['=backup'],
+      also: 'from, last, latest, newest, most recent, usb, usb disk, data, volume, daily, nightly, using',
+      isUnspoken: true,
+      slots: { app },
+      input: ({ app }) => ({ name: app }),
+      answer: ({ at }, { app }) => ({
+        text: `${app} has its data from the backup of ${momentWords(at)}. Its previous data is kept.`,
+      }),
+    }),
+    restatedFrame({
+      method: 'backups.restore-app',
+      commands: ['store restore'],
+      examples: ['restore {app} from the backup of {range}'],
+      verbs: 'restore, recover, bring back, get back, put back',
+      nouns: ['=backup'],
+      also: 'from, usb, data, volume',
+      slots: { app, range: { type: 'range', isRequired: true } },
+      restate: ({ app, range }) => ({
+        sentences: async (api) =>
+          (await api.call('backups.apps', {}))
+            .filter(({ name, backedUpAt }) => name === app && backedUpAt !== null && isWithin(backedUpAt, range))
+            .map(() => `restore ${app} from the newest backup`),
+        ifNone: `the newest backup of ${app} is not from that time. \`robonet store restore --from TARGET --app ${app} --generation NUMBER\` restores another`,
+      }),
     }),
     frame({
       method: 'backups.list',

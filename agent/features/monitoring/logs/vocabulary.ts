@@ -114,7 +114,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `happen, event, timeline, incident, went on, went wrong, gone wrong, go wrong, been going on, was going on, i miss, i missed, recap, catch me up, fill me in, bring me up to speed,
           what changed, what has changed, anything change, broke, break, history, recent activity, activity log, occur, take place, took place, what is new, we miss, we missed,
-        has been happening, chronology, highlights, catch up`,
+        has been happening, did i change, did i do, chronology, highlights, catch up`,
       ],
       also: `${NOTABLE}, most recent, newest`,
       slots: { nodes, range: day, focus },
@@ -200,7 +200,10 @@ export const vocabulary: Vocabulary = {
       method: 'logs.timeline',
       commands: ['timeline'],
       examples: ['did [the] {nodes} (crash|restart) [{range}]'],
-      nouns: ['did, has, was', 'reboot, restarted, crash, shut down, die, died, freeze, turn off'],
+      nouns: [
+        'did, has, was',
+        'reboot, restarted, crash, shut down, die, died, freeze, turn off, stop, go off, quit, leave, fail',
+      ],
       also: 'when, why, time, often, ever, last, unexpectedly, itself, long, point',
       slots: { nodes: { ...nodes, isRequired: true }, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,

@@ -30,8 +30,13 @@ import { currentNames, deletedNames, FILE } from '#agent/lib/objects/file-names.
 import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { redundancy, refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
 
-/** Without the word "store", only the whole name of a stored file is deleted: any other may be a local file. */
-const STORED_FILE: NameType = { nouns: FILE.nouns, list: currentNames, isExact: true };
+/** Without the word "store", only a listed file is deleted: any other name may be that of a local file. */
+const STORED_FILE: NameType = {
+  nouns: FILE.nouns,
+  list: currentNames,
+  isExact: true,
+  aliases: (name) => name.match(/[^/]+\.\w+$/) ?? [],
+};
 const LOCAL_PATH: NameType = { nouns: 'file, folder, directory', list: () => Promise.resolve([]), unlisted: /[/.]\w/ };
 const FOLDER: NameType = {
   nouns: 'folder, directory, bucket',
@@ -336,7 +341,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store where'],
       examples: ['where is the file {name} stored'],
       nouns: [
-        `where, copy, replica, hold, which node, which machine, which pi, which disk, who has, safe, replicated, location, find, locate, redundancy, protected, exist, there, in store,
+        `where, copy, replica, hold, which node, which machine, which pi, which disk, who has, safe, replicated, location, find, search, look for, locate, redundancy, protected, exist, there, in store,
           stored, i have, we have, you have, have got, still have, end up, duplicated, still around, more than one, what machine, what node, what pi, what disk`,
       ],
       also: `${STORE}, kept, live, saved, located, keep, enough, properly, fully, times, disk, sitting, was, put, go, went, spread, many, replica count, physically, machines,
@@ -488,6 +493,21 @@ export const vocabulary: Vocabulary = {
       slots: { name: { type: STORED_FILE, isRequired: true } },
       input: ({ name }) => ({ name }),
       answer: removed,
+    }),
+    restatedFrame({
+      method: 'objects.remove',
+      commands: ['store rm'],
+      examples: ['delete the file {name} [from {folder}]'],
+      verbs: REMOVE,
+      nouns: ['=file, =photo, =picture, =document, =from, =in'],
+      slots: { name: { type: FILE, isRequired: true }, folder: { type: TOP_FOLDER } },
+      restate: ({ name, folder }) => ({
+        sentences: async (api) => {
+          const isThere = (await currentNames(api)).includes(name) && name.startsWith(listInput({ folder }).prefix);
+          return isThere ? [`delete the stored file ${name}`] : [];
+        },
+        ifNone: `no such file is listed. If it is in the store, say "delete ${name} from the store"`,
+      }),
     }),
     restatedFrame({
       method: 'objects.remove',

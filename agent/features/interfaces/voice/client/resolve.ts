@@ -128,7 +128,7 @@ async function resolveSentence(
   const isOfAll =
     plan.steps.some((step) => step.kind === 'query' && step.on.length + step.needs.length === 0) &&
     plan.steps.every(({ kind }) => kind !== 'filter' && kind !== 'rank');
-  if (isOfAll && plan.steps.some(({ kind }) => kind === 'act') && !ALL_EXPLICITLY.test(sentence))
+  if (isOfAll && plan.steps.some(({ kind }) => kind === 'act') && !ALL_EXPLICITLY.test(said))
     return { type: 'reply', reply: { kind: 'refusal', parts: [MESSAGES[language].notAllNodes] } };
   const { nodes, self } = await client.call('status', {}, { signal });
   const targets = [self, ...nodes].filter(({ name }) => plan.targets.includes(name)).map(({ aid }) => aid);
