@@ -13,6 +13,7 @@ import {
   restatedFrame,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { VolumeView } from './contract.ts';
@@ -35,6 +36,7 @@ const WITHOUT_VOLUME: NameType = {
   },
 };
 const volume = { type: VOLUME, isRequired: true } as const;
+const MEASURING_MS = 1_500;
 const COPIES =
   'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, would take over, will take over, takes over, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
@@ -73,15 +75,23 @@ function overview(
   };
 }
 
+/** A call returns the last measurement and starts the next, so the second call has the new one, unless it is slow. */
+async function sizeOf(service: string, name: string, api: AnswerContext['api']): Promise<number | null> {
+  try {
+    await api.call('volumes.sizes', { volume: service });
+    await systemClock.sleep(MEASURING_MS);
+    return (await api.call('volumes.sizes', { volume: service }))[name] ?? null;
+  } catch (error) {
+    if (isFault(error)) return null;
+    throw error;
+  }
+}
+
 async function sizeAnswer(volumes: readonly VolumeView[], _: unknown, { api }: AnswerContext): Promise<Answer> {
   const sentences = volumes.map(async ({ service, name, holder }) => {
-    const sizes = await api.call('volumes.sizes', { volume: service }).catch((error: unknown) => {
-      if (isFault(error)) return undefined;
-      throw error;
-    });
-    const bytes = sizes?.[name];
-    return bytes == null
-      ? `The size of ${service}/${name} is unknown: ${holder} has not reported it yet.`
+    const bytes = await sizeOf(service, name, api);
+    return bytes === null
+      ? `The size of ${service}/${name} is unknown: ${holder} has not reported it yet. Ask again in a minute.`
       : `${service}/${name} takes ${formatBytes(bytes)} on ${holder}, as last measured.`;
   });
   return { ...overview(volumes, {}), text: (await Promise.all(sentences)).join(' ') || 'There are no volumes.' };

@@ -53,6 +53,7 @@ test('sentences reach their methods with valid input', async () => {
 test('an order that is restated shows the sentence that will run, and has no plan if the state cannot be read', async () => {
   expect((await readOnNamedMesh('add another web replica')).sentence).toBe('scale web to 3 replicas');
   const api = {
+    ...namesApi,
     call: (method) =>
       method === 'backups.list' ? Promise.reject(new Fault('RN-CLI-001', 'no answer')) : namesApi.call(method),
   };
@@ -61,10 +62,10 @@ test('an order that is restated shows the sentence that will run, and has no pla
   });
 });
 
-test('a mesh without Pis says so in an order, and answers a question for its nodes', async () => {
+test('on a mesh without Pis, "pi" means a node', async () => {
   const mesh = { lexicon: new Lexicon({ names: ['attic', 'shed'], skills: [] }), now: NOW };
-  expect((await interpret('reboot every pi except attic', mesh, features, namesApi)).message).toMatch(
-    /^no node reports a Raspberry Pi/,
+  expect((await interpret('reboot every pi except attic', mesh, features, namesApi)).sentence).toBe(
+    'reboot every node except attic',
   );
   expect((await interpret('which pi is hot', mesh, features, namesApi)).sentence).toBe('which node is hot');
   expect((await interpret('how hot is the attic pi', mesh, features, namesApi)).graph[0].on).toEqual(['attic']);
@@ -73,7 +74,7 @@ test('a mesh without Pis says so in an order, and answers a question for its nod
 test('a name that may be two things is asked about, unless its place tells', async () => {
   const services = ['web', 'web2', 'web-2', 'nas'].map((name) => ({ name, spec: { replicas: 1 } }));
   const own = { 'services.list': services, 'kv.list': { entries: [{ key: 'garden/pump' }] } };
-  const api = { call: async (method) => own[method] ?? namesApi.call(method) };
+  const api = { ...namesApi, call: async (method) => own[method] ?? namesApi.call(method) };
   const read = (said) =>
     interpret(said, { lexicon: new Lexicon({ names: ['nas', 'pi2', 'pi-2'], skills: [] }), now: NOW }, features, api);
   expect(faultOf(await read('stop web 2')).message).toMatch(/web2.*web-2/s);
@@ -141,6 +142,7 @@ test('any sequence of known words gives a refusal, or a change only if it has a 
 
 test('frames change no plan of the machine queries on a mesh without names', async () => {
   const api = {
+    stream: () => [],
     call: () =>
       Promise.resolve(
         Object.assign([], {

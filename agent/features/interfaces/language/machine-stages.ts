@@ -7,7 +7,7 @@ import { has } from './disambiguate.ts';
 import type { Lexicon } from './lexicon.ts';
 import { rejectQuestion } from './mood.ts';
 import { type Act, ORDER_VERBS, parseOrder } from './parse-order.ts';
-import { parseQuestion, type QuestionClause } from './parse-question.ts';
+import { matchQuery, type QuestionClause } from './query-clause.ts';
 import { isMeasured, type Selection, shownQuestions, stepsFor } from './parse-selection.ts';
 import { parseGuard, parseTarget, withGuard } from './parse-target.ts';
 import { ask, spanOf } from './reading.ts';
@@ -231,7 +231,7 @@ function guardOf(
 }
 
 function questionStage(words: readonly Word[], previous: Stage | undefined, lexicon: Lexicon): Stage {
-  const { selection, as, tokens } = parseQuestion(words, lexicon);
+  const { selection, as, tokens } = matchQuery(words, lexicon);
   if (previous === undefined || has(tokens, 'name', 'nodes', 'node', 'all', 'any', 'need'))
     return { selection, as, isRankCounted: tokens.some((token) => token.kind === 'rank' && token.isCounted) };
   if (isMeasured(previous.selection)) ask('which nodes? They may no longer match after the first step, so name them.');

@@ -1,4 +1,4 @@
-/** The orders for machines, and the sentences about machines for speech recognisers. The words of the questions are in the query declarations. */
+/** The orders for machines, and the sentences about machines for speech recognisers. The questions are in query-vocabulary.ts. */
 
 export const UPDATE = '(update|upgrade|patch)';
 const UPDATES =

@@ -7,6 +7,18 @@ const PROHIBITION = /\b(not|no|never|avoid|without|nothing)\b|^(stop|cancel|quit
 const ABOUT_FILES = /\b(files?|folders?|director(y|ies)|buckets?|store)\b|\//;
 const QUESTION =
   /^(can|could|should|shall|may|must|do|does|did|is|are|was|were|has|have|will|would|what|why|when|who|which|how|maybe|perhaps)\b/;
+/** Words of queries that are verbs of change at the start of a sentence. */
+const IMPERATIVE =
+  /^(?:open (?:up|the|a|all|port) |(?:secure|mount|expose) (?!points?\b)|(?:cool|warm|heat|load) (?:the|up|my) |cool (?!nodes|machines)|free (?:some|the|more|a) |log (?:in|into|on to|out|off) |test (?:the )?(?:ram|memory|disk)|use |(?:take|put|knock) .*\b(?:down|off|offline|online)\b|bring .*\b(?:back|online)\b)/;
+
+export function rejectImperative(words: readonly Word[]): void {
+  if (IMPERATIVE.test(textOf(words)))
+    throw new ParseError(
+      'refused',
+      `"${words[0]?.text ?? ''}" changes something (class: policy), and no sentence does that`,
+    );
+  if (/\brelease (it|them)$/.test(textOf(words))) rejectQuestion('release');
+}
 
 export function rejectChange(
   change: Token & { readonly kind: 'change' },

@@ -6,7 +6,7 @@ import { has } from './disambiguate.ts';
 import type { Lexicon } from './lexicon.ts';
 import { beginsOrder } from './machine-stages.ts';
 import { parseClauses } from './parse-clauses.ts';
-import { parseQuestion, type QuestionClause } from './parse-question.ts';
+import { matchQuery, type QuestionClause } from './query-clause.ts';
 import { shownQuestions, stepsFor } from './parse-selection.ts';
 import { findTime, type TimePhrase } from './parse-time.ts';
 import {
@@ -183,7 +183,7 @@ function checkOrderTime({ spans }: TimePhrase, main: readonly Word[], words: rea
 
 function parseTrigger(words: readonly Word[], lexicon: Lexicon, questions?: readonly string[]): QuestionClause {
   if (words.length === 0) ask(NOTIFY_WHAT);
-  const clause = parseQuestion(words, lexicon, questions === undefined ? {} : { questions });
+  const clause = matchQuery(words, lexicon, questions === undefined ? {} : { questions });
   const { tokens } = clause;
   const isSeveral = has(tokens, 'all') || tokens.some((token) => token.kind === 'name' && / and /.test(token.text));
   if (isSeveral && !has(tokens, 'any') && !words.some(({ text }) => text === 'either'))

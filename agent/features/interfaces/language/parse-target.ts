@@ -1,7 +1,6 @@
 /** The nodes of an order and its "if" clause. Unlike a question, these must be well-formed phrases: a loose reading could change the wrong machines. Pure. */
 import { type Context, has } from './disambiguate.ts';
 import type { Lexicon, Token } from './lexicon.ts';
-import { rejectCompounds } from './parse-question.ts';
 import {
   groupsOf,
   negate,
@@ -12,6 +11,7 @@ import {
   shownQuestions,
 } from './parse-selection.ts';
 import { ask, spanOf } from './reading.ts';
+import { rejectCompounds } from './term-checks.ts';
 import { textOf, type Word } from './tokenize.ts';
 
 const SMALL_WORDS =
