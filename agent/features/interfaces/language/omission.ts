@@ -25,8 +25,6 @@ const BEFORE_NOUN =
 const DETERMINER = /^(?:the|my|our|on|of|in|for)$/;
 const NO_NOUN = /\w{3}(?:ing|ed|ly|able|ible|ful|ous)$/;
 const NEGATION = /^(?:not|no|never|without)$/;
-/** Words after a negation that it may belong to. */
-const NEGATION_SCOPE = 3;
 
 const keysOf = (list: string): ReadonlySet<string> => new Set(phrases(list).map(stemOf));
 const MODIFIER_KEYS = keysOf(MODIFIERS);
@@ -42,13 +40,14 @@ export function omissionsOf(
   const words = grams.flatMap((here) => here.slice(0, 1));
   const times = grams.flat().filter(({ text }) => rangeOf(text, now) !== undefined);
   const questions = frames.filter(({ verbs }) => verbs.size === 0);
+  const isNegated = words.some(({ text }) => NEGATION.test(text));
   const hasSubject = words.some(({ text }) => known.isName(text) && !known.isNode(text));
   return words.map(({ text, key, start, next }, at) => {
     const tag = lexicon.get(text);
     const isInTime = times.some((time) => time.start <= start && time.next >= next);
     if (known.isName(text) || MEANINGFUL.test(text) || /[\d./]/.test(text) || isInTime) return undefined;
     if (MODIFIER_KEYS.has(key)) return 'modifier';
-    const isNegated = words.slice(Math.max(0, at - NEGATION_SCOPE), at).some((word) => NEGATION.test(word.text));
+    // A negation may belong to any other word.
     if (isNegated) return undefined;
     if (FILLER_KEYS.question.has(key)) return tag === undefined ? 'modifier' : 'light';
     if (LIGHT_KEYS.has(key) || tag?.kind === 'filler') return 'light';

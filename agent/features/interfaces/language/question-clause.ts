@@ -12,6 +12,7 @@ const QUESTION = new RegExp(
 /** Such a clause is a part of the question, or withdraws it. */
 const RESTRICTION =
   /^(?:on|in|for|from|of|at|since|except|excluding|apart|without|only|not|no|and|or|then|if|unless|never|ignor\w+|skip\w*|by|sorted|last|yesterday|today|tomorrow|this \w+$|every|each|\d+)\b|\b(?:meant?|instead|ignore|care)\b/i;
+const PERIOD = /day\b|\b(?:night|week|weekend|month)s?\b/i;
 const PRONOUN = /\b(?:it|its|that(?= one| pi|$)|that thing)\b/i;
 const ASKS_FOR_STATE =
   /^(?:is it|why|why is that|how come|what(?:'?s| is) (?:up|wrong|going on|happening|the (?:matter|problem|deal))|what gives|any (?:ideas?|clue)(?: why)?|(?:can|could) you (?:check|look)(?: (?:on|into|at))?(?: it)?|is (?:something|anything) (?:wrong|up|broken)|is (?:it just me|that \w+)|did (?:i|we|someone) (?:stop it|\w+ it (?:off|down)))$/i;
@@ -29,7 +30,11 @@ export function questionsIn(sentence: string, known: Known): readonly string[] {
     const words = wordsIn(clause.replace(/^(?:(?:please|just|can you|could you) )+/i, ''));
     const isOrder =
       known.isVerbOfChange(words[0] ?? '') && !/^(?:power|update) (?:was|is|went|cut|broke)/i.test(clause);
-    return isOrder || RESTRICTION.test(clause) || words.every((word) => known.isName(word));
+    const isAfterthought = words.length === 1 && clause !== clauses[0];
+    const givesPeriod = PERIOD.test(clause) && /\bhappened\b/i.test(question ?? '');
+    return (
+      isOrder || isAfterthought || givesPeriod || RESTRICTION.test(clause) || words.every((word) => known.isName(word))
+    );
   };
   if (question === undefined || others.length === 0 || others.some(isPartOfRequest)) return [];
   return completions(question, others.join(' '), known).map((text) => `${text}?`);

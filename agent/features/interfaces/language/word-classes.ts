@@ -70,7 +70,7 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   address: 'addy, web link, login page, homepage',
   'needs attention': 'needs (?:fixing|doing|sorting|looking at|a look)',
   status: 'state of play, state of affairs, lowdown, verdict, damage',
-  'all nodes': 'the other nodes, the others, the rest, the remaining nodes',
+  'all nodes': '(?<=are |is )the (?:other nodes|others|rest|remaining nodes)',
   any: 'any other',
   all: 'all \\d(?= apps| services| of)',
   suspicious: 'dodgy, sketchy, shady, nasty, untoward, sus',
