@@ -135,7 +135,7 @@ export const vocabulary: Vocabulary = {
         '=installed, =set up, available, describe, about, =what is, =what does, =i have, =we have, =i got, =we got, =you have, offer, search for, look for, find, run, work, up, where, status',
       ],
       precedes: true,
-      also: 'more, good, used',
+      also: 'tell me more, know more, good, used',
       isUnspoken: true,
       slots: { app },
       input: ({ app }) => ({ query: app }),

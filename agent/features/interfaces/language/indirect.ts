@@ -141,7 +141,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ],
   ['(?:would|will) i lose (.+) if (?:its|an?|the) .+', 'where is the data of $1'],
   ['(?:which \\w+|who|what) (?:is|has) (?:the (?:ip|address) )?\\d+(?:\\.\\d+){3}', 'addresses of all nodes'],
-  ['what (?:should i|do i need to) (?:fix|look at|do|worry about)', 'is everything ok'],
+  ['what (?:should i|do i need to) (?:fix|look at|do|worry about)(?: first)?', 'is everything ok'],
   [
     `(?:which|what) app ((?:block|stream|play|manage|sync)s [a-z ]+)|any ([a-z -]+ ${KIND_OF_APP}s?)|is there an? self.hosted ([a-z -]+)`,
     'find an app for "$1$2$3"',
@@ -155,6 +155,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     'update $1$2',
   ],
   // What the order does anyway.
+  ['(?!.* (?:and|then) )([^,]+) first', '$1'],
   [`((?:stop|pause|disable|shut|turn|switch|take) .+?),? ${anyOf(TEMPORARY)}`, '$1'],
   [
     '(stop|remove|delete|uninstall|update) (?:the )?([\\w-]+)(?: app)?,? (?:but|and) (?:keep|leave) (?:its|the|my) data(?: alone)?',

@@ -97,7 +97,7 @@ test('a ranking gives the name that is confirmed, and only a choice if a node is
   const nodes = namedLexicon.names.map((name) => ({ name, aid: name, conditions: [], liveness: 'up' }));
   const answers = nodes.map((node, at) => ({ ...node, kind: 'answered', left: 0, rows: [{ temperature: 40 + at }] }));
   const read = (ask) => {
-    const api = { call: async (method) => ({ status: { nodes }, ask })[method] ?? namesApi.call(method) };
+    const api = { ...namesApi, call: async (method) => ({ status: { nodes }, ask })[method] ?? namesApi.call(method) };
     return interpret('drain the hottest node', { lexicon: namedLexicon, now: NOW }, features, api);
   };
   const plan = await read(answers);

@@ -89,7 +89,7 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
 /** Phrases that say how an order is meant, and change neither its targets nor its time. */
 export const MANNERS = `instead, again, anyway, properly, nicely, carefully, completely, fully, quick, manually, one at a time,
   one by one, one after the other, one after another, in turn, and see if that helps, and see if it helps, to see if that helps,
-  from now on, right now, now, straight away, first, for real, after all, already, over, once more, as well, too, then`;
+  from now on, right now, now, straight away, for real, after all, already, over, once more, as well, too, then`;
 
 /** These agree with a stop, and contradict a removal. */
 export const TEMPORARY = `for now, for a bit, for a while, for a moment, for the time being, for a few minutes, for a few days, for a little while, for the night, for today, temporarily, until i say so,

@@ -19,6 +19,7 @@ import {
   frame,
   LATEST_WORDS,
   type NameType,
+  type Restatement,
   restatedFrame,
   STATE_WORDS,
   type Vocabulary,
@@ -68,6 +69,16 @@ async function removed(
   const { objects, folders } = await api.call('objects.list', listInput({ folder: name }));
   if (objects.length + folders.length === 0) return { text: `${name} does not exist.` };
   return { text: `Nothing was deleted: ${name} is a folder. \`robonet store rm -r\` deletes a folder with its files.` };
+}
+
+function removalIfListed(name: string, folder: string | undefined): Restatement {
+  return {
+    sentences: async (api) => {
+      const isThere = (await currentNames(api)).includes(name) && name.startsWith(listInput({ folder }).prefix);
+      return isThere ? [`delete the stored file ${name}`] : [];
+    },
+    ifNone: `no such file is listed. If it is in the store, say "delete ${name} from the store"`,
+  };
 }
 
 function put({ path, folder }: { readonly path: string; readonly folder: string | undefined }): readonly string[] {
@@ -497,17 +508,20 @@ export const vocabulary: Vocabulary = {
     restatedFrame({
       method: 'objects.remove',
       commands: ['store rm'],
-      examples: ['delete the file {name} [from {folder}]'],
+      examples: ['delete the file {name}'],
       verbs: REMOVE,
-      nouns: ['=file, =photo, =picture, =document, =from, =in'],
-      slots: { name: { type: FILE, isRequired: true }, folder: { type: TOP_FOLDER } },
-      restate: ({ name, folder }) => ({
-        sentences: async (api) => {
-          const isThere = (await currentNames(api)).includes(name) && name.startsWith(listInput({ folder }).prefix);
-          return isThere ? [`delete the stored file ${name}`] : [];
-        },
-        ifNone: `no such file is listed. If it is in the store, say "delete ${name} from the store"`,
-      }),
+      nouns: ['=file, =photo, =picture, =document'],
+      slots: { name: { type: FILE, isRequired: true } },
+      restate: ({ name }) => removalIfListed(name, undefined),
+    }),
+    restatedFrame({
+      method: 'objects.remove',
+      commands: ['store rm'],
+      examples: ['delete {name} from {folder}'],
+      verbs: REMOVE,
+      nouns: ['=from, =in'],
+      slots: { name: { type: FILE, isRequired: true }, folder: { type: TOP_FOLDER, isRequired: true } },
+      restate: ({ name, folder }) => removalIfListed(name, folder),
     }),
     restatedFrame({
       method: 'objects.remove',
