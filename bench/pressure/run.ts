@@ -8,6 +8,9 @@ export interface Pressure {
   readonly hasMoved: boolean;
   readonly agentKills: number;
   readonly agentRestarts: number;
+  /** Requests to the healthy app, each with 30 s to respond. */
+  readonly requests: number;
+  readonly failedRequests: number;
   /** These two show that there was pressure. */
   readonly hogKills: number;
   readonly imagesLoaded: number;
@@ -20,6 +23,7 @@ export async function run({ brief, minutes = brief ? 3 : 20 }: SuiteOptions): Pr
   const lines = [
     `in ${minutes} minutes, the hog was killed ${figures.hogKills} times and ${figures.imagesLoaded} images were loaded`,
     `healthy app: ${figures.containersRestarted} containers restarted, ${figures.hasMoved ? 'moved' : 'not moved'}`,
+    `requests to it: ${figures.failedRequests} of ${figures.requests} failed`,
     `agent: killed by the kernel ${figures.agentKills} times, restarted ${figures.agentRestarts} times`,
     `status ${figures.isHogNamed ? 'names' : 'does not name'} the hog`,
   ];

@@ -1,7 +1,8 @@
 /** A mesh of the QEMU machine `attic`, which holds the example app, and the lab hosts `b` and `c`. `laptop` operates it. */
-import { readFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { appsTree } from '../lan/lab/base-tree.ts';
+import { runChecked } from '../lan/lab/command.ts';
 import { debianImages } from '../lan/lab/debian-images.ts';
 import type { Host } from '../lan/lab/host/host.ts';
 import type { Lab } from '../lan/lab/lab.ts';
@@ -31,6 +32,20 @@ export async function prepareAppMesh(): Promise<void> {
   await debianImages();
 }
 
+/** A lab host's files are in memory, where stored images would count towards the agent's memory limit. */
+async function stateOnDisk(root: string): Promise<void> {
+  const folder = await mkdtemp('/var/tmp/robonet-disk-');
+  const image = join(folder, 'disk.img');
+  const state = join(root, 'var/lib/robonet');
+  await mkdir(state, { recursive: true });
+  await runChecked(['mkfs.ext4', '-q', '-E', 'assume_storage_prezeroed=1', image, '8G']);
+  await runChecked(['mount', '-o', 'loop,nobarrier', image, state]);
+  await rm(join(state, 'lost+found'), { recursive: true });
+  await runChecked(['chmod', '700', state]);
+  // The space is free again when the lab ends, in whatever way.
+  await rm(folder, { recursive: true });
+}
+
 export class AppMesh {
   readonly machine: Machine;
   readonly #lab: Lab;
@@ -43,11 +58,11 @@ export class AppMesh {
   }
 
   /** The caller removes the machine. */
-  static async powerOn(lab: Lab, hasSlowDisk: boolean): Promise<AppMesh> {
+  static async powerOn(lab: Lab): Promise<AppMesh> {
     const programs = { ...laptopPrograms(), 'docker-registry': '/usr/bin/docker-registry' };
     const laptop = await lab.addHost({ name: 'laptop', kind: 'full', ownsKey: true, programs });
     const authorizedKey = await laptop.readFile('/root/.ssh/id_ed25519.pub');
-    const options = { name: 'attic', number: 21, bridge: lab.bridge, authorizedKey, runsApps: true, hasSlowDisk };
+    const options = { name: 'attic', number: 21, bridge: lab.bridge, authorizedKey, runsApps: true };
     const machine = await makeDebianMachine(options, join(LAB_DIRECTORY, 'attic'));
     machine.powerOn();
     return new AppMesh(lab, laptop, machine);
@@ -55,8 +70,8 @@ export class AppMesh {
 
   /** The app first starts on a lab host, because emulation makes PostgreSQL's initialisation miss its health check. */
   async deploy(): Promise<void> {
-    const b = await this.#lab.addHost({ name: 'b', kind: 'full' });
-    const c = await this.#lab.addHost({ name: 'c', kind: 'full' });
+    const b = await this.#lab.addHost({ name: 'b', kind: 'full', alterations: [stateOnDisk] });
+    const c = await this.#lab.addHost({ name: 'c', kind: 'full', alterations: [stateOnDisk] });
     const registry = await startRegistry(this.#laptop);
     const images = await debianImages();
     await registry.push(await readFile(images.postgres), 'library/postgres:17-alpine');

@@ -9,7 +9,7 @@ describe('kind apps: the example app on a Debian 13 machine with 1 GB', { timeou
   afterAll(() => mesh?.machine.remove());
 
   test('the machine has cgroup v2, AppArmor, NetworkManager and a clock of the right rate', async () => {
-    mesh = await AppMesh.powerOn(lan.lab, false);
+    mesh = await AppMesh.powerOn(lan.lab);
     const facts =
       'stat -fc %T /sys/fs/cgroup; cat /sys/module/apparmor/parameters/enabled; nmcli -g GENERAL.CONNECTION device show eth0';
     expect(await mesh.eventually(onAttic(facts))).toBe('cgroup2fs\nY\nlan');

@@ -16,7 +16,6 @@ export interface DebianMachineOptions {
   readonly authorizedKey: string;
   /** With two processors, 1 GB in place of 512 MB, Podman, AppArmor, NetworkManager and ufw, which is off. */
   readonly runsApps?: boolean;
-  readonly hasSlowDisk?: boolean;
 }
 
 const DISK_BYTES = 8 * 2 ** 30;
@@ -67,7 +66,7 @@ export const appMachineTree = (): Promise<string> =>
   machineTree([...PODMAN_PACKAGES, 'apparmor', 'network-manager', 'ufw']);
 
 export async function makeDebianMachine(
-  { name, number, bridge, authorizedKey, runsApps = false, hasSlowDisk = false }: DebianMachineOptions,
+  { name, number, bridge, authorizedKey, runsApps = false }: DebianMachineOptions,
   folder: string,
 ): Promise<Machine> {
   const base = await (runsApps ? appMachineTree() : machineTree());
@@ -103,7 +102,6 @@ export async function makeDebianMachine(
       bridge,
       mac,
       memoryMebibytes: runsApps ? 1_024 : 512,
-      hasSlowDisk,
       processors: runsApps ? 2 : 1,
       linux,
     },

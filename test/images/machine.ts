@@ -6,6 +6,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, rm } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { partitionsOf, fatOf } from '#provisioner/image/partitions.ts';
 import { useTool } from '#provisioner/image/tools.ts';
@@ -26,8 +27,6 @@ export interface MachineOptions {
   readonly mac: string;
   /** What the clock says at power-on; boards without a battery are years behind. */
   readonly clock?: string;
-  /** Limits the disk to 10 MB/s and 200 IOPS, as a cheap SD card does. */
-  readonly hasSlowDisk?: boolean;
   /** Default 1,024. */
   readonly memoryMebibytes?: number;
   /** Default 2. One is cheaper to emulate. */
@@ -143,8 +142,6 @@ export class Machine {
       ? ['-accel', 'kvm', '-cpu', 'host']
       : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : 'Nehalem'];
     const controller = linux === undefined ? 'virtio-blk-pci,drive=card,bootindex=1' : 'nvme,drive=card,serial=card';
-    const throttling =
-      this.#options.hasSlowDisk === true ? ',throttling.bps-total=10000000,throttling.iops-total=200' : '';
     const words = [
       ...(isArm ? ['-M', 'virt'] : ['-M', 'q35', '-smbios', FIXED_ADDRESSES, '-smbios', PATIENCE]),
       ...speed,
@@ -156,16 +153,11 @@ export class Machine {
         '-display',
         'none',
         '-monitor',
-        'none',
+        `unix:${join(this.#folder, 'monitor')},server,nowait`,
         '-no-reboot',
       ],
       ...this.#start,
-      ...[
-        '-drive',
-        `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}${throttling}`,
-        '-device',
-        controller,
-      ],
+      ...['-drive', `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}`, '-device', controller],
       ...[
         '-netdev',
         `tap,id=lan,ifname=${this.#port},script=no,downscript=no`,
@@ -186,6 +178,19 @@ export class Machine {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     this.#process = child;
+  }
+
+  /** Limits the disk to 10 MB/s and 200 IOPS, as a cheap SD card does, until the power is cut. */
+  async throttleDisk(): Promise<void> {
+    const monitor = connect(join(this.#folder, 'monitor'));
+    monitor.setTimeout(60_000, () => monitor.end());
+    monitor.write('block_set_io_throttle card 10000000 0 0 200 0 0\ninfo block card\n');
+    let output = '';
+    for await (const piece of monitor) {
+      output += String(piece);
+      if (/bps=10000000 .*iops=200 /.test(output)) return;
+    }
+    throw new Error(`QEMU did not throttle the disk: ${output}`);
   }
 
   /** Pull the plug. What the system had not written yet is gone. */

@@ -5,7 +5,7 @@ import { systemClock } from '../time/clock.ts';
 import type { ServiceFolder } from './container-folder.ts';
 import type { PlannedContainer } from './container-plan.ts';
 import type { HealthCheck } from './containers.ts';
-import { runAsRoot } from './podman.ts';
+import { hasLoadedSince, runAsRoot } from './podman.ts';
 
 type Timing = Omit<HealthCheck, 'command'>;
 type State = 'starting' | 'healthy' | 'unhealthy';
@@ -73,7 +73,7 @@ export class ContainerChecks {
     });
   }
 
-  /** A check that throws has failed. */
+  /** A check that throws has failed. One that times out while an image loads says nothing about the container. */
   #poll(key: string, instance: string, timing: Timing, check: () => Promise<boolean>): State {
     const now = systemClock.mono();
     const known = this.#progress.get(key);
@@ -83,6 +83,11 @@ export class ContainerChecks {
     if (progress.dueAt > now) return progress.state;
     progress.dueAt = Infinity;
     const record = (hasPassed: boolean): void => {
+      const hasTimedOut = !hasPassed && systemClock.mono() - now >= timing.timeoutMs;
+      if (hasTimedOut && hasLoadedSince(now)) {
+        progress.dueAt = systemClock.mono() + timing.intervalMs;
+        return;
+      }
       const allowedMs = timing.startPeriodMs + timing.retries * timing.intervalMs;
       const isExcused = progress.state === 'starting' && now - progress.since < allowedMs;
       progress.failures = hasPassed || isExcused ? 0 : progress.failures + 1;

@@ -27,14 +27,14 @@ export interface Promiser {
 }
 
 /**
- * Renews the lease while the agent is in uninterruptible sleep, with shell builtins and files in memory only. `now` is
- * read before the list of standbys, so a renewal never counts from after the list was withdrawn.
+ * Renews the lease while the agent is late but neither stopped nor dead, with shell builtins and files in memory only.
+ * Its state tells no more: it also waits for the disk through its threads and children. `now` is read before the list
+ * of standbys, so a renewal never counts from after the list was withdrawn.
  */
 const RENEW = `renew() {
   read -r agent length || return
   read -r stat <"/proc/$agent/stat" || return
-  [[ $stat != *') D '* ]] || stalled=$deadline
-  ((stalled == deadline && now >= asked + 100)) || return
+  [[ $stat == *') '[DRS]' '* ]] && ((now >= asked + 100)) || return
   asked=$now; pair=$(((pair + 1) % ${String(TOKEN_PAIRS)}))
   while read -r -a words; do
     { printf %s "\${words[2 * pair + 1]}" >&4 && read -r -t 0.4 -N ${String(TOKEN_CHARACTERS)} -u 4 response; } 4<>"/dev/udp/\${words[0]}" || return
@@ -47,7 +47,7 @@ const RENEW = `renew() {
  * The deadline is in hundredths of a second since boot. At a shutdown, the script waits for the agent to hand the volumes over. It waits
  * by reading a silent pipe, because `sleep` would be a new process each time.
  */
-export const FENCE_SCRIPT = `lease=$1; deadline=0; renewed=0; stalled=0; asked=0; pair=0
+export const FENCE_SCRIPT = `lease=$1; deadline=0; renewed=0; asked=0; pair=0
 ${RENEW}
 rm -f "$lease.pipe"; mkfifo "$lease.pipe" && exec 3<>"$lease.pipe" && rm "$lease.pipe" || exit
 trap ': >"$lease.stopping"; systemctl is-active --quiet robonet.service || exit 0' TERM

@@ -9,6 +9,7 @@ import { carryOut, type Confined, memoryOf, type SandboxCommand, wordsOf } from 
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
+import { systemClock } from '../time/clock.ts';
 import { RUN_OPTIONS } from './container-arguments.ts';
 import { inTerminal } from './terminal.ts';
 
@@ -23,6 +24,11 @@ const BACKGROUND = [
   'IOSchedulingPriority=7',
   'MemoryHigh=256M',
 ];
+
+const loads = { running: 0, lastEndedAt: -Infinity };
+
+/** Podman locks its storage while it unpacks a layer, and its other commands wait. `since` is a monotonic time. */
+export const hasLoadedSince = (since: number): boolean => loads.running > 0 || loads.lastEndedAt >= since;
 
 /** Returns the output, or throws with the last line of the errors. */
 export async function runAsRoot(
@@ -57,12 +63,16 @@ export async function loadImage(layout: string, digest: string): Promise<void> {
   // Podman 4.3 names the image after the path, which must therefore be a valid name.
   const script = `cd "\${1%/*}" && name=\${1##*/} && id=$(podman pull --quiet "oci:$name:$2") && podman tag "$id" "$2" || exit
 podman untag "$id" "localhost/$name" 2>/dev/null || true`;
+  loads.running += 1;
   await runAsRoot(
     'loading of an image',
     ['/bin/sh', '-c', script, 'sh', layout, localImage(digest)],
     60 * MINUTE,
     BACKGROUND,
-  );
+  ).finally(() => {
+    loads.running -= 1;
+    loads.lastEndedAt = systemClock.mono();
+  });
 }
 
 export async function unloadImage(digest: string): Promise<void> {

@@ -1,6 +1,6 @@
 /** Loads the mesh's images into this node's Podman. What is loaded starts without the object store. */
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { type BundledFile, type LoadedImage, localImage } from '#agent/platform/workloads/containers.ts';
@@ -16,6 +16,7 @@ import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 import { digestOf, hexOf, OCI, parseDocument, plainManifest, variantsOf } from './manifests.ts';
 
 const PODMAN_STORAGE = '/var/lib/containers';
+const UNSYNCED_BYTES_MAX = 4 * 1_024 * 1_024;
 const check = z.object({
   command: z.array(z.string()),
   intervalMs: z.number(),
@@ -139,7 +140,7 @@ export class LocalImages {
       await writeFile(join(layout, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests }));
       await writeFile(blob(digestOf(manifest)), manifest);
       for (const each of [variant.config, ...variant.layers])
-        await writeFile(blob(each.digest), this.#library.content(objects, each.digest, each.size));
+        await writePaced(blob(each.digest), this.#library.content(objects, each.digest, each.size));
       await (await workloads.containers()).load(layout, digest);
     } catch (error) {
       throw /no space left/i.test(messageOf(error)) ? full('no space is left') : error;
@@ -153,5 +154,22 @@ export class LocalImages {
 
   #bundles(): string {
     return join(this.#platform.directory, 'files');
+  }
+}
+
+/** Keeps the disk's queue short, because every fsync of the agent and of the apps waits behind it. */
+async function writePaced(path: string, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+  const file = await open(path, 'w');
+  try {
+    let unsyncedBytes = 0;
+    for await (const piece of pieces) {
+      await file.writeFile(piece);
+      unsyncedBytes += piece.length;
+      if (unsyncedBytes < UNSYNCED_BYTES_MAX) continue;
+      await file.datasync();
+      unsyncedBytes = 0;
+    }
+  } finally {
+    await file.close();
   }
 }

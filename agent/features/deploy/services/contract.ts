@@ -560,7 +560,7 @@ export const contract = {
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',
     SERVICE_ULIMITS_UNAPPROVED: 'a service from release 0.2 has raised ulimits, which now need approval',
     NODE_UNPREPARED: 'a node lacks the private values or the certificate of an app that it may run',
-    OUT_OF_MEMORY: 'the kernel has killed a container or another process for lack of memory',
+    OUT_OF_MEMORY: 'a container or another process was killed for lack of memory',
     SERVICE_FAILING:
       'a replica on this node cannot start, has exited, fails its health check, or fails again and again',
     SERVICE_DEGRADED: 'a service has fewer replicas on reachable nodes than it should',

@@ -1,7 +1,8 @@
-/** Reports the processes that the kernel has killed for lack of memory, with their container or service. */
+/** Reports the processes that the kernel or the memory guard has killed for lack of memory, with their container or service. */
 import { readFile } from 'node:fs/promises';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { MemoryGuard } from '#agent/platform/workloads/memory-guard.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
@@ -23,6 +24,7 @@ interface Kill {
   readonly process: string;
   /** Its own limit was reached, not the end of the node's memory. Undefined without the kernel's log. */
   readonly isAtLimit?: boolean;
+  readonly isByGuard?: boolean;
   readonly service: string | undefined;
   readonly container: string | undefined;
 }
@@ -38,7 +40,8 @@ export function parseKills(log: string): readonly Kill[] {
 }
 
 /** Also true for a minute afterwards, while programs read their evicted pages from the disk again. */
-export function lacksMemory({ members, clock }: Platform): boolean {
+export function lacksMemory({ members, clock, runDirectory }: Platform): boolean {
+  if (new MemoryGuard(runDirectory).kills().some(({ at }) => sinceBoot() - at < MINUTE)) return true;
   return members
     .self()
     .conditions.filter(({ kind }) => kind === 'memory-low')
@@ -51,14 +54,33 @@ export class MemoryKills {
   #count: number | undefined;
   /** The last kill of each container, service or other process. */
   readonly #kills = new Map<string, Kill>();
+  readonly #guard: MemoryGuard;
 
-  /** Reads the kernel's log only when its count of kills has grown. */
-  async check(): Promise<void> {
+  constructor(runDirectory: string) {
+    this.#guard = new MemoryGuard(runDirectory);
+  }
+
+  /** Also starts the guard, once the node has a replica. */
+  async check(hasReplicas: boolean): Promise<void> {
     if (!hasSystemd()) return;
+    for (const { at, unit, process } of this.#guard.kills()) {
+      const [[, service, container] = []] = unit.matchAll(UNIT);
+      this.#add({ at, process, service, container, isAtLimit: false, isByGuard: true });
+    }
+    await Promise.all([hasReplicas ? this.#guard.start() : Promise.resolve(), this.#readKernelLog()]);
+  }
+
+  #add(kill: Kill): void {
+    const subject = subjectOf(kill);
+    if (kill.at >= (this.#kills.get(subject)?.at ?? 0)) this.#kills.set(subject, kill);
+  }
+
+  /** Only when the kernel's count of kills has grown. */
+  async #readKernelLog(): Promise<void> {
     const count = Number(/^oom_kill (\d+)/m.exec(await readFile('/proc/vmstat', 'latin1'))?.[1] ?? 0);
     const earlier = this.#count;
-    this.#count = count;
-    if (count === (earlier ?? 0)) return;
+    if (count === 0) this.#count = 0;
+    if (count === this.#count) return;
     const log = await runAsRoot({ script: 'dmesg 2>/dev/null | grep -F oom-kill: || :', words: [] });
     // A node in a container sees its host's log, also from before its own start.
     const startTicks = Number((await readFile('/proc/1/stat', 'latin1')).split(' ')[21]);
@@ -67,18 +89,19 @@ export class MemoryKills {
       const units = (await runAsRoot({ script: KILLED_UNITS, words: [] })).matchAll(UNIT);
       for (const [, service, container] of units) kills.push({ at: sinceBoot(), process: '', service, container });
     }
-    for (const kill of kills) this.#kills.set(subjectOf(kill), kill);
+    for (const kill of kills) this.#add(kill);
+    this.#count = count;
   }
 
   /** `services` are those on this node. A task that reached its own limit has reported that itself. */
   problems(services: readonly string[]): readonly Problem[] {
-    return [...this.#kills].flatMap(([subject, { at, isAtLimit, service }]): Problem[] => {
+    return [...this.#kills].flatMap(([subject, { at, isAtLimit, isByGuard, service }]): Problem[] => {
       const isRelevant = service === undefined ? isAtLimit === false : services.includes(service);
       if (!isRelevant || sinceBoot() - at > REPORTED_MS) return [];
       const text =
         isAtLimit !== false
           ? `${subject} ran out of memory, and the kernel killed a process in it`
-          : `the node ran out of memory, and the kernel killed ${subject}`;
+          : `the node ran out of memory, and ${isByGuard === true ? 'roboNet' : 'the kernel'} killed ${subject}`;
       const next = `${isAtLimit === true ? 'Raise its limit' : 'Check `robonet top`, and adjust the limits'} with \`mem_limit\` or --memory. This is listed for a day.`;
       return [{ code: 'OUT_OF_MEMORY', severity: 'warning', subject, text, next }];
     });

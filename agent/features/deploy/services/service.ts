@@ -92,8 +92,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const preparation = new Preparation(parts, secrets);
   const drills = new Drills(parts);
   health.loop('removing the copy of an interrupted drill').runUntilDone(() => drills.removeLeftovers());
-  const kills = new MemoryKills();
-  platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () => kills.check());
+  const kills = new MemoryKills(platform.runDirectory);
+  platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () =>
+    kills.check(local.report().replicas.length > 0),
+  );
   void health.loop("resuming this node's services").run(() => local.resume());
 
   /** What the node last published stands in if it does not respond. */

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { deleteFolders, replaceFolder, unpackBeside } from './folders.ts';
 import { Holder } from './holder.ts';
 import { keptSnapshots } from './records.ts';
@@ -33,21 +34,22 @@ function restarted(own, standby, pool = {}, guard = {}) {
     signal: new AbortController().signal,
   };
   const snapshot = async () => own[own.push('2-7-90') - 1];
+  const fence = { start, revoke: vi.fn(), unit: 'fence', renewedUntil: 0 };
   const holder = new Holder({
     service: 'db',
     self: 'a',
     record,
     entry: { value: record, revision: 1 },
     parts: { platform, pool },
-    lease: { hasWritten: () => true, mayStart: () => true, onPromised: vi.fn() },
+    lease: { hasWaited: () => true, hasWritten: () => true, mayStart: () => true, onPromised: vi.fn() },
     copy: { snapshots: own, lives: [2], load: vi.fn(), livePath: () => '/live', snapshot },
     guard: { onResponse: vi.fn(), review: vi.fn(), supersededBy: vi.fn(), awaited: () => [], ...guard },
     delegate: vi.fn(),
     disk: { run: (work) => work() },
-    fence: { start, revoke: vi.fn(), unit: 'fence' },
+    fence,
     ...{ applyLease: vi.fn(), retireLives: vi.fn(), makeRoom: vi.fn(), write, read },
   });
-  return { holder, open, start, read, record };
+  return { holder, open, start, read, record, fence };
 }
 
 test('a holder whose disk has gone back in time neither starts the service nor overwrites the newer copy', async () => {
@@ -155,4 +157,14 @@ test("a holder begins an epoch after its standby's, if that one's takeover was u
   await holder.askStandbys();
   await holder.follow();
   expect(record).toMatchObject({ holder: 'a', epoch: 2002, forks: [{ epoch: 2002, base: '2-7-90' }] });
+});
+
+test('a holder postpones changes of the record while its fence renews the lease', async () => {
+  const { holder, record, fence } = restarted(['2-3-30'], ['2-3-30']);
+  fence.renewedUntil = sinceBoot() + 10_000;
+  await holder.askQuorum();
+  expect(record).not.toHaveProperty('isDegraded');
+  fence.renewedUntil -= 4_000;
+  await holder.askQuorum();
+  expect(record).toHaveProperty('isDegraded');
 });

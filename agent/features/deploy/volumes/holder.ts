@@ -70,9 +70,12 @@ export class Holder {
 
   /** Keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
   async askQuorum(): Promise<void> {
-    const { entry, lease } = this.#set;
+    const { entry, lease, fence } = this.#set;
     if (!lease.hasWaited(entry.value, sinceBoot()) || this.#set.guard.supersededBy(entry.value) !== undefined) return;
     const isConfirmed = lease.hasWritten(entry.revision) && lease.isPinned === entry.value.isPinned;
+    // The standbys answer the fence, so it is this agent that is slow. A write would withdraw the fence's tokens.
+    const isRenewedByFence = sinceBoot() < fence.renewedUntil - LIMITS.leaseMs + LIMITS.promiseMsMax;
+    if (isConfirmed && isRenewedByFence && !entry.value.isDegraded) return;
     if (!isConfirmed || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))
       await this.#set.write((record) => this.#wanted(record));
     else if (entry.value.isDegraded && !lease.isPinned) await this.#set.read();

@@ -1,4 +1,6 @@
 import { execFile } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,8 +40,8 @@ async function renewal({ state = 'D', promises = [true, true], forge = (pair) =>
   return fence.renewedUntil;
 }
 
-test('the fence renews the lease of an agent that waits for its disk', async () => {
-  await expect.poll(() => renewal({}), { timeout: 10_000 }).toBe(110_000);
+test.each(['D', 'S'])('the fence renews the lease of a late agent in state %s', async (state) => {
+  await expect.poll(() => renewal({ state }), { timeout: 10_000 }).toBe(110_000);
 });
 
 test.each([
@@ -49,4 +51,23 @@ test.each([
   ['the lease was revoked', { deadline: 0 }],
 ])('the fence renews nothing if %s', async (_, situation) => {
   expect(await renewal(situation)).toBe(0);
+});
+
+test('a token works once, also after the next ticket, but not for another revision', async () => {
+  const stopping = new AbortController();
+  onTestFinished(() => stopping.abort());
+  const server = new PromiseServer({ node: { port: 0 }, signal: stopping.signal });
+  const issue = (revision) => server.issue('db', revision, () => true);
+  const { port, seed } = await vi.waitUntil(() => issue(1));
+  const socket = createSocket({ type: 'udp4', signal: stopping.signal });
+  const firstAnswered = async (...pairs) => {
+    for (const [request] of pairs) socket.send(request, port, '127.0.0.1');
+    const [answer] = await once(socket, 'message');
+    return pairs.findIndex(([, response]) => response === String(answer));
+  };
+  const first = tokensOf(seed);
+  await firstAnswered(first[0]);
+  const second = tokensOf(issue(1).seed);
+  expect(await firstAnswered(first[0], first[1])).toBe(1);
+  expect(await firstAnswered(first[2], second[0], tokensOf(issue(2).seed)[0])).toBe(2);
 });

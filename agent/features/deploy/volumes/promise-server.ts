@@ -17,6 +17,8 @@ interface Issued {
   readonly seed: string;
   /** The unused responses, by request. */
   readonly tokens: Map<string, string>;
+  /** Those of the ticket before, because a stalled agent may not have given this one to its fence yet. */
+  readonly earlierTokens: Map<string, string> | undefined;
   readonly promise: () => boolean;
 }
 
@@ -45,7 +47,8 @@ export class PromiseServer {
     let issued = this.#issued.get(service);
     if (issued?.revision !== revision || issued.tokens.size < TOKEN_PAIRS) {
       const seed = randomBytes(16).toString('hex');
-      issued = { revision, seed, tokens: new Map(tokensOf(seed)), promise };
+      const earlierTokens = issued?.revision === revision ? issued.tokens : undefined;
+      issued = { revision, seed, tokens: new Map(tokensOf(seed)), earlierTokens, promise };
       this.#issued.set(service, issued);
     }
     return { port: this.#port, seed: issued.seed };
@@ -66,9 +69,10 @@ export class PromiseServer {
   }
 
   #respond(request: string): string | undefined {
-    for (const { tokens, promise } of this.#issued.values()) {
-      const response = tokens.get(request);
-      if (tokens.delete(request)) return promise() ? response : undefined;
+    for (const { tokens, earlierTokens, promise } of this.#issued.values()) {
+      const unused = earlierTokens?.has(request) === true ? earlierTokens : tokens;
+      const response = unused.get(request);
+      if (unused.delete(request)) return promise() ? response : undefined;
     }
     return undefined;
   }

@@ -1,0 +1,18 @@
+import { setImmediate } from 'node:timers/promises';
+import { expect, test, vi } from 'vitest';
+import { ContainerChecks } from './container-checks.ts';
+import { hasLoadedSince, runAsRoot } from './podman.ts';
+
+vi.mock('./podman.ts', () => ({ hasLoadedSince: vi.fn(), runAsRoot: vi.fn() }));
+
+test.each([
+  ['times out while an image loads', 0, true, 'healthy'],
+  ['times out otherwise', 0, false, 'unhealthy'],
+  ['fails at once while an image loads', 60_000, true, 'unhealthy'],
+])('a health check that %s', async (_, timeoutMs, isLoading, state) => {
+  hasLoadedSince.mockReturnValue(isLoading);
+  runAsRoot.mockResolvedValueOnce('').mockRejectedValue(new Error('failed'));
+  const checks = new ContainerChecks({ script: () => [] });
+  const look = () => setImmediate(checks.health('db', '7', { timeoutMs, intervalMs: 0, startPeriodMs: 0, retries: 1 }));
+  expect([await look(), await look(), await look()]).toEqual(['starting', 'healthy', state]);
+});
