@@ -1,27 +1,26 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { eventually, startAgents } from '#test/kit/agents.ts';
+import { expect, test, vi } from 'vitest';
+import { Preparation } from './preparation.ts';
 
-test('`node prepare` shares the present value of the secrets that services use, and no other', async () => {
-  const mesh = await startAgents(['a', 'b']);
-  onTestFinished(() => mesh.stop());
-  const ok = async (...words) => {
-    const { code, out, err } = await mesh.agents[0].robonet(words);
-    expect(code, err).toBe(0);
-    return out;
+const shed = { aid: 'b', name: 'shed', capabilities: { skills: ['containers'] } };
+
+function preparationOf(specs) {
+  const platform = { features: [], members: { self: () => ({ aid: 'a' }), get: () => shed } };
+  const records = {
+    all: () => Object.entries(specs).map(([key, spec]) => ({ key, value: { spec: { containers: {}, ...spec } } })),
+    placementOf: () => ({ versions: {} }),
   };
-  const lengthOnB = (secret) =>
-    ok('run', '--no-input', '--yes', '--on', 'b', '--secret', `PW=${secret}`, '--', 'sh', '-c', 'echo ${#PW}');
-  const file = join(mesh.folder, 'value');
-  writeFileSync(file, 'quince');
-  for (const name of ['used', 'unused']) await ok('secret', 'set', name, '--on', 'a', '--file', file);
-  await ok('service', 'run', 'web', '--secret', 'PW=used', '--replicas', '0', '--yes', '--detach', '--', 'true');
+  return new Preparation({ platform, records, nodes: { isOnline: vi.fn() } }, { readers: () => ['a'], share: vi.fn() });
+}
 
-  expect(await ok('node', 'prepare', 'b', '--apps-only', '--yes')).toContain('Nothing to add');
-  await ok('node', 'prepare', 'b', '--yes');
-  expect(await eventually(() => lengthOnB('used'))).toBe('6\n');
-  await expect(lengthOnB('unused')).rejects.toThrow('not set for b');
-  await ok('secret', 'set', 'used', '--file', file);
-  await expect(lengthOnB('used')).rejects.toThrow('not set for b');
-}, 60_000);
+test('a new node gets unasked only the private values of the apps that may run there', () => {
+  const preparation = preparationOf({
+    wiki: { on: [], secrets: { OWN: 'app.wiki.1', CHOSEN: 'bank' } },
+    vault: { on: ['a'], secrets: { OWN: 'app.vault.1' } },
+  });
+  expect(preparation.needsOf(shed, true).secrets.map(({ name }) => name)).toEqual(['app.wiki.1']);
+});
+
+test('secrets go to no other node than the one that the approval names', async () => {
+  const request = { node: 'b', name: 'attic', secrets: ['bank'] };
+  await expect(preparationOf({}).perform(request)).rejects.toThrow('is not the member attic');
+});
