@@ -82,7 +82,7 @@ export class AppMesh {
     await this.sh('cat >feeds/.env', `REGISTRY=${registry.address}\nDB_PASSWORD=hunter11\nADMIN_PASSWORD=hunter22\n`);
     await this.sh(`robonet config set images.insecure ${registry.address} --yes; robonet app up feeds --yes`);
     await this.eventually(onAttic('true'));
-    await this.sh(`provision ${ATTIC} --configure-host --accept-new --yes`);
+    await this.eventually(`provision ${ATTIC} --configure-host --accept-new --yes`);
     await this.moveToAttic();
   }
 
