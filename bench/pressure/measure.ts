@@ -6,6 +6,8 @@ import { tinyImage } from '#test/lan/stage/container-image.ts';
 import type { Pressure } from './run.ts';
 
 const IMAGE_BYTES = 200_000_000;
+/** The rest is zeros. An emulated agent receives under 1 MB/s, which would leave the disk idle. */
+const RANDOM_BYTES = 5_000_000;
 const IMAGE_EVERY_MS = 240_000;
 const REQUEST_EVERY_MS = 20_000;
 /** `tail` keeps the endless line in memory. */
@@ -27,7 +29,8 @@ async function loadImages(mesh: AppMesh, endsAt: number): Promise<void> {
       try {
         await mesh.sh(`timeout ${Math.ceil(leftMs() / 1_000) + 1} ${command}`, stdin);
         return;
-      } catch {
+      } catch (error) {
+        say(String(error).slice(-300));
         await sleep(Math.min(REQUEST_EVERY_MS, leftMs()));
       }
     }
@@ -36,7 +39,8 @@ async function loadImages(mesh: AppMesh, endsAt: number): Promise<void> {
     const period = sleep(Math.min(IMAGE_EVERY_MS, leftMs() + 1_000));
     const service = `large-${randomBytes(3).toString('hex')}`;
     const name = `localhost/${service}:1`;
-    await repeat('robonet image push -', await tinyImage({ name, text: '', padding: randomBytes(IMAGE_BYTES) }));
+    const padding = Buffer.concat([randomBytes(RANDOM_BYTES)], IMAGE_BYTES);
+    await repeat('robonet image push -', await tinyImage({ name, text: '', padding }));
     await repeat(`robonet service run ${service} --on attic --image ${name} --detach`);
     await repeat(`robonet service list | grep -E '^${service} +1/1'`);
     await repeat(`robonet service stop ${service}`);

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
 import { type Header, pack } from 'tar-stream';
 import { runChecked } from '../lab/command.ts';
 
@@ -22,7 +23,7 @@ export interface TinyImage {
   readonly architecture?: string;
   /** Further programs of this machine. */
   readonly programs?: readonly string[];
-  /** A further file, to make the image large. */
+  /** A further file, to make the image large. The layers are then compressed. */
   readonly padding?: Buffer;
   /** Further commands of busybox. */
   readonly applets?: readonly string[];
@@ -72,7 +73,10 @@ export async function tinyImage({
   });
   const configFile = `${hash('sha256', configuration)}.json`;
   return tarOf([
-    ...layers.map((layer, index): Entry => [{ name: files[index] ?? '' }, layer]),
+    ...layers.map((layer, index): Entry => [
+      { name: files[index] ?? '' },
+      padding === undefined ? layer : gzipSync(layer, { level: 1 }),
+    ]),
     [{ name: configFile }, configuration],
     [{ name: 'manifest.json' }, JSON.stringify([{ Config: configFile, RepoTags: [name], Layers: files }])],
   ]);
