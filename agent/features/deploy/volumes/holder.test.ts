@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { deleteFolders, replaceFolder, unpackBeside } from './folders.ts';
 import { Holder } from './holder.ts';
@@ -34,6 +34,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     signal: new AbortController().signal,
   };
   const snapshot = async () => own[own.push('2-7-90') - 1];
+  const onPromised = vi.fn();
   const fence = { start, revoke: vi.fn(), unit: 'fence', renewedUntil: 0 };
   const holder = new Holder({
     service: 'db',
@@ -41,7 +42,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     record,
     entry: { value: record, revision: 1 },
     parts: { platform, pool },
-    lease: { hasWaited: () => true, hasWritten: () => true, mayStart: () => true, onPromised: vi.fn() },
+    lease: { hasWaited: () => true, hasWritten: () => true, mayStart: () => true, onPromised },
     copy: { snapshots: own, lives: [2], load: vi.fn(), livePath: () => '/live', snapshot },
     guard: { onResponse: vi.fn(), review: vi.fn(), supersededBy: vi.fn(), awaited: () => [], ...guard },
     delegate: vi.fn(),
@@ -49,7 +50,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     fence,
     ...{ applyLease: vi.fn(), retireLives: vi.fn(), makeRoom: vi.fn(), write, read },
   });
-  return { holder, open, start, read, record, fence };
+  return { holder, open, start, read, record, fence, platform, onPromised };
 }
 
 test('a holder whose disk has gone back in time neither starts the service nor overwrites the newer copy', async () => {
@@ -167,4 +168,16 @@ test('a holder postpones changes of the record while its fence renews the lease'
   fence.renewedUntil -= 4_000;
   await holder.askQuorum();
   expect(record).toHaveProperty('isDegraded');
+});
+
+test('a promise that arrives after its round still counts', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => vi.useRealTimers());
+  const { holder, platform, onPromised } = restarted(['2-3-30'], ['2-3-30']);
+  const response = Promise.withResolvers();
+  platform.rpc.call = () => response.promise;
+  await Promise.all([holder.askStandbys(), vi.advanceTimersByTimeAsync(3_000)]);
+  expect(onPromised).not.toHaveBeenCalled();
+  response.resolve({ isPromised: true, snapshots: null });
+  await vi.waitFor(() => expect(onPromised).toHaveBeenCalledOnce());
 });

@@ -52,20 +52,29 @@ export class Holder {
     this.replicator = new Replicator(set, this.epoch);
   }
 
-  /** Renews the lease through the standbys, which needs no quorum. One that does not respond makes no promise. */
+  /** Renews the lease through the standbys, which needs no quorum. Late promises count, but delay no further round. */
   async askStandbys(): Promise<void> {
+    const { lease, guard } = this.#set;
+    const overdue = Promise.withResolvers<boolean>();
+    const timer = systemClock.after(LIMITS.responseMsMax, () => overdue.resolve(false));
+    const race = Promise.race([this.#collectPromises(), overdue.promise]);
+    const isRenewed = await race.finally(() => clearTimeout(timer));
+    if (!isRenewed) this.#set.applyLease();
+    if (this.#set.record.epoch === this.epoch) guard.review(this.#set.record, lease.isCurrent);
+  }
+
+  async #collectPromises(): Promise<boolean> {
     const { entry, lease, parts } = this.#set;
     const askedAt = sinceBoot();
     const ask = async (node: string): Promise<boolean> =>
       isOnline(parts, node) && this.replicator.renew(node, entry.revision).catch(() => false);
-    if ((await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) {
-      lease.onPromised(entry, askedAt);
-      this.#promisedAt = askedAt;
-      if (lease.hasWritten(entry.revision))
-        this.#set.delegate(new Map(entry.value.standbys.map((node) => [node, this.replicator.ticketOf(node)])));
-    }
+    if (!(await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) return false;
+    lease.onPromised(entry, askedAt);
+    this.#promisedAt = Math.max(this.#promisedAt, askedAt);
+    if (lease.hasWritten(entry.revision))
+      this.#set.delegate(new Map(entry.value.standbys.map((node) => [node, this.replicator.ticketOf(node)])));
     this.#set.applyLease();
-    if (this.#set.record.epoch === this.epoch) this.#set.guard.review(this.#set.record, lease.isCurrent);
+    return true;
   }
 
   /** Keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
@@ -73,7 +82,7 @@ export class Holder {
     const { entry, lease, fence } = this.#set;
     if (!lease.hasWaited(entry.value, sinceBoot()) || this.#set.guard.supersededBy(entry.value) !== undefined) return;
     const isConfirmed = lease.hasWritten(entry.revision) && lease.isPinned === entry.value.isPinned;
-    // The standbys answer the fence, so it is this agent that is slow. A write would withdraw the fence's tokens.
+    // The standbys answer the fence, so it is this agent that is slow. Its view of the others may be wrong.
     const isRenewedByFence = sinceBoot() < fence.renewedUntil - LIMITS.leaseMs + LIMITS.promiseMsMax;
     if (isConfirmed && isRenewedByFence && !entry.value.isDegraded) return;
     if (!isConfirmed || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))

@@ -12,6 +12,9 @@ const leaseOf = ({ isPaused }: VolumeSet): number => (isPaused ? LIMITS.pausedLe
 /** Otherwise a standby knows of every renewal: it is a promise of its own, or a write of the record. */
 const isRenewedByReads = ({ isDegraded, isPaused, isPinned }: VolumeSet): boolean => isDegraded || isPaused || isPinned;
 
+/** A fence's tokens are valid while this stays the same, because the same nodes can then take over. */
+export const termsOf = ({ id, epoch, holder, standbys }: VolumeSet): string => [id, epoch, holder, standbys].join(' ');
+
 /** The record after a holder has stopped writing and `to` has all its changes. `to` may be the holder, for a restore. */
 export function handedOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
   const standbys = to === set.holder ? set.standbys : [set.holder, ...set.standbys.filter((node) => node !== to)];

@@ -17,6 +17,8 @@ export const VOLUME_LIMITS = {
   /** The holder renews its lease through the quorum if a standby has not promised for the first time, until all have for the second. */
   promiseMsMax: 3 * SECOND,
   steadyMs: 10 * SECOND,
+  /** An overloaded holder still accepts a promise this long after its request, and counts the lease from the request. */
+  latePromiseMsMax: 20 * SECOND,
   /** A standby takes over from a holder whose disk has been unavailable for this time. */
   diskFailureMs: 10 * SECOND,
   /** After a restart, the holder waits this long for its standbys, in case they have newer data. */

@@ -117,3 +117,21 @@ test("neither thinning nor a full disk deletes the last update's snapshot", asyn
     expect(['1-2-0', '1-3-0'].map((id) => set.copy.snapshots.includes(id))).toEqual([true, false]);
   }
 });
+
+test.each([
+  [{ isDegraded: true }, []],
+  [{ standbys: ['b', 'c'] }, [[new Map()]]],
+  [{ epoch: 2 }, [[new Map()]]],
+])("a write withdraws the fence's tokens only if others could take over: %o", async (change, calls) => {
+  const platform = {
+    members: { self: () => ({ aid: 'a' }) },
+    state: { file: () => ({ isInUse: false }) },
+    runDirectory: '/run/robonet',
+  };
+  const value = { id: '1', holder: 'a', standbys: ['b'], epoch: 1, waitMs: 0 };
+  const sets = { get: vi.fn(), local: new Map([['db', { value, revision: 1 }]]) };
+  const set = new LocalSet({ platform, sets }, 'db', '1');
+  Object.assign(set, { delegate: vi.fn(), applyLease: vi.fn(), swap: () => Promise.reject(new Error('no response')) });
+  await expect(set.write((record) => ({ ...record, ...change }))).rejects.toThrow('no response');
+  expect(set.delegate.mock.calls).toEqual(calls);
+});

@@ -9,7 +9,7 @@ import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { Copy } from './copy.ts';
 import { describeDamage } from './describe.ts';
 import { refused } from '#agent/lib/volumes/errors.ts';
-import { Lease, type Versioned } from './lease.ts';
+import { Lease, termsOf, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
@@ -139,7 +139,7 @@ export class LocalSet {
       const followsTakeover = value.waitMs > 0;
       const next = { ...change(followsTakeover ? withFork(value) : value), waitMs: 0 };
       const askedAt = sinceBoot();
-      this.delegate(new Map());
+      if (termsOf(next) !== termsOf(value)) this.delegate(new Map());
       this.lease.beforeWrite(value, next, askedAt);
       this.applyLease();
       this.lease.onWritten({ value: next, revision: await this.swap(revision, next) }, askedAt);

@@ -53,7 +53,7 @@ test.each([
   expect(await renewal(situation)).toBe(0);
 });
 
-test('a token works once, also after the next ticket, but not for another revision', async () => {
+test('a token works once, also after the next ticket, but not for other terms', async () => {
   const stopping = new AbortController();
   onTestFinished(() => stopping.abort());
   const server = new PromiseServer({ node: { port: 0 }, signal: stopping.signal });

@@ -13,7 +13,7 @@ export interface Ticket {
 }
 
 interface Issued {
-  readonly revision: number;
+  readonly terms: string;
   readonly seed: string;
   /** The unused responses, by request. */
   readonly tokens: Map<string, string>;
@@ -40,15 +40,15 @@ export class PromiseServer {
     this.#platform = platform;
   }
 
-  /** `promise` decides each request. The ticket stays the same until it is used or the record changes. */
-  issue(service: string, revision: number, promise: () => boolean): Ticket | undefined {
+  /** `promise` decides each request. The ticket stays the same until it is used or the terms change. */
+  issue(service: string, terms: string, promise: () => boolean): Ticket | undefined {
     if (!this.#hasSocket) this.#listen();
     if (this.#port === undefined) return undefined;
     let issued = this.#issued.get(service);
-    if (issued?.revision !== revision || issued.tokens.size < TOKEN_PAIRS) {
+    if (issued?.terms !== terms || issued.tokens.size < TOKEN_PAIRS) {
       const seed = randomBytes(16).toString('hex');
-      const earlierTokens = issued?.revision === revision ? issued.tokens : undefined;
-      issued = { revision, seed, tokens: new Map(tokensOf(seed)), earlierTokens, promise };
+      const earlierTokens = issued?.terms === terms ? issued.tokens : undefined;
+      issued = { terms, seed, tokens: new Map(tokensOf(seed)), earlierTokens, promise };
       this.#issued.set(service, issued);
     }
     return { port: this.#port, seed: issued.seed };

@@ -157,7 +157,7 @@ export class Replicator {
       'volumes.renew',
       request,
       {
-        timeoutMs: LIMITS.responseMsMax,
+        timeoutMs: LIMITS.latePromiseMsMax,
       },
     );
     const { record, guard } = this.#set;

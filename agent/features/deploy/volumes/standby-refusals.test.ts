@@ -21,6 +21,7 @@ function standbyOf(
   };
   const entry = { value: record, revision: 7 };
   const swap = vi.fn();
+  const issue = vi.fn();
   const receive = async (snapshot, stream, confirm) => {
     await Array.fromAsync(stream);
     confirm();
@@ -42,13 +43,15 @@ function standbyOf(
         clock: { now: () => ({ wall: 60_000 }) },
         node: { record: vi.fn(), credentials: { findRemoved: () => undefined } },
       },
+      sets: { local: new Map([['db', entry]]) },
+      promises: { issue },
       pool: { measure: async () => ({ freeBytes, reserveBytes: 100 }) },
     },
-    lease: { beforeTakeover: () => 0 },
+    lease: { beforeTakeover: () => 0, promise: (own, _, revision) => own.revision === revision },
     copy: { snapshots, load: vi.fn(), receive },
     disk: { run: (work) => work() },
   });
-  return { standby, record, snapshots, swap };
+  return { standby, record, snapshots, swap, entry, issue };
 }
 
 async function* upload(whileSending = () => undefined) {
@@ -124,4 +127,16 @@ test("the owner's word overrides a pin only if the holder is down and every volu
 
 test('a standby sends its snapshots to no node but the holder', () => {
   expect(() => standbyOf().standby.send('c', '2-1-10')).toThrow('c does not hold');
+});
+
+test.each([
+  [{ isDegraded: true }, true],
+  [{ standbys: ['b', 'd'] }, false],
+  [{ epoch: 3 }, false],
+])("a standby answers the holder's fence after the change %o: %s", (change, isPromised) => {
+  const { standby, record, entry, issue } = standbyOf();
+  standby.renew('a', { epoch: 2, revision: 7 });
+  Object.assign(entry, { value: { ...record, ...change }, revision: 8 });
+  const [, , promise] = issue.mock.lastCall;
+  expect(promise()).toBe(isPromised);
 });

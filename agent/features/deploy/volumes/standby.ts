@@ -5,7 +5,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { chooseSuccessor, type StandbyCopy } from './choices.ts';
 import { refused } from '#agent/lib/volumes/errors.ts';
-import { takenOver, withLoss } from './lease.ts';
+import { takenOver, termsOf, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { canReplicate, isAbsent, memberOf, nameOf, reportOf } from './parts.ts';
@@ -61,17 +61,17 @@ export class Standby {
     // A damaged copy offers no parent, and so gets a whole snapshot.
     const snapshots =
       isFromHolder && copy.isLoaded && this.#failure === null ? (damage.length === 0 ? copy.snapshots : []) : null;
-    const promise = (): boolean => {
+    const terms = termsOf(entry.value);
+    const promiseToFence = (): boolean => {
       const own = parts.sets.local.get(service);
-      return own !== undefined && lease.promise(own, from, request.revision, sinceBoot());
+      return own !== undefined && termsOf(own.value) === terms && lease.promise(own, from, own.revision, sinceBoot());
     };
-    const isPromised = promise();
+    const isPromised = lease.promise(entry, from, request.revision, sinceBoot());
     if (isFromHolder) guard.confirm();
     return {
       isPromised,
       isSuperseded: entry.value.holder !== from && entry.value.epoch >= request.epoch,
-      ticket:
-        isPromised && !entry.value.isPinned ? parts.promises.issue(service, request.revision, promise) : undefined,
+      ticket: isPromised && !entry.value.isPinned ? parts.promises.issue(service, terms, promiseToFence) : undefined,
       snapshots,
       failure: this.#failure,
       wall: parts.platform.clock.now().wall,
