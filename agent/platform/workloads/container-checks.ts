@@ -12,6 +12,8 @@ type State = 'starting' | 'healthy' | 'unhealthy';
 
 /** Time between checks while the last one has not passed. */
 const FIRST_CHECKS_MS = 2 * SECOND;
+/** A busy neighbour must not make a check time out. The checked command runs with its container's own weight. */
+const PRIORITY = ['CPUWeight=500'];
 const DNS_TIMING: Timing = { intervalMs: 10 * SECOND, timeoutMs: 10 * SECOND, startPeriodMs: 0, retries: 3 };
 
 /** Sends each query to the server `$0`, and prints each response on a line. Both are base64. */
@@ -43,7 +45,12 @@ export class ContainerChecks {
 
   health(container: string, pid: string, timing: Timing): State {
     return this.#poll(`health of ${container}`, pid, timing, async () => {
-      await runAsRoot('health check', this.#folder.script(`${container}.sh`, 'check'), timing.timeoutMs + 10 * SECOND);
+      await runAsRoot(
+        'health check',
+        this.#folder.script(`${container}.sh`, 'check'),
+        timing.timeoutMs + 10 * SECOND,
+        PRIORITY,
+      );
       return true;
     });
   }
@@ -65,7 +72,7 @@ export class ContainerChecks {
         encode({ type: 'query', flags: RECURSION_DESIRED, questions: [{ type: 'A', name }] }).toString('base64'),
       );
       const command = ['nsenter', `--target=${pidOf(asker)}`, '--net', 'bash', '-c', ASK, gateway, ...queries];
-      const responses = (await runAsRoot('check of names', command)).split('\n');
+      const responses = (await runAsRoot('check of names', command, undefined, PRIORITY)).split('\n');
       return members.every(({ hostNumber }, index) => {
         const { answers = [] } = decode(Buffer.from(responses[index] ?? '', 'base64'));
         return answers.some((each) => each.type === 'A' && each.data === gateway.replace(/\d+$/, String(hostNumber)));

@@ -40,6 +40,7 @@ test('kills and reports the workload that grows, not the largest', () => {
 
 test.each([
   ['spares a workload that fits', 'uses 2 230; look 120', []],
+  ['kills one that takes most of the memory at once', 'look 700; uses 2 520; look 180', [2]],
   ['spares a full node that is steady', 'look 60; look 60', []],
   ['spares workloads and other programs when another program grows', 'uses 3 300; thrash 9 50', []],
   ['spares workloads that are too small to help', 'uses 1 30; thrash 9 50', []],

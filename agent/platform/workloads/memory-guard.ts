@@ -40,6 +40,7 @@ take_baseline() {
   done
   sampled=()
   for unit in "\${!size[@]}"; do sampled[$unit]=\${size[$unit]}; done
+  earlier_peak=$peak; peak=$available
   baseline_at=$now
 }
 choose() {
@@ -53,11 +54,15 @@ choose() {
   [[ $victim == robonet-* ]] && ((\${size[$victim]} >= reserve / 4))
 }`;
 
-/** `thrashing` counts the seconds in a row in which programs waited for evicted pages; fourfold below the floor. */
+/**
+ * `thrashing` counts the seconds in a row in which programs waited for evicted pages; fourfold below the floor.
+ * `is_exhausted_by GROWTH` applies below the reserve. `peak` is the most that was available since the last baseline.
+ */
 const SHORTAGE = `read_memory() {
   { read -r _ total _; read -r _; read -r _ available _; } <"$proc/meminfo"
   reserve=$((total / 5 < 262144 ? total / 5 : 262144))
   floor=$((reserve / 2))
+  peak=$((available > peak ? available : peak))
 }
 read_field() {
   read -r -d '' text <"$proc/$1"
@@ -73,9 +78,10 @@ count_thrashing() {
   thrashing=$((is_thrashing ? thrashing + (available < floor ? 4 : 1) : 0))
   counted_at=$now
 }
-is_exhausted() {
+is_exhausted_by() {
+  (($1 >= (available < floor ? reserve / 4 : 2 * reserve))) || return
   # The cache of ZFS gives way, but does not count as available.
-  ((available < floor)) && [ ! -e "$proc/spl/kstat/zfs" ] || return
+  [ ! -e "$proc/spl/kstat/zfs" ] || return
   read_field meminfo SwapFree:
   ((value < floor))
 }`;
@@ -99,19 +105,19 @@ step() {
   ((baseline_at >= 0 && now < baseline_at + 60)) || take_baseline
   if ((available >= reserve)); then thrashing=0; counted_at=0; return; fi
   ((now == counted_at)) || count_thrashing
-  is_exhausted || ((thrashing >= 20 || now < early_until)) || return
+  decline=$(((peak > earlier_peak ? peak : earlier_peak) - available))
+  is_exhausted_by $decline || ((thrashing >= 20 || now < early_until)) || return
   pause_ms=500
   choose || return
   # The last victim may still be returning its memory.
   [ "$victim" = "$last_victim" ] || ((now >= killed_at + 10)) || return
   read_memory
   ((available < reserve)) || return
-  is_growing=$((growth >= reserve / 4))
-  if ((thrashing >= 20)) || { ((is_growing)) && is_exhausted; }; then
+  if ((thrashing >= 20)) || is_exhausted_by $growth; then
     is_repeated=0
     [ "$victim" != "$last_victim" ] || is_repeated=$((now < killed_at + 600))
     kill_victim && early_until=$((is_repeated ? now + 600 : 0))
-  elif [ "$victim" = "$last_victim" ] && ((is_growing && now < early_until)); then
+  elif [ "$victim" = "$last_victim" ] && ((growth >= reserve / 4 && now < early_until)); then
     kill_victim
   fi
 }`;
@@ -119,7 +125,8 @@ step() {
 /** Takes the path of /proc, the report's path and the page size. Sizes are in KiB, and times in seconds since boot. */
 export const GUARD_FUNCTIONS = `proc=$1; report=$2; page=$3
 declare -A size largest largest_size sampled baseline kills
-baseline_at=-1; counted_at=0; faults=0; refaults=0; thrashing=0; killed_at=0; early_until=0; last_victim=
+baseline_at=-1; peak=0; earlier_peak=0
+counted_at=0; faults=0; refaults=0; thrashing=0; killed_at=0; early_until=0; last_victim=
 ${VICTIM}
 ${SHORTAGE}
 ${STEP}`;

@@ -16,14 +16,11 @@ import { inTerminal } from './terminal.ts';
 /** Its warnings would mix with the command's own errors. */
 const QUIET_PODMAN = ['podman', '--log-level=error'];
 
-/** `MemoryHigh` bounds the unwritten data, for which the fsync of every other process may have to wait. */
-const BACKGROUND = [
-  'CPUWeight=20',
-  'IOWeight=10',
-  'IOSchedulingClass=best-effort',
-  'IOSchedulingPriority=7',
-  'MemoryHigh=256M',
-];
+/**
+ * `MemoryHigh` bounds the unwritten data, for which the fsync of every other process may have to wait. The CPU weight
+ * is the usual one, because a load holds a lock that every container's start needs.
+ */
+const BACKGROUND = ['IOWeight=10', 'IOSchedulingClass=best-effort', 'IOSchedulingPriority=7', 'MemoryHigh=256M'];
 
 const loads = { running: 0, lastEndedAt: -Infinity };
 
