@@ -37,7 +37,11 @@ const lan = useLan(
   ],
   async () => {
     await provision(['a'], '--found home');
-    await sh('robonet image push -', 'laptop', await tinyImage({ name: 'localhost/tiny:1', text: '' }));
+    await sh(
+      'robonet image push -',
+      'laptop',
+      await tinyImage({ name: 'localhost/tiny:1', text: '', padding: Buffer.alloc(1_000_000) }),
+    );
   },
 );
 
@@ -80,6 +84,22 @@ test('`status` names a container that ran out of memory', async () => {
   );
   await statusSays('of glutton ran out of memory');
   await sh('robonet service stop glutton');
+}, 300_000);
+
+test('the container that takes the last memory of a node is killed and named', async () => {
+  const before = await starts();
+  await sh(`robonet service run hog --on a --image localhost/tiny:1 -- \
+    sh -c 'busybox dd if=/dev/zero bs=150M count=1 | sleep 9999'`);
+  // Lab hosts share this machine's memory, so the shortage is staged.
+  await sh(
+    `sed -E 's/^(MemAvailable|SwapFree):.*/\\1: 50000 kB/' /proc/meminfo >/run/meminfo
+    mount --bind /run/meminfo /proc/meminfo; trap 'umount -l /proc/meminfo' EXIT
+    timeout 30 sh -c 'until [ -s /run/robonet/memory-guard.kills ]; do sleep 0.2; done'`,
+    'a',
+  );
+  await statusSays('roboNet killed container .* of hog');
+  await sh('robonet service stop hog');
+  expect(await starts()).toBe(before);
 }, 300_000);
 
 test('one command retires the first node', async () => {
