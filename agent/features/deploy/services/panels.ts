@@ -99,7 +99,9 @@ async function servicePage(request: PanelRequest, service: ServiceView): Promise
 function containersTable({ spec: { containers }, replicas }: ServiceView): readonly Block[] {
   if (containers === undefined) return [];
   const rows = replicas.flatMap(({ node, containers: running = [] }) =>
-    running.map(({ name, state }) => ({ cells: [name, node, toneCell(state), containers[name]?.image ?? null] })),
+    running.map(({ name, state }) => ({
+      cells: [name, node, toneCell(state), { text: containers[name]?.image ?? '', code: true }],
+    })),
   );
   return [
     {

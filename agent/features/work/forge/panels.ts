@@ -14,7 +14,7 @@ export const panels: readonly Panel[] = [
       return [
         {
           kind: 'table',
-          title: 'Strikers',
+          title: 'Model servers',
           columns: STRIKER_COLUMNS,
           rows,
           empty: 'No node serves a model. Add one with `robonet forge add URL`.',

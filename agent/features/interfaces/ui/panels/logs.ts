@@ -9,7 +9,11 @@ const TONES: Readonly<Record<string, Tone>> = { debug: 'muted', info: 'muted', n
 export const timelinePanel: CorePanel = {
   id: 'timeline',
   title: 'Timeline',
-  load: async ({ api }) => blocksOf('Latest events', await api.call('logs.timeline', { limit: LINES })),
+  async load({ api }) {
+    const { lines, unreachable } = await api.call('logs.timeline', { limit: LINES });
+    const withoutCodes = lines.map((line) => ({ ...line, text: line.text.replace(/^[A-Z_]+: /, '') }));
+    return blocksOf('Latest events', { lines: withoutCodes, unreachable });
+  },
 };
 
 export const logsPanel: CorePanel = {

@@ -1,6 +1,6 @@
 /** The page of one node: its facts and charts. */
 import { findNode } from '#agent/cli/find-node.ts';
-import { machineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
+import { isRestricted, machineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
 import { describeMetric, isPluginMetric, type SeriesName } from '#agent/lib/metrics/catalog.ts';
 import type { History } from '#agent/features/monitoring/metrics/contract.ts';
 import type { Action, Chart, Details, PanelRequest, Unit } from '#agent/platform/contract/panel.ts';
@@ -97,7 +97,7 @@ function details(node: NodeView): Details {
       ['Hardware', machineWords(node)],
       ['System', capabilities && `${capabilities.os}, agent ${capabilities.agentVersion}`],
       ['Fingerprint', { text: node.fingerprint, code: true }],
-      ['Trust', node.trust && { text: trustWords(node), link: { panel: 'trust', item: name } }],
+      ['Trust', isRestricted(node) ? { text: trustWords(node), link: { panel: 'trust', item: name } } : null],
       ['Skills', capabilities?.skills.join(', ') || null],
       ['Labels', labels.join(', ') || null],
     ],
