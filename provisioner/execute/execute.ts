@@ -119,7 +119,7 @@ async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
   }
   return new Fault(fault, fault.message, {
     effect:
-      'The host could not be reached for rollback. It rolls back by itself within a minute, unless it had already joined.',
+      'The host did not confirm the rollback. It rolls back by itself within a minute, unless it had already joined or is too busy.',
     next: fault.next,
     cause: fault,
   });

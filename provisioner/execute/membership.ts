@@ -106,6 +106,8 @@ export async function confirmMembership(run: HostRun): Promise<void> {
           );
         return;
       }
+      // A new member is busy with the mesh's data, and need not answer again.
+      run.reported = reply;
       last =
         seen === null
           ? `the inviting member lists no node with the fingerprint ${self.fingerprint}`

@@ -79,6 +79,15 @@ describe('the staging folder on a target', () => {
     expect(readFileSync(program, 'utf8')).toBe('old');
   });
 
+  it('keeps the executable of a service whose removal has timed out', () => {
+    const dir = open(60);
+    const program = join(root, 'robonet');
+    writeFileSync(join(dir, 'agent'), 'new');
+    script(installScript, dir, program);
+    writeFileSync(join(dir, 'undo/40-service'), 'exit 124');
+    expect([script(rollbackScript, dir).status, existsSync(program), existsSync(dir)]).toEqual([124, true, false]);
+  });
+
   it('stays while the lease is renewed, and says when it is lost', async () => {
     const dir = open(2);
     for (let count = 1; count <= 8; count += 1) {

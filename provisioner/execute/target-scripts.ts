@@ -5,7 +5,10 @@
  * renewed, so a lost connection leaves no trace. `mkdir verdict` is the commit point: only one of the join and the guard can create that folder.
  */
 
-/** `$1` the folder. Runs the undo scripts in reverse, unless the join has committed, and removes the folder. */
+/**
+ * `$1` the folder. Runs the undo scripts in reverse, unless the join has committed, and removes the folder. If the
+ * service's removal times out, the executable stays: without it, a running agent would look healthy until its restart.
+ */
 export const rollbackScript = `
 dir=$1; cd /
 [ -d "$dir" ] || exit 0
@@ -15,7 +18,10 @@ elif [ ! -e "$dir/verdict/rollback" ]; then exit 0
 fi
 limit=; command -v timeout >/dev/null 2>&1 && limit='timeout 40'
 for f in "$dir"/pid.*; do [ -s "$f" ] && kill -9 "$(cat "$f")" 2>/dev/null; done
-for f in $(ls -r "$dir/undo" 2>/dev/null); do $limit sh "$dir/undo/$f" "$dir" >/dev/null 2>&1 </dev/null; done
+for f in $(ls -r "$dir/undo" 2>/dev/null); do
+  $limit sh "$dir/undo/$f" "$dir" >/dev/null 2>&1 </dev/null
+  if [ $? = 124 ] && [ "$f" = 40-service ]; then rm -rf "$dir"; exit 124; fi
+done
 rm -rf "$dir"
 exit 0
 `;
