@@ -393,6 +393,22 @@ describe('a member that writes to the stores itself', () => {
   });
 });
 
+test("an admin's undo restores a plain app with a member's image, and leaves it plain", async () => {
+  const plain = { name: 'notes' };
+  const containers = { web: { image: 'localhost/notes:1' } };
+  await b.client.call('images.tag', { image: containers.web.image, digest: original });
+  await b.client.call('services.apply', {
+    ...plain,
+    spec: { ...spec, secrets: {}, containers, volumes: { data: {} } },
+  });
+  const { api } = a.platform('apps').as(await (await addOperator(mesh, 'ada', 'admin')).signedOn(0));
+  const since = Date.now();
+  await b.client.call('services.stop', plain);
+  const report = await api.call('services.revert-node', { node: b.node.status().self.aid, since });
+  expect([report.changes, report.failures]).toMatchObject([[plain], undefined]);
+  expect(await admin.call('services.list', plain)).toMatchObject([{ isProtected: false }]);
+});
+
 test("a member's stopped services do not push out the source of the stopped app", async () => {
   await admin.call('services.stop', { name });
   const { store } = a.platform('services');

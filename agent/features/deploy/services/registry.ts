@@ -135,7 +135,9 @@ export class Registry {
     this.#parts.publisher.checkRights(name, spec, by);
     await this.#parts.publisher.check(name, spec);
     await checkAgents(this.#parts, name, spec);
-    const hasUntrustedImage = await checkPushers(this.#parts, name, spec, by);
+    // An admin who reverts a plain service does not give it its volumes.
+    const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);
+    const hasUntrustedImage = !staysPlain && (await checkPushers(this.#parts, name, spec, by));
     if (delegated !== undefined && hasUntrustedImage)
       throw refused(`an image of ${name} was pushed without an admin's key`, 'Push it again as an admin.');
     if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, withoutSecret(spec, pendingSecret));
@@ -156,7 +158,7 @@ export class Registry {
     writes.push(
       ...(delegated ?? []),
       ...fallbacks.map((fallback) => putFallback(name, fallback)),
-      ...permissions.protect(name, spec, by),
+      ...(staysPlain ? [] : permissions.protect(name, spec, by)),
       this.#putDeployment(request, spec, by),
       putDefinition(name, definition),
     );

@@ -21,7 +21,7 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
 /** In the table; `robonet audit REQUEST` shows all of it. */
-const WHAT_CHARACTERS_MAX = 72;
+const WHAT_CHARACTERS_MAX = 96;
 const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
 
 export async function showAudit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
