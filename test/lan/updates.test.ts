@@ -120,17 +120,18 @@ test("a client of a container in the host's network never reaches a version that
 }, 600_000);
 
 test('an update is undone if it drops a secret, or follows `app down`', async () => {
+  const before = await read('v');
   await push('9');
   expect(await sh('grep -v TOKEN compose.yaml >plain.yaml; ! robonet app up --file plain.yaml --yes')).toContain(
     'was undone',
   );
-  expect(await read('v')).toBe('2');
+  expect(await read('v')).toBe(before);
   await sh('robonet auto-update app notes --yes');
   expect(await sh('robonet app down')).toContain('ends its unattended updates');
   await sh('robonet workflow run auto-update-app-notes');
-  expect(await sh('robonet workflow list')).not.toContain('auto-update');
+  expect(JSON.parse(await sh('robonet workflow list --json')).workflows).toEqual([]);
   expect(await sh('! robonet app up --yes')).toMatch(/the removed version \w+ returns[^]*was undone/);
-  expect(await read('v')).toBe('2');
+  expect(await read('v')).toBe(before);
   expect(await sh('robonet app history')).not.toContain('unproven');
 }, 600_000);
 
