@@ -16,7 +16,7 @@ const REQUESTS =
   |it would be (?:great|nice|good|helpful|lovely|awesome) if you(?: could| would)?|i (?:was wondering|wonder) if you(?: could| would| can)?|would it be possible (?:for you )?to
   |be (?:an?|so) \\w+ (?:and|as to)|(?:may|can|could|might) i (?:ask|get|trouble|bother) you to|i hate to \\w+(?: you)?(?: ,)? but|feel free to|help me(?: to)?(?= (?:re|up|sh|st|mo|ba))
   |(?:if|when|whenever) you (?:have|get|have got|find|can spare) (?:a|the|some) (?:spare |free )?(?:sec|second|minute|moment|chance|time)
-  |i (?:think|guess|reckon)(?= (?:the )?\\S+ (?:pi )?(?:needs|could use) | it is time to )|lets|(?:it is )?time to|try(?: to|(?= \\w+ing )|(?!.* again))|just|now|first(?! (?:\\d+|few|one|lines?|entry|entries|error|(?:run|backup|snapshot) of|version|time)\\b)|then|also|next(?! run of| backup| scheduled)|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
+  |i (?:think|guess|reckon)(?= (?:the )?\\S+ (?:pi )?(?:needs|could use) | it is time to )|lets|(?:it is )?time to|try(?: to|(?= \\w+ing )|(?!.* again| an? (?:test|restore|backup) ))|just|now|first(?! (?:\\d+|few|one|lines?|entry|entries|error|(?:run|backup|snapshot) of|version|time)\\b)|then|also|next(?! run of| backup| scheduled)|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
     /\n */g,
     '',
   );
@@ -26,7 +26,8 @@ const greeting = new RegExp(
   `^(?:(?:i am )?sorry (?:to|for) (?:\\w+ ){1,4}(?:, )?but|${GREETINGS.join('|')}|,)(?= [^?])(?! version)`,
 );
 const request = new RegExp(`^(?:${REQUESTS})(?: ,)?(?= )`);
-const tagQuestion = /(?:, )?(?:(?:can|could|would|will) you|ok \?)(?: \?)?$(?<=, .*)/;
+const tagQuestion =
+  /(?:, )?(?:(?:can|could|would|will) you|ok \?|(?:is there|do you have|have you got) one)(?: \?)?$(?<=, .*)/;
 const HESITATION = /^(?:u+[hm]+|e+r+m?|a+h+|h+m+|m+)$/;
 
 export const COURTESY_WORDS: ReadonlySet<string> = new Set([

@@ -87,6 +87,10 @@ test.each([
   ["I'd like to have mealie installed", 'install mealie'],
   ['I deleted the deed by mistake, get it back', 'restore docs/deed.txt'],
   ['recover the file I deleted from docs', 'restore docs/deed.txt'],
+  ['how many days has nas gone without a restart', 'uptime of nas'],
+  ["I've been away for a week, what did I miss?", 'what happened in the last week'],
+  ["I'm looking for an app to host git repos, is there one?", 'find an app for "git repos"'],
+  ['try a test restore', 'test the backup'],
   ['how many days has nas been on', 'uptime of nas'],
 ])('"%s" is "%s"', async (sentence, plain) => {
   expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });

@@ -136,7 +136,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     'show the automatic updates of $1',
   ],
   [
-    'is there an? (?:older|earlier|previous) (?:(\\S+) version|version of (.+?))(?: (?:to|i can) \\w+ back to)?',
+    'is there an? (?:older|earlier|previous) (?:(\\S+) version|version of (.+?))(?: (?:to|i can|i could) \\w+ back to)?',
     'list the versions of $1$2',
   ],
   ['(?:would|will) i lose (.+) if (?:its|an?|the) .+', 'where is the data of $1'],
@@ -147,6 +147,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     'find an app for "$1$2$3"',
   ],
   ['does the (?:store|shop) have (\\S+)', 'describe the app $1'],
+  ['try (an? (?:test|restore|backup) \\w+)', 'do $1'],
   // An order as a noun, a permission or a need.
   ['(?:an? )?(restart|reboot|update|upgrade|rollback|shutdown) of (.+)', '$1 $2'],
   ['(?:you (?:can|may)|go on,?|go and) (.+)', '$1'],

@@ -52,6 +52,7 @@ export function omissionsOf(
     if (FILLER_KEYS.question.has(key)) return tag === undefined ? 'modifier' : 'light';
     // "The landing node" is one that the mesh does not know.
     if (/^nodes?$/.test(lexicon.get(words[at + 1]?.text ?? '')?.kind ?? '')) return undefined;
+    if (words[at - 1]?.text === 'been' && at === words.length - 1) return undefined;
     if (LIGHT_KEYS.has(key) || tag?.kind === 'filler') return 'light';
     if (MEANINGFUL_KINDS.test(tag?.kind ?? '')) return undefined;
     if (GENERAL_KEYS.has(key)) return 'light';

@@ -68,7 +68,7 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/(?<!\b(?:what|who|it|that|there|here|how|where|when|let))'s(?= \w)/gi, ''],
   [/^(ai|llm|model)[,:] (?=\S)/i, 'ask $1 '],
   [/\b(?:raspberry pi os|pi os|raspbian)\b/i, 'the os'],
-  [/\b(?:software|system|os) (updates?|upgrades?|patches)\b/i, '$1'],
+  [/\b(?:software|system|os|debian) (updates?|upgrades?|patches|packages)\b/i, '$1'],
   [/(?<=\b(?:is|are) (?:\S+ ){0,4})(?:switched|turned|powered) off\b/i, 'offline'],
   [/\bhow many (?:gigs?|gb|gigabytes) (?:are|is) (free|left)\b/i, 'how much disk space is $1'],
   [/\b(?:usb|external) (disk|drive)\b(?!.*back)/i, '$1'],
@@ -105,7 +105,7 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/^how far back can (?:i|we) (?:restore|rewind|go with) /i, 'oldest snapshot of '],
   [/\bboth (?=\S+(?: \S+)? and )/i, ''],
   [/^((?:please )?(scale|set|move) .+ to .+?),? and (?!then )(.+ to .+)$/i, '$1, then $2 $3'],
-  [/^(is|are) (\S+) (?:running )?on .+ or .+?(\??)$/i, 'where $1 $2$3'],
+  [/^(is|are) ((?:the |my )?\S+) (?:running )?on .+ or .+?(\??)$/i, 'where $1 $2$3'],
   [/^did (?:the )?(\S+) (?:update|upgrade|deploy|rollout) (?:work|go through|succeed|finish)(\??)$/i, 'status of $1'],
   [/^is there a newer (?!version|release)(\S+?)(\??)$/i, 'is $1 up to date$2'],
   [
@@ -138,6 +138,20 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/^which (?:one|pi|node) is (.+?)[?,.] (?:make it|can you make it) (?:blink|flash)\??$/i, 'blink $1'],
   [/^(?:can|could) we (?:please (.+?)|(.+?),? please)\??$/i, '$1$2'],
   [/\bthe (?:one|machine|box|node) in the (?=\w)/i, ''],
+  [
+    /^how (?:long|many \w+) has (.+) (?:gone|run|lasted) (?:without|since) (?:an? |its last )?re(?:start|boot)\w*\??$/i,
+    'uptime of $1',
+  ],
+  [/(?<=^how long .* been )out\b(?! of)/i, 'offline'],
+  [/^(?=backups? (?:schedule|times?|size|location|destination|age)\??$)/i, 'show the '],
+  [
+    /^(?:has|did) (?:any|some)(?:one|body) (?:deploy|install|push)(?:ed)? (?:a new version of|an update (?:to|of|for)) /i,
+    'history of ',
+  ],
+  [
+    /^(?:i|we)\S* .*\b(?:away|gone|holiday|vacation)\b.*? for (?:an? )?((?:\w+ )?(?:day|week|month)s?)[,.] what (?:did (?:i|we) miss|(?:has )?happened)\??$/i,
+    'what happened in the last $1',
+  ],
   [/^systemctl (restart|status|stop)\b/i, '$1'],
   [/^(?:docker(?: compose)?|podman) (logs|restart|stop|images)\b/i, '$1'],
   [/^journalctl(?: -u)?\b/i, 'logs'],

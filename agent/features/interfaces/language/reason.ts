@@ -41,7 +41,7 @@ const QUESTION =
 const QUALIFIER = new RegExp(
   `\\b${anyOf(`if, unless, once, until, till, provided, providing, assuming, long as, soon as, only (?:at|on|after|from|when), except,
     excluding, including, keeping, leaving out, skipping, (?<!n'?t |not )meant?, ignore, skip, (?<!^(?:i|we) )leave, leave (?!for)\\w+, keep running,
-    stays?, remains?, alone, exempt, the one, that one, wait, hold (?:on|off), second thoughts?,
+    stays?, remains?, alone, exempt, the one, that one(?! (?:is|has) (?:\\w+er|more)\\b), wait, hold (?:on|off), second thoughts?,
     mind, kidding, joking, joke, take (?:that|it) back, cancel, forget, scratch, maybe,
     perhaps, (?<!(?:be|make) )sure, wonder, wondering, idea, hypothetically, (?:just|only) (?:asking|thinking|testing|saying), deciding, undecided, debating, considering, (?:can|could) be done, pretend, example, dry run, mistake to, forbid\\w*,
     not to, not (?:allowed|supposed), wrong (?:one|node|pi|app), would (?!like|love|help|be (?:great|nice|good|lovely))\\w+,
@@ -64,7 +64,7 @@ const HARMLESS =
 const ASSENT = new RegExp(
   `(?:,|\\.| -)? ${anyOf(`(?:so |please )?(?:go ahead|go for it|do it|do that)(?: please| now)?, i think, i guess, i suppose, i reckon,
     sorry(?: my \\w+)?, my (?:mistake|bad|fault), (?:maybe|hopefully|(?:and |to )?see if) (?:that|it)(?:'ll| will)? (?:helps?|fix(?:es)? it|works?|comes back),
-    (?:instead of|rather than) waiting.*, (?:don'?t|no need to) wait for .+, (?:but )?(?:don'?t|do not|no need to) (?:delete|remove|uninstall|wipe) (?:it|anything)(?<=^.*(?:stop|pause|off|down) .*),
+    (?:instead of|rather than) (?:waiting.*|tonight|tomorrow|later), (?<=auto.*)i(?:'?ll| will| prefer to) do (?:it|that|them) (?:by hand|myself|manually), (?:don'?t|no need to) wait for .+, (?:but )?(?:don'?t|do not|no need to) (?:delete|remove|uninstall|wipe) (?:it|anything)(?<=^.*(?:stop|pause|off|down) .*),
     i'?ll (?:start|turn|switch|bring|plug) it (?:back|on|up|again).*`)}$`,
   'i',
 );
@@ -166,6 +166,8 @@ function isReason(text: string, conjunction: string | undefined, known: Known): 
 
 /** Undefined if the reason may decide what the request is about. */
 function complete(request: string, reason: string, known: Known): string | undefined {
+  // "One" stands for a thing in the reason.
+  if (/\b(?:there|have|got) one\??$/i.test(request)) return undefined;
   const own = wordsIn(request).filter((word) => known.isName(word));
   const others = [...new Set(wordsIn(reason))].filter((word) => known.isName(word) && !own.includes(word));
   const [other] = others;

@@ -11,7 +11,7 @@ const PERSONAL =
   /^(?:(?:before|now that) )?(?:it|they|i|we|i'?m|i've|we're|we've|something|things|everything|just (?:got|came)|my \w+ (?:says|said|thinks|told me))\b/i;
 /** A remark with one of these asks, restricts or corrects, and so is a part of the request. */
 const NO_REMARK =
-  /\?|^(?:is|are|was|were|has|have|do|does|did|can|could|what|why|which|who|how|where|shut|take|turn|bring|scale|show|list|check|and|then)\b|\b(?:if|unless|when|until|only|except|but|not|no|never|without|want|need|like|care|meant?|instead|rather|ignore|skip|other|else|rest|should|will|later|tomorrow|fine)\b|n't/i;
+  /\?|^(?:is|are|was|were|has|have|do|does|did|can|could|what|why|which|who|how|where|shut|take|turn|bring|scale|show|list|check|and|then)\b|\b(?:if|unless|when|until|only|except|but|not|no|never|without|want|need|like|looking for|care|meant?|instead|rather|ignore|skip|other|else|rest|should|will|later|tomorrow|fine)\b|n't/i;
 const GLUE =
   /^(?:the|my|our|it|it'?s|is|are|was|were|seems?|looks?|feels?|appears?|has|have|had|been|to|be|like|keeps?|again|new|latest|last|version|update|upgrade|deploy|of|i|we|think|a|bit|really|very|so|too|totally|completely|just|still|got|gets|went|after|since|acting|being|all|time|now|properly|anymore|full|old|says|said|son|daughter|wife|husband|partner|kids|things|stuff|everything|something|slightly|pretty|quite|kind|sort|kinda|today|right|up|apparently|somehow|suddenly)$/i;
 const PRONOUN = /^(it|its|he|him)(\??)$/i;

@@ -200,9 +200,11 @@ function fileAnswer(name: string, versions: readonly ObjectInfo[]): Answer {
   if (latest === undefined) return { text: `The store has no version of ${name}. ${FORGOTTEN}` };
   const own = versions.filter((one) => one.name === latest.name);
   const deletion = latest.deleted ? undefined : own.find(({ deleted }) => deleted);
+  const isRestorable = latest.deleted && own.some(({ deleted }) => !deleted);
+  const undo = isRestorable ? ` "Restore ${latest.name}" brings it back.` : '';
   const size = latest.deleted ? '' : ` (${formatBytes(latest.size)})`;
   return {
-    text: `${changeWords(latest)}${size}, and has ${counted(own.length, 'version')}.${deletion === undefined ? '' : ` Before, ${changeWords(deletion)}.`}`,
+    text: `${changeWords(latest)}${size}, and has ${counted(own.length, 'version')}.${undo}${deletion === undefined ? '' : ` Before, ${changeWords(deletion)}.`}`,
     rows: versions.map(versionRow),
   };
 }
