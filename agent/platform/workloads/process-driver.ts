@@ -21,6 +21,7 @@ const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
 const GROUP_PREFIX = 'robonet-service';
 const LOG_LINES_MAX = 1_000;
 const LINE_CHARACTERS_MAX = 2_000;
+const TRUNCATED = '… (line too long)';
 
 /** `argv` is the prefix that confines a command. */
 type Prepared = Pick<Confined, 'argv' | 'cwd' | 'environment'> & { readonly sandboxUid: number | undefined };
@@ -198,7 +199,7 @@ export class ProcessDriver implements Driver {
       const lines = (partial + chunk)
         .split('\n')
         .slice(-LOG_LINES_MAX - 1)
-        .map((line) => line.slice(0, LINE_CHARACTERS_MAX));
+        .map((line) => (line.length > LINE_CHARACTERS_MAX ? line.slice(0, LINE_CHARACTERS_MAX) + TRUNCATED : line));
       partial = lines.pop() ?? '';
       for (const text of lines) {
         this.#sequence += 1;

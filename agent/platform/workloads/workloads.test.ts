@@ -136,13 +136,14 @@ test.runIf(process.getuid?.() === 0).each([undefined, { user: 'nobody' }])(
     const command = [
       'sh',
       '-c',
-      'trap "" TERM; [ -e data ] || { echo "$WORD" > data; exit 3; }; exec perl -e "$0"',
+      'trap "" TERM; [ -e data ] || { echo "$WORD" > data; printf "%0200000d\\n" 0; exit 3; }; exec perl -e "$0"',
       listen,
     ];
     const spec = { ...limits, name: 'db', version: 'v1', grant, environment: { WORD: 'kept' }, command };
     await driver.start(spec);
-    await expect.poll(() => driver.logs('db', 10), { timeout: 20_000 }).toHaveLength(1);
-    const [{ text: port, version }] = await driver.logs('db', 10);
+    await expect.poll(() => driver.logs('db', 10), { timeout: 20_000 }).toHaveLength(2);
+    const [long, { text: port, version }] = await driver.logs('db', 10);
+    expect(long.text).toMatch(/^0{2000}… \(line too long\)$/);
     expect(version).toBe('v1');
     expect(await driver.inspect('db')).toMatchObject({ restarts: 1, exit: 'exited with code 3' });
     expect((await driver.inspect('db')).usage.memoryBytes).toBeGreaterThan(0);
