@@ -120,7 +120,7 @@ async function preview(api: ActionContext['api'], { request, summary, warnings =
   const fields = target.kind === 'stop' || target.kind === 'start' ? [] : fieldSentences(plan);
   return {
     id: String(plan.revision),
-    steps: plan.lines.length === 0 ? [] : [summary, ...fields, ...effects(false)],
+    steps: plan.lines.length === 0 ? savingSentences(request) : [summary, ...fields, ...effects(false)],
     warnings: [
       ...effects(true),
       ...(plan.needsApproval ? ["This may wait for an admin's approval."] : []),
@@ -128,6 +128,12 @@ async function preview(api: ActionContext['api'], { request, summary, warnings =
       ...found.warnings.map(({ file, line, text }) => `${file}, line ${line}: ${text}`),
     ],
   };
+}
+
+/** An edit that leaves the definition as it is, such as a new comment, is still stored. */
+function savingSentences({ target }: DeployRequest): string[] {
+  if (target.kind !== 'edit') return [];
+  return Object.keys({ ...target.files, ...target.variables }).map((name) => `Save ${name}. Nothing restarts.`);
 }
 
 function fieldSentences({ change, fields }: DeploymentPlan): string[] {

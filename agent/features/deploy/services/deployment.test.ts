@@ -186,6 +186,15 @@ test('private files are stored encrypted, and a member without a key gets them i
   expect(await filesOf(name)).toEqual(target.source.files);
 });
 
+test("a member's comment in a protected app is refused, not dropped", async () => {
+  const name = 'commented';
+  await deploy(name, compose({ privileged: true }));
+  await eventually(async () => expect(await b.client.call('services.source', { name })).not.toBeNull());
+  const target = { kind: 'edit', files: { 'compose.yaml': `${composeFile({ privileged: true })}\n# mine` } };
+  const { error } = await reaches(await b.client.call('services.deploy', { name, target }), 'failed', 'done');
+  expect(error?.message).toContain('only an admin may save');
+});
+
 test('a manager may replace private values, but not edit a file that could show them', async () => {
   await deploy('diary', compose({ environment: { KEY: '${KEY}' } }, { '.env': 'KEY=hidden' }));
   const { api } = a

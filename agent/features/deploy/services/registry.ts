@@ -8,6 +8,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
@@ -118,7 +119,7 @@ export class Registry {
       delegated === undefined && (permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec)));
     const revision = existing?.revision ?? 0;
     if (diff.length === 0 && !needsGrant) {
-      if (!dryRun && !permissions.isClosedTo(name, by)) await this.#noteUnchanged(request, spec, revision, by);
+      if (!dryRun) await this.#noteUnchanged(request, spec, revision, by);
       return { change: 'unchanged', diff, version, needsApproval: false, request: null, spec, effects };
     }
     const needsApproval = needsGrant || (delegated === undefined && permissions.isClosedTo(name, by));
@@ -268,9 +269,14 @@ export class Registry {
 
   /** Stores a new source of the same definition. Asking for the version that an undo brought back ends its warning. */
   async #noteUnchanged(request: Request, spec: ServiceSpec, revision: number, by: Principal): Promise<void> {
-    const { platform, records } = this.#parts;
+    const { platform, records, permissions } = this.#parts;
     const { name, source, kind } = request;
     const isNewSource = source != null && source.digest !== records.sourceOf(name)?.digest;
+    if (permissions.isClosedTo(name, by)) {
+      // Unlike a folder's files, an edit exists nowhere else, so it must not be dropped silently.
+      if (isNewSource && kind === 'edit') throw onlyAdmins(name, 'save an edit that changes no setting', by);
+      return;
+    }
     const acceptsUndo = kind !== 'update' && records.undoneTo(name, spec) !== undefined;
     if (!isNewSource && !acceptsUndo) return;
     const { succeeded } = await platform.store.transact({

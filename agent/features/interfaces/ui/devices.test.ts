@@ -1,15 +1,18 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { robonetProgram } from '#agent/program.ts';
 import { features } from '#agent/features.ts';
 import { restartContainer } from '#agent/features/deploy/services/local-containers.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { tinyImage } from '#test/lan/stage/container-image.ts';
 import { DeviceSession } from './device-session.ts';
 import { Devices } from './devices.ts';
 import { UI_LIMITS } from './limits.ts';
@@ -164,6 +167,25 @@ test("a button's id is of no use to a lesser role, or after the app has changed"
   const { id: plan } = await manager.post('preview', start);
   await apply('false');
   expect((await manager.post('action', { ...start, plan })).error.message).toContain('changed');
+});
+
+test('a new comment is saved, and a dialog that was opened earlier cannot overwrite it', async () => {
+  const archive = join(mesh.folder, 'image.tar');
+  writeFileSync(archive, await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }));
+  attic.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
+  await attic.robonet(['image', 'push', archive]);
+  const compose = 'services: {web: {image: "localhost/tiny:1"}}\nx-robonet: {replicas: 0}\n';
+  await admin.press({ panel: 'apps' }, 'Paste a Compose file', { 'app name': 'notes', 'compose.yaml': compose });
+  const route = { panel: 'apps', item: 'notes' };
+  const { id } = (await manager.buttons(route)).find(({ label }) => label === 'Compose file');
+  const preview = (text) => manager.post('preview', { route, id, values: { 'compose.yaml': text } });
+  expect((await preview(compose)).steps).toEqual([]);
+  expect((await preview(`${compose}# one`)).steps).toEqual(['Save compose.yaml. Nothing restarts.']);
+
+  const files = { 'compose.yaml': `${compose}# two` };
+  await manager.press(route, 'Compose file', files);
+  expect((await attic.client.call('services.source', { name: 'notes' })).source.files).toEqual(files);
+  expect((await preview(`${compose}# one`)).error.message).toContain('has changed');
 });
 
 test('a manager calls only the admin methods that can be undone', async () => {

@@ -1,5 +1,6 @@
 /** The page of one app. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { DeploymentView } from '#agent/lib/services/deployment.ts';
 import {
   describeDeployment,
   logBlock,
@@ -24,18 +25,18 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
     logBlock,
     ...(volumes === undefined ? [versionsTable] : [volumesTable, versionsTable, snapshotsTable]),
   ];
-  const [facts, notices, tables] = await Promise.all([
+  const [facts, deployment, tables] = await Promise.all([
     readFacts(api, [app]),
-    noticesOf(request, app),
+    api.call('services.deployment', { name }),
     Promise.all(parts.map((part) => part(request, app).catch(failureBlock))),
   ]);
   const actions = [
     stopOrStartAction(api, app),
     replicas === 0 ? removeAction(app) : restartAction(api, app),
-    ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app)]),
+    ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app, deployment)]),
   ];
   return [
-    { kind: 'notices', notices },
+    { kind: 'notices', notices: noticesOf(request, app, deployment) },
     {
       kind: 'details',
       title: 'Overview',
@@ -52,14 +53,14 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
   ];
 }
 
-async function noticesOf(
+function noticesOf(
   { api, status, formatDate }: PanelRequest & Snapshot,
   { name }: ServiceView,
-): Promise<readonly Notice[]> {
+  deployment: DeploymentView | null,
+): readonly Notice[] {
   const own = problemNotices(api, status)
     .filter(({ link }) => link?.item === name)
     .map((notice) => ({ ...notice, link: undefined }));
-  const deployment = await api.call('services.deployment', { name });
   // An undone change is among the problems until someone has dealt with it.
   if (deployment === null || deployment.phase === 'done' || deployment.phase === 'undone') return own;
   return [{ ...describeDeployment(deployment), next: `Begun ${formatDate(deployment.startedAt)}.` }, ...own];

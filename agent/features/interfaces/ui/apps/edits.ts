@@ -1,5 +1,6 @@
 /** The buttons that edit an app's stored source. Private values can be replaced, but are never sent to the browser. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { DeploymentView } from '#agent/lib/services/deployment.ts';
 import { type Change, deployAction } from '#agent/lib/services/panel-parts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
@@ -16,9 +17,14 @@ interface Editable {
 
 const fieldNameOf = (path: string, { container, name }: InlineVariable): string => `${path} ${container} ${name}`;
 
-export function editActions(api: ApiCaller, { name, revision }: ServiceView): readonly Action[] {
-  // With the revision, a dialog that was opened before another change cannot overwrite it.
-  const shared = { submit: 'Apply', input: { name, ifRevision: revision } };
+export function editActions(
+  api: ApiCaller,
+  { name, revision }: ServiceView,
+  last: DeploymentView | null,
+): readonly Action[] {
+  // The input identifies the button, so a dialog that was opened before another change cannot overwrite it.
+  // A saved comment is a new deployment of the same revision.
+  const shared = { submit: 'Apply', input: { name, ifRevision: revision, after: { deployment: last?.id } } };
   const read = (): Promise<Editable> => readEditable(api, name);
   const change = ({ files }: Editable, edit: (path: string, text: string) => string, variables: Values): Change => {
     const edited = files
