@@ -142,6 +142,8 @@ export interface Table<Button = Action> {
   readonly rows: readonly Row<Button>[];
   /** 25 by default. */
   readonly pageRows?: number;
+  /** Shown above the rows, for example to say that they are incomplete. */
+  readonly note?: string;
   /** Shown without rows; name the command that adds one, in backticks. */
   readonly empty: string;
 }

@@ -5,6 +5,7 @@ import { features } from '#agent/features.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { accessibilityViolations, DESKTOP, launchBrowser, openPage, PHONE, tabTo } from '#test/kit/browser.ts';
 import { startUi } from '#test/kit/ui.ts';
+import { hrefOf } from './page/route.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 });
 const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';
@@ -212,6 +213,24 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   await click('Remove');
   await click('Remove', page.getByRole('dialog'));
   await eventually(async () => expect(await attic.client.call('services.list', {})).toEqual([]));
+});
+
+test('an upload names the files that it replaced, and a partial listing says what its filter covers', async () => {
+  for (const name of ['docs/a.txt', 'docs/b.txt']) await attic.client.call('objects.put', { name }, { body: 'old' });
+  await attic.client.call('objects.remove', { name: 'docs/b.txt' });
+  const folder = { panel: 'files', item: 'docs/' };
+  await page.goto(`${ui.origin}/${hrefOf({ ...folder, query: 'docs/0' })}`);
+  await shows('Filtering and sorting cover only this part.');
+  await page.getByRole('link', { name: 'First files' }).click();
+  await shows('In this folder');
+  const files = ['a.txt', 'b.txt', 'c.txt'].map((name) => ({
+    name,
+    mimeType: 'text/plain',
+    buffer: Buffer.from('new'),
+  }));
+  await page.locator('input[type=file]').setInputFiles(files);
+  await page.getByText('Uploaded 3 files. This replaced a.txt. Open').waitFor();
+  await click('Dismiss');
 });
 
 test('an alert is acknowledged and silenced', async () => {

@@ -11,6 +11,7 @@ const multipart = { name: z.string(), upload: z.string() };
 
 /** A small file is one `put`. A large one goes in parts, which the browser can repeat on another node. */
 export const uploadStep = z.discriminatedUnion('step', [
+  z.object({ step: z.literal('check'), name: z.string() }),
   z.object({ step: z.literal('put'), name: z.string() }),
   z.object({ step: z.literal('begin'), ...multipart }),
   z.object({ step: z.literal('part'), ...multipart, number: z.coerce.number() }),
@@ -23,6 +24,8 @@ export function upload(
   input: z.infer<typeof uploadStep>,
   body: AsyncIterable<Uint8Array>,
 ): Promise<unknown> {
+  if (input.step === 'check')
+    return client.call('objects.stat', { name: input.name }).then((object) => ({ exists: object !== null }));
   if (input.step === 'put') return client.call('objects.put', { name: input.name }, { body });
   const target = { name: input.name, upload: input.upload };
   if (input.step === 'part') return client.call('objects.upload-part', { ...target, number: input.number }, { body });

@@ -4,6 +4,7 @@ import type { Action, Block, Cell, LabelledLink, Panel, PanelRequest, Row } from
 import { redundancy } from './wording.ts';
 
 const DELETED_MAX = 1_000;
+const PARTIAL_NOTE = 'This folder is too large to list at once. Filtering and sorting cover only this part.';
 
 export const filesPanel: Panel = {
   id: 'files',
@@ -104,16 +105,18 @@ async function folderPage({ api, query: after }: PanelRequest, prefix: string): 
       },
     ],
   }));
+  const isComplete = next === null && after === '';
   const links = [
     ...upLinks(prefix),
     { label: 'Deleted files', panel: 'deleted', item: prefix },
+    ...(after === '' ? [] : [{ label: 'First files', panel: 'files', item: prefix }]),
     ...(next === null ? [] : [{ label: 'Further files', panel: 'files', item: prefix, query: next }]),
   ];
   return [
     { kind: 'toolbar', upload: prefix, actions: [newFolder(prefix)], links },
     {
       kind: 'table',
-      title: next === null && after === '' ? 'In this folder' : 'Part of this folder',
+      ...(isComplete ? { title: 'In this folder' } : { title: 'Part of this folder', note: PARTIAL_NOTE }),
       columns: ['Name', 'Size', 'Changed', 'Copies'],
       rows: [...folders.map((name) => ({ cells: [link(name, prefix)] })), ...files],
       empty: 'No files here yet.',

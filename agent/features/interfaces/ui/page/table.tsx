@@ -29,7 +29,7 @@ function compare(a: Cell | undefined, b: Cell | undefined, direction: number): n
 }
 
 export function TableView({
-  table: { title, columns, rows, empty, pageRows = PAGE_ROWS },
+  table: { title, note, columns, rows, empty, pageRows = PAGE_ROWS },
 }: {
   table: Table<Button>;
 }): JSX.Element {
@@ -68,6 +68,7 @@ export function TableView({
           />
         )}
       </header>
+      {note !== undefined && <p class="note">{note}</p>}
       {shown.length === 0 ? (
         <p class="empty">
           <Prose text={rows.length === 0 ? empty : 'No row matches the filter.'} />

@@ -1,6 +1,7 @@
 /** Uploads files into a folder of the store. */
 import type { JSX } from 'preact';
 import { useContext, useRef } from 'preact/hooks';
+import type { Outcome } from '../panels/protocol.ts';
 import { Controls } from './actions.tsx';
 import { pause, post, RequestError } from './api.ts';
 
@@ -8,6 +9,7 @@ const PART_BYTES_MIN = 8 * 2 ** 20;
 const PARTS_MAX = 5_000;
 /** Enough for another node to take over the page. */
 const ATTEMPTS = 12;
+const NAMES_SHOWN_MAX = 5;
 
 export function UploadButton({ prefix }: { prefix: string }): JSX.Element {
   const { track } = useContext(Controls);
@@ -16,13 +18,7 @@ export function UploadButton({ prefix }: { prefix: string }): JSX.Element {
     const files = Array.from(input.files ?? []);
     input.value = '';
     if (files.length === 0) return;
-    void track('Uploading…', async (progress) => {
-      for (const file of files)
-        await upload(prefix + file.name, file, (percent) =>
-          progress(`Uploading ${file.name}: ${percent}%. Keep this page open.`),
-        );
-      return { message: `Uploaded ${files.length === 1 ? files[0]?.name : `${files.length} files`}.` };
-    });
+    void track('Uploading…', (progress) => uploadAll(prefix, files, progress));
   };
   return (
     <>
@@ -32,6 +28,21 @@ export function UploadButton({ prefix }: { prefix: string }): JSX.Element {
       </button>
     </>
   );
+}
+
+async function uploadAll(prefix: string, files: readonly File[], progress: (text: string) => void): Promise<Outcome> {
+  const replaced: string[] = [];
+  for (const file of files) {
+    const name = prefix + file.name;
+    const check = new URLSearchParams({ step: 'check', name });
+    const { exists } = await postUntilAnswered<{ exists: boolean }>(`upload?${check.toString()}`, new Blob());
+    await upload(name, file, (percent) => progress(`Uploading ${file.name}: ${percent}%. Keep this page open.`));
+    if (exists) replaced.push(file.name);
+  }
+  const message = `Uploaded ${files.length === 1 ? files[0]?.name : `${files.length} files`}.`;
+  if (replaced.length === 0) return { message };
+  const names = replaced.length > NAMES_SHOWN_MAX ? `${replaced.length} files` : replaced.join(', ');
+  return { message: `${message} This replaced ${names}. Open a file to restore its earlier version.`, tone: 'warning' };
 }
 
 async function upload(name: string, file: File, onProgress: (percent: number) => void): Promise<unknown> {
@@ -55,10 +66,10 @@ async function upload(name: string, file: File, onProgress: (percent: number) =>
   }
 }
 
-async function postUntilAnswered(path: string, input: object): Promise<unknown> {
+async function postUntilAnswered<Answer>(path: string, input: object): Promise<Answer> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await post(path, input);
+      return await post<Answer>(path, input);
     } catch (error) {
       const isUnanswered = error instanceof RequestError && error.status === 0;
       if (!isUnanswered || attempt === ATTEMPTS) throw error;
