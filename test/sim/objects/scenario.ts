@@ -199,7 +199,10 @@ class Scenario {
     const gateway = machines.find(({ isGateway }) => isGateway);
     if (gateway === undefined)
       for (const each of machines) each.isDraining = each === machine && machines.length > POLICY.copies;
-    else [gateway.isGateway, machine.isGateway] = [machine.isGateway, true];
+    else {
+      gateway.isGateway = machine.isGateway;
+      machine.isGateway = true;
+    }
   }
 
   async #heal(): Promise<void> {

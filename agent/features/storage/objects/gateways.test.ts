@@ -24,5 +24,5 @@ test('a gateway writes and reads large objects side by side, and keeps no chunk'
     expect(Buffer.concat(read).equals(Buffer.concat(contents))).toBe(true);
   }
   const chunksOn = (agent) => globSync('*/chunks/*', { cwd: agent.platform('objects').directory }).length;
-  await eventually(() => expect(mesh.agents.map(chunksOn).sort()).toEqual([0, 24, 24, 24]));
+  await eventually(() => expect(mesh.agents.map(chunksOn).sort((a, b) => a - b)).toEqual([0, 24, 24, 24]));
 });
