@@ -70,7 +70,8 @@ test('an image runs, survives a reload and a restart of the agent, and stays up 
   expect(await sh('! robonet service update web --port 8090:8080 2>&1')).toContain(
     'another program listens on port 8090',
   );
-  expect(await sh('robonet app list web')).toMatch(/^(?![^]*8090:8080)[^]*the earlier version still runs/);
+  expect(await sh('robonet app list web')).toMatch(/^(?![^]*8090:8080)[^]*web +healthy/);
+  expect(await sh('robonet status || true')).toContain('was undone: ');
   await sh('robonet service update web --rollback');
   expect(await sh(pid, 'a')).toBe(before);
   await sh(`kill -9 ${before}`, 'a');

@@ -194,9 +194,11 @@ test('each bad update gets its own error, and the running version stays up', asy
   await sh('mount -o remount,size=50m /var/lib/containers', 'a');
   expect(await sh('! robonet app update wiki 2>&1')).toContain('the disk of a is too full');
   expect([await page('a', 8082), await sh(pid, 'a')]).toEqual(['one', before]);
-  expect(await sh('robonet status || true')).toContain('service wiki is failing: the disk of a is too full');
+  expect(await sh('robonet status || true')).toMatch(/update of wiki .* was undone: .*the disk of a is too full/);
 
   await sh('mount -o remount,size=2g /var/lib/containers; systemctl stop registry', 'a');
+  await write('wiki/compose.yaml', wiki(`${image}:1`));
+  await sh('robonet app up wiki 2>&1');
   await eventually(
     `robonet app list wiki --check && busybox wget -qO- http://${lan.host('a').address}:8082/ | grep two`,
   );
