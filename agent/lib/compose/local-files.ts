@@ -22,6 +22,14 @@ interface Listing {
   readonly names: readonly string[];
 }
 
+/** Such a file is never opened: those in /proc have the size 0 too, and reading one may never end. */
+function isEmptyFile(path: string): boolean {
+  const status = existsSync(path) ? statSync(path) : undefined;
+  return status?.isFile() === true && status.size === 0;
+}
+
+const base64Of = (path: string): string => (isEmptyFile(path) ? '' : readFileSync(path, 'base64'));
+
 export class LocalFiles implements Host {
   readonly home: string;
   /** By absolute path. */
@@ -32,7 +40,7 @@ export class LocalFiles implements Host {
   }
 
   read(path: string): TextFile {
-    const file = readTextFile(path, LIMITS.fileBytesMax);
+    const file: TextFile = isEmptyFile(path) ? { kind: 'text', text: '' } : readTextFile(path, LIMITS.fileBytesMax);
     if (file.kind === 'text') this.files.set(path, file.text);
     return file;
   }
@@ -67,7 +75,7 @@ export class LocalFiles implements Host {
         if (bytes > IMAGE_LIMITS.bundleBytesMax) throw new FieldError(at, tooLargeToCopy(root));
         this.files.set(path, {
           mode: status.mode & 0o777,
-          content: status.isFile() ? readFileSync(path, 'base64') : null,
+          content: status.isFile() ? base64Of(path) : null,
         });
         if (status.isDirectory()) for (const name of readdirSync(path).sort()) pending.push(join(path, name));
       } catch (error) {
@@ -95,7 +103,7 @@ export class LocalFiles implements Host {
         }
         if (status.isFile() && status.size <= Math.min(bytesLeft, LIMITS.fileBytesMax)) {
           bytesLeft -= status.size;
-          this.files.set(path, { mode, content: readFileSync(path, 'base64') });
+          this.files.set(path, { mode, content: base64Of(path) });
         } else unread.push({ path, changedAt: status.mtimeMs });
       } catch {
         unread.push({ path, changedAt: 0 });
