@@ -208,19 +208,35 @@ export function unapprovedUlimits(spec: ContainerSpec): readonly string[] {
   return spec.hasGrantedUlimits === true ? [] : [...ulimitGrants(spec).keys()];
 }
 
-const hostPaths = ({ mounts = [] }: ContainerSpec, isReadOnly: boolean): readonly string[] =>
-  mounts.flatMap((one) => (one.type === 'host' && (one.readOnly === true) === isReadOnly ? one.source : []));
+const ANY_PATH = /^/;
+const ROOT_PATH = /^\/$/;
+/** Writing here can take over the node. */
+const SYSTEM_PATH = /^\/(?:bin|boot|dev|etc|home|lib|lib64|proc|root|run|sbin|sys|usr|var)(?:\/|$)/;
+/** These hold keys or control sockets, which a read-only mount does not protect. */
+const SENSITIVE_PATH =
+  /^\/(?:etc|home|var|var\/lib)$|^\/(?:etc\/(?:robonet|shadow|ssh)|proc|root|run|var\/run|var\/lib\/robonet)(?:\/|$)/;
 
-/** The most dangerous kind first. */
+const hostPaths = ({ mounts = [] }: ContainerSpec, isReadOnly: boolean, pattern: RegExp): readonly string[] =>
+  mounts
+    .flatMap((one) => (one.type === 'host' && (one.readOnly === true) === isReadOnly ? one.source : []))
+    .filter((source) => pattern.test(source))
+    .map((source) => `host path ${source}${isReadOnly ? ' (read-only)' : ''}`);
+
+/** The most dangerous kind first. A grant of several kinds is listed at the first. */
 const GRANT_KINDS: readonly ((container: ContainerSpec) => readonly string[])[] = [
   ({ privileged }) => (privileged === true ? ['privileged mode'] : []),
-  (container) => hostPaths(container, false).map((path) => `host path ${path}`),
+  (container) => hostPaths(container, false, ROOT_PATH),
+  (container) => hostPaths(container, true, ROOT_PATH),
+  (container) => hostPaths(container, false, SENSITIVE_PATH),
+  (container) => hostPaths(container, true, SENSITIVE_PATH),
+  (container) => hostPaths(container, false, SYSTEM_PATH),
   ({ addCapabilities = [] }) => addCapabilities.map((name) => `capability ${name}`),
   ({ devices = [] }) => devices.map(({ source }) => `device ${source}`),
   ({ hostNamespaces = [] }) => hostNamespaces.map((name) => `the host's ${name} namespace`),
+  (container) => hostPaths(container, false, ANY_PATH),
   ({ unconfined = [] }) => unconfined.map((name) => `no ${name} profile`),
   ({ network }) => (network === 'host' ? ["the host's network"] : []),
-  (container) => hostPaths(container, true).map((path) => `host path ${path} (read-only)`),
+  (container) => hostPaths(container, true, ANY_PATH),
   (container) => (container.hasGrantedUlimits === true ? [...ulimitGrants(container).values()] : []),
 ];
 

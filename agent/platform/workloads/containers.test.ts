@@ -89,6 +89,26 @@ test('access to the node is a grant, and a path or device binds to it', () => {
   expect([isBoundToNode({ clock }), isBoundToNode({ rest })]).toEqual([false, true]);
 });
 
+test('grants that control the node come before data folders', () => {
+  const mounting = (source, readOnly = false) =>
+    ({ image: 'a', mounts: [{ type: 'host', source, target: '/h', readOnly }] }) as const;
+  expect(
+    containerGrants({
+      a: mounting('/library'),
+      b: { image: 'a', addCapabilities: ['SYS_ADMIN'] },
+      c: mounting('/usr/bin'),
+      d: mounting('/run/robonet', true),
+      e: mounting('/'),
+    }),
+  ).toEqual([
+    'host path /',
+    'host path /run/robonet (read-only)',
+    'host path /usr/bin',
+    'capability SYS_ADMIN',
+    'host path /library',
+  ]);
+});
+
 test('containers start after those they need', () => {
   const needing = (other) => ({ image: 'a', dependsOn: { [other]: 'started' as const } });
   expect(startOrder({ a: needing('b'), b: { image: 'a', network: { container: 'c' } }, c: { image: 'a' } })).toEqual([
