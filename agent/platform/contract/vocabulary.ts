@@ -117,7 +117,7 @@ export interface FrameSlot {
   readonly isSingle?: true;
   /** The words that introduce a `word`, a `text` or a `node`. After one of them, a name need not be listed. */
   readonly after?: string;
-  /** Words that cannot precede this `number`. */
+  /** Must not match the text before this value. */
   readonly notAfter?: RegExp;
   /** What a sentence without this duration or range is taken to say. */
   readonly fallback?: string;

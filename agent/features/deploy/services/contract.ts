@@ -29,6 +29,7 @@ const replicaStatus = z.object({
   isRejected: z.boolean().optional().describe('this version has failed before any client reached it'),
   restartsTogether: z.boolean().optional().describe('release 0.2 started it, so a change restarts all its containers'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
+  healthyMs: z.int().optional().describe('how long its agent has seen it healthy without interruption'),
   isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
   earlyFailures: z
     .int()

@@ -108,6 +108,16 @@ describe('health', () => {
     expect(restarts.indexOf(true)).toBe(5);
   });
 
+  test('the healthy time begins at a passed trial, and again after a failure', () => {
+    const health = new Health();
+    health.onPassedTrial(running, 50_000);
+    const spans = [null, 'down', null, null].map((failure, at) => {
+      health.observe(running, failure, 60_000 + at * 5_000);
+      return health.status.healthyMs;
+    });
+    expect(spans).toEqual([10_000, undefined, 0, 5_000]);
+  });
+
   test('a slow start gets two minutes', () => {
     const health = new Health();
     expect([0, 1, 2, 119, 120].map((seconds) => health.observe(running, 'down', seconds * 1_000)).indexOf(true)).toBe(

@@ -18,6 +18,8 @@ export class Health {
   #supervised: { readonly restarts: number; readonly exits: number } | undefined;
   #earlierRestarts = 0;
   #failures = 0;
+  /** The first and the latest check of an unbroken series of passed ones. Valid only while it is healthy. */
+  #healthy = { from: 0, to: 0 };
   #isStable = false;
   #isOnTrial = true;
   /** Undefined once a process has outlasted the probation. */
@@ -34,6 +36,7 @@ export class Health {
       ...this.#state,
       restarts: this.#earlierRestarts + (this.#supervised?.restarts ?? 0),
       failures: this.#failures,
+      ...(this.#state.state === 'healthy' && { healthyMs: Math.round(this.#healthy.to - this.#healthy.from) }),
       isStable: this.#isStable,
       isOnTrial: this.#isOnTrial,
       earlyFailures: this.#earlyFailures,
@@ -71,6 +74,7 @@ export class Health {
   onPassedTrial({ pid, restarts }: Observation, now: number): void {
     this.#supervised = { restarts, exits: restarts };
     this.#process = { pid, since: now - LIMITS.minUptimeMs, hasPassed: true, failedChecks: 0 };
+    this.#healthy = { from: now, to: now };
     this.#state = { state: 'healthy', detail: null };
   }
 
@@ -105,6 +109,7 @@ export class Health {
     if (failure !== null) return this.#onFailedCheck(failure, now);
     this.#process.failedChecks = 0;
     this.#process.hasPassed = true;
+    this.#healthy = { from: this.#state.state === 'healthy' ? this.#healthy.from : now, to: now };
     const uptimeMs = now - this.#process.since;
     if (uptimeMs >= (this.#failures > 1 ? LIMITS.recoveryUptimeMs : LIMITS.minUptimeMs))
       this.#state = { state: 'healthy', detail: null };

@@ -16,3 +16,12 @@ export function portWords({ name, spec, replicas, links = [] }: ServiceView): st
   const text = ports.length === 0 ? `${name} declares no port.` : `${name} uses ${listOf(ports)}${where}.`;
   return links.length === 0 ? text : `${text} It is at ${listOf(links)}.`;
 }
+
+/** The fixed ports that the service takes on its node. */
+export function portsOf({ spec }: ServiceView): readonly number[] {
+  const published = Object.values(spec.containers ?? {}).flatMap(({ ports = [] }) => ports);
+  if (published.length === 0) return spec.port === undefined ? [] : [spec.port];
+  return published.flatMap(({ host, count = 1 }) =>
+    host === undefined ? [] : Array.from({ length: count }, (_, offset) => host + offset),
+  );
+}

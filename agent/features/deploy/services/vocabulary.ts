@@ -36,12 +36,13 @@ import {
   type TimeRange,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY } from '#core/time/time.ts';
 import { dependantsOf, nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
-import { portWords } from './port-answer.ts';
+import { portsOf, portWords } from './port-answer.ts';
 import { stateWord, stoppedServices } from '#agent/lib/services/state-words.ts';
 import { usageAnswer } from './usage-answer.ts';
 
@@ -69,10 +70,16 @@ const STATELESS: NameType = {
   list: async (api) =>
     (await api.call('services.list', {})).filter(({ spec }) => spec.volumes === undefined).map(({ name }) => name),
 };
+/** The nodes are asked about any other port. */
+const PORT: NameType = {
+  nouns: 'port',
+  list: async (api) => [...new Set((await api.call('services.list', {})).flatMap(portsOf))].map(String),
+  form: /^\d+$/,
+};
 const REPLICAS = 'replica, copy, instance';
 const EVERYWHERE = 'all nodes, every node, all machines, every machine, everywhere, across mesh, across cluster';
 /** "Add replicas up to 3" gives a total. */
-const step = { type: 'number', notAfter: /^(to|of|for|replica|instance)$/ } as const;
+const step = { type: 'number', notAfter: /\b(to|of|for|replica|instance)( (the|an?|my|our|,))*$/ } as const;
 const requiredStep = { ...step, isRequired: true } as const;
 const count = { type: 'number', isRequired: true } as const;
 
@@ -92,6 +99,16 @@ function stateOf(service: ServiceView): string {
   const why = unplaced ?? stalled ?? replicas.find(({ detail }) => detail !== null)?.detail ?? null;
   const where = healthy.length === 0 ? '' : `, on ${listOf(healthy)}`;
   return `${name} is ${state}: ${String(healthy.length)} of ${counted(spec.replicas, 'replica')} healthy${where}${why === null ? '' : ` (${why})`}.`;
+}
+
+/** A lower bound, because an agent counts only from its own start. */
+function uptimeWords({ name, replicas }: ServiceView): string {
+  const spans = replicas.flatMap(({ node, healthyMs }) =>
+    healthyMs === undefined ? [] : [`${formatDuration(healthyMs)} on ${node}`],
+  );
+  return spans.length === 0
+    ? `The uptime of ${name} is unknown.`
+    : `${name} has been up for at least ${listOf(spans)}.`;
 }
 
 function overview(all: readonly ServiceView[], { node }: { readonly node?: string | undefined }): Answer {
@@ -274,6 +291,21 @@ const ABOUT_PORTS =
 function portsAnswer(services: readonly ServiceView[]): Answer {
   const sentences = services.flatMap((service) => [portWords(service), ...(isUp(service) ? [] : [stateOf(service)])]);
   return { text: sentences.join(' ') || 'There is no such service.' };
+}
+
+function addressAnswer([service]: readonly ServiceView[], { name }: { readonly name: string }): Answer {
+  const links = service?.links ?? [];
+  const direct = service === undefined ? '' : ` ${portWords(service)}`;
+  const text = `${name} is not published; \`robonet service update ${name} --publish\` gives it a name.${direct}`;
+  const trouble = service === undefined || isUp(service) ? '' : ` ${stateOf(service)}`;
+  return { text: (links.length === 0 ? text : `${name} is at ${listOf(links)}.`) + trouble };
+}
+
+function portUsersAnswer(all: readonly ServiceView[], port: number): Answer {
+  const users = all.filter((service) => portsOf(service).includes(port));
+  return users.length > 0
+    ? portsAnswer(users)
+    : { text: `No app or service declares port ${String(port)}. For other programs, ask "which ports are open?".` };
 }
 
 const ranking = (measure: 'memory' | 'CPU', words: string): AnyFrame =>
@@ -533,7 +565,7 @@ export const vocabulary: Vocabulary = {
         const history = historyOf(await context.api.call('services.history', { name }), { name, range: undefined });
         if (all.some(({ spec }) => spec.replicas === 0)) return withLead(history, ...all.map(stateOf));
         return all.every(isUp)
-          ? { text: [...all.map(stateOf), `The uptime of ${name} is unknown.`, history.text].join(' ') }
+          ? { text: [...all.map(uptimeWords), ...all.map(stateOf), history.text].join(' ') }
           : problemsOf(
               undefined,
               { name, range: { from: context.now - 7 * DAY, to: undefined, text: 'in the last 7 days' } },
@@ -593,13 +625,18 @@ export const vocabulary: Vocabulary = {
         computer, should, work, secure, served, http, visit, connect, public, internal, browse, full`,
       slots: { name },
       input: ({ name }) => ({ name }),
-      answer: ([service], { name }) => {
-        const links = service?.links ?? [];
-        const direct = service === undefined ? '' : ` ${portWords(service)}`;
-        const text = `${name} is not published; \`robonet service update ${name} --publish\` gives it a name.${direct}`;
-        const trouble = service === undefined || isUp(service) ? '' : ` ${stateOf(service)}`;
-        return { text: (links.length === 0 ? text : `${name} is at ${listOf(links)}.`) + trouble };
-      },
+      answer: addressAnswer,
+    }),
+    // Each of these words is general, so only two lists outweigh the question about the state.
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['how do i get to {name}'],
+      nouns: ['how, where', 'get to, get into, get on, i find'],
+      isUnspoken: true,
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: addressAnswer,
     }),
     frame({
       method: 'services.logs',
@@ -640,7 +677,8 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `history, change, changed, modified, touched, edited, revision, scaled, changelog, rolled back, who stopped, who deployed, who created, last deployed,
           previous versions, old versions, past deployments, who restarted, who updated, who started, who removed, who rolled, who upgraded, who turned off,
-        who shut down, who took down, deploy history, update history, release history, earlier versions, older versions`,
+        who shut down, who took down, deploy history, update history, release history, earlier versions, older versions,
+        previous releases, earlier releases, past releases, past versions`,
       ],
       also: `${LATEST_WORDS}, previous, past, version, deployed, rollout, made, who`,
       slots: { name, range: { type: 'range' } },
@@ -948,7 +986,18 @@ export const vocabulary: Vocabulary = {
       isUnspoken: true,
       slots: { port: { type: 'number' } },
       input: () => ({}),
-      answer: portsAnswer,
+      answer: (all, { port }) => (port === undefined ? portsAnswer(all) : portUsersAnswer(all, port)),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['what is on port {port}'],
+      nouns: ['=port', 'what, who'],
+      also: 'use, using, run, listen',
+      isUnspoken: true,
+      slots: { port: { type: PORT, isRequired: true } },
+      input: () => ({}),
+      answer: (all, { port }) => portUsersAnswer(all, Number(port)),
     }),
     frame({
       method: 'services.list',

@@ -4,7 +4,9 @@ import type { PlanReading } from './reading.ts';
 import { ONLY_PRESENT } from './tense.ts';
 
 /** The result has no `sentence`, so that a client runs the one that was typed, and gets the caveat. */
-export function ignoring({ sentence: _, ...plan }: PlanReading, ignored: readonly string[]): PlanReading {
+export function ignoring(reading: PlanReading, ignored: readonly string[]): PlanReading {
+  const plan = { ...reading };
+  delete plan.sentence;
   const { intent, parts } = plan;
   if (parts !== undefined) return { ...plan, ignored, parts: parts.map((part) => ignoring(part, ignored)) };
   if (intent === undefined) return { ...plan, ignored };

@@ -90,6 +90,10 @@ test.each([
   ['how many days has nas gone without a restart', 'uptime of nas'],
   ["I've been away for a week, what did I miss?", 'what happened in the last week'],
   ["I'm looking for an app to host git repos, is there one?", 'find an app for "git repos"'],
+  ['would you mind backing everything up?', 'back up now'],
+  ["install nas's pending updates", 'update the packages on nas'],
+  ['free space in the file store', 'how full is the store'],
+  ['will immich get new versions on its own', 'show the automatic updates of immich'],
   ['try a test restore', 'test the backup'],
   ['how many days has nas been on', 'uptime of nas'],
 ])('"%s" is "%s"', async (sentence, plain) => {
@@ -99,6 +103,12 @@ test.each([
 test.each([
   'stop immich on the laptop',
   'remove nas',
+  'delete the folder in docs',
+  'delete a folder from docs',
+  'delete the folder in the folder docs',
+  'delete from the folder docs',
+  'delete the files in the docs folder',
+  'delete docs',
   'remove attic temporarily',
   'remove the wiki volume but keep the data',
   'get immich updated?',
@@ -142,6 +152,12 @@ test('answers with the port, and with the time when a node was last seen', async
   const spec = { replicas: 1, containers: { web: { ports: [{ host: 8081, container: 80 }] } } };
   const wiki = { name: 'wiki', state: 'healthy', spec, replicas: [{ node: 'nas' }] };
   expect(await answerTo('what port does the wiki use', [wiki])).toBe('wiki uses port 8081 (port 80 in web) on nas.');
+  const call = async (method) => (method === 'services.list' ? [wiki] : namesApi.call(method));
+  const read = (sentence) => interpret(sentence, { lexicon: namedLexicon, now: NOW }, features, { ...namesApi, call });
+  expect((await read('what is on port 8081')).graph).toMatchObject([{ method: 'services.list' }]);
+  expect((await read('what is on port 22')).intent).toBeUndefined();
+  expect(await answerTo('which app uses port 8081', [wiki])).toMatch(/^wiki uses port 8081/);
+  expect(await answerTo('which app uses port 80', [wiki])).toMatch(/^No app or service declares port 80\./);
   const nodes = [{ name: 'nas', liveness: 'down', lastSeen: NOW }];
   for (const sentence of ['is the nas dead', 'since when is nas offline'])
     expect(await answerTo(sentence, { nodes })).toMatch(/^nas is offline; it was last seen on .*14:30/);

@@ -14,7 +14,7 @@ const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   [
     [/^(restore|recover|bring|get)\b.* from .*\bbackup\b/],
-    'a restore needs the place of the backup, which `robonet store backups` lists: `robonet store restore --from TARGET`',
+    'run `robonet store restore [NAME] --from TARGET` on the node that has the backup; `robonet store backups` lists the targets. A file that was deleted or replaced recently needs no backup: say "restore NAME"',
   ],
   [
     [ENDS, /\bback(ing)? ?ups?\b/, PERIODIC],
@@ -35,7 +35,7 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   [
     [
       /^(do|does|which|what|is|are|any)\b/,
-      /\b(needs?|requires?|due|pending) (for )?(an? |to be |to )?reboot|\breboots? (is |are )?(needed|required|pending)/,
+      /\b(needs?|requires?|due|pending) (for )?(an? |to be |to )?reboot|\breboots? (is |are )?(needed|required|pending)|\b(have|need) to re(boot|start) any\b/,
     ],
     'no query reports whether a node needs a reboot. `robonet update-packages` says so after it has updated a node',
   ],
@@ -56,7 +56,7 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
     'sentences do not predict the effect of this failure. Ask "what happens if NODE fails". `robonet store status` and `robonet volume list` show the copies of your data',
   ],
   [
-    [/^(?:(?:take|make|create|do) an? (?:\w+ )?snapshot|snapshot)\b/],
+    [/(?:^|, )(?:(?:take|make|create|do) an? (?:\w+ )?snapshot|snapshot)\b/],
     'volumes get their snapshots automatically, and before each update. "Snapshots of APP" lists them, and "back up now" makes a backup',
   ],
   [

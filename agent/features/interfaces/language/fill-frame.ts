@@ -356,6 +356,8 @@ function valueAt(
     values === undefined || values.includes(undefined) ? undefined : { values, next, score };
   const previous = grams[at - 1]?.[0]?.text ?? '';
   const isMarked = (): boolean => [1, 2, 3].some((back) => markers.has(grams[at - back]?.[back - 1]?.key ?? ''));
+  if (slot.notAfter?.test(textOf(said.utterance.words.filter(({ start }) => start < gram.start))) === true)
+    return undefined;
   switch (type) {
     case 'node':
     case 'nodes': {
@@ -365,7 +367,6 @@ function valueAt(
       return found(gram.nodes.length === 1 || (type === 'nodes' && gram.nodes.length > 1) ? gram.nodes : undefined);
     }
     case 'number':
-      if (slot.notAfter?.test(previous) === true) return undefined;
       if (text === 'single') return { values: [1], typed: '1', next, score: SCORES.unlisted };
       return found(/^(\d+|one)$/.test(text) ? [text === 'one' ? 1 : Number(text)] : undefined);
     case 'duration':

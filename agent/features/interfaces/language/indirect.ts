@@ -78,6 +78,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     'test the backup',
   ],
   ['(?:take|get) (.+) off (?:the|my) (?:mesh|cluster)', 'remove $1'],
+  ['(?:an? )?(?:backup|restore) drill(?: now)?', 'test the backup'],
   ['time for (an? (?:\\w+ )?backup)', 'make $1'],
   ['put (.+) on (?:hold|pause|ice)', 'pause $1'],
   ['i want (?:rid of (.+)|(.+) gone)', 'uninstall $1$2'],
@@ -99,6 +100,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     '(?:keep|add|make|put|create|set up) an? (?:standby|second|spare|extra)(?: copy)? (?:of|for) (.+?)(?: on .+)?|give (.+) (?:an?|another|\\d) (?:second |more )?standby.*',
     'standbys of $1$2',
   ],
+  ['(?:replicate|mirror) (.+?)(?: (?:to|on|onto) .+)?', 'standbys of $1'],
   ['((?:install|set up) \\S+) for (?:my |the |our )?[a-z]+(?: [a-z]+)?', '$1'],
   ['what (?:does|did|is) (.+) (?:run|host|hosting|do|for)', 'what is running on $1'],
   ['can (?:i|we|the \\w+|my \\w+|people) (?:still )?use (.+)', 'status of $1'],
@@ -132,7 +134,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ],
   ['is (.+) (?:done|finished|still) (?:updating|restarting|starting|moving)(?: yet)?', 'status of $1'],
   [
-    'will (.+?) (?:get |be )?updated?(?: tonight| automatically| by itself| itself)?',
+    '(?:will|does) (.+?) (?:(?:get |be )?updated?|(?:get|install|pick up) (?:updates|new \\w+))(?: tonight| automatically| by itself| itself| on its own)?',
     'show the automatic updates of $1',
   ],
   [
@@ -154,6 +156,10 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   [
     '(?:install|apply|run) (?:the )?(?:(.+) (?:update|upgrade)s?|(?:update|upgrade)s? (?:for|to|of) (.+))',
     'update $1$2',
+  ],
+  [
+    '(?:install|apply) (.+?) (?:pending|waiting|outstanding|available) (?:updates|upgrades|patches)',
+    'update the packages on $1',
   ],
   // What the order does anyway.
   ['(?!.* (?:and|then) )([^,]+) first', '$1'],
@@ -288,6 +294,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     'is everything ok',
   ],
   ['(?:is|are) (.+) (?:all )?there|(?:see|any (?:sign of|word from|news of)) (.+)', 'is $1$2 online'],
+  ['(?:free|used|remaining) (?:space|room) (?:in|of|on) (.+)', 'how much space is left in $1'],
   ['roll call|head ?count', 'which nodes are online'],
   [
     'why is (?:the )?(?:status|mesh|dashboard) (?:not \\w+|red|yellow|orange|degraded|unhappy|complaining)',
@@ -351,7 +358,7 @@ function baseFormOf(inflected: string, known: Known): string {
   const stem = inflected.replace(/(?:ing|ed)$/, '');
   return (
     [stem, `${stem}e`, stem.slice(0, -1)].find(
-      (verb) => known.isVerbOfChange(verb) || /^(?:give|get|do)$/.test(verb),
+      (verb) => known.isVerbOfChange(verb) || /^(?:give|get|do|back|roll)$/.test(verb),
     ) ?? inflected
   );
 }

@@ -44,7 +44,9 @@ export function questionsIn(sentence: string, known: Known): readonly string[] {
 function completions(question: string, context: string, known: Known): readonly string[] {
   const namesIn = (text: string): readonly string[] => [...new Set(wordsIn(text))].filter((word) => known.isName(word));
   const [name, ...more] = namesIn(context);
-  const forgotten = /\b(?:forgot|forget|forgotten|lost|remember) (.+)/i.exec(context)?.[1];
+  const forgotten = /\b(?:forgot|forget|forgotten|lost|remember|wants?|needs?|ask(?:s|ed|ing) for) (.+)/i.exec(
+    context,
+  )?.[1];
   if (forgotten !== undefined && /^wh\w+(?:'s| is| was) it(?: again)?$/i.test(question)) return [`show ${forgotten}`];
   if (/^which(?: one)?(?: is it)?$/i.test(question))
     return [context.replace(/^.*\bone of (?:the|my) (\w+)s\b/i, 'which $1')];

@@ -71,7 +71,7 @@ const ASSENT = new RegExp(
 const SEVERAL = /\b(?:all|every\w*|each|both|nodes|machines|pis|apps|services)\b/i;
 const REFERENCE = /\b(?:it|its|them|that (?:one|pi|node|box)|th(?:e|at) (?:app|thing))\b/i;
 /** These can only mean the app or node that the reason names, wherever the name stands. */
-const OF_APP = /\b(?:restart|bounce|kick|start|update|upgrade|install|roll|automatic)\b/i;
+const OF_APP = /\b(?:restart|bounce|kick|start|update|upgrade|install|roll|automatic|its data)\b/i;
 const OF_NODE = /\b(?:that (?:pi|node|box)|reboot|drain|blink|shut it down)\b/i;
 const DOUBT = /^(?:is (?:it|that (?:true|right|so))|(?:can|could) you (?:check|look)|any ideas?(?: why)?|why)\??$/i;
 /** Circumstances that do not change what a question about the present asks. */

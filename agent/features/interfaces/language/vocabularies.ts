@@ -209,6 +209,7 @@ function mayHideName({ words }: Clause, graph: Graph): boolean {
   const isOnNode = (stepOf(graph, 'query')?.on.length ?? 0) > 1 && words.some(({ text }) => text === 'on');
   return (
     isOnNode ||
+    conditionsOf(graph).some(({ question }) => question === 'ports') ||
     programsIn(graph).length > 0 ||
     (stepOf(graph, 'act')?.action === 'reboot' && words.some(({ text }) => /^(restart|bounce)/.test(text)))
   );

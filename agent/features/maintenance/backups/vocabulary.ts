@@ -255,6 +255,15 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node', isRequired: true, after: 'to, on' } },
       restate: ({ node }) => toDestinations(`${node}:`),
     }),
+    restatedFrame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['back up to {node}'],
+      verbs: 'back up, backup',
+      nouns: ['=to'],
+      slots: { node: { type: 'node', isRequired: true, after: 'to' } },
+      restate: ({ node }) => toDestinations(`${node}:`),
+    }),
     commandFrame({
       method: 'backups.run',
       commands: ['store backup'],

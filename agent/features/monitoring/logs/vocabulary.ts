@@ -155,7 +155,7 @@ export const vocabulary: Vocabulary = {
         'when did [the] {nodes} go (offline|down)',
       ],
       nouns: [
-        `outage, downtime, go offline, went offline, gone offline, go down, went down, gone down, drop off, drop out, dropped, disconnect, been offline, been down, come back, came back,
+        `outage, downtime, go offline, went offline, gone offline, go down, went down, gone down, drop off, drop out, dropped, disconnect, been offline, been down, come back, came back, nodes survive, machines survive,
     power cut, blackout, lose power, lost power, lose connection, lost connection, disappear, go missing, went missing, last seen, last online, fall off, fell off, fallen off, power failure, power loss, power go out, power went out,
     lose contact, lost contact, was offline, was down, were offline, were down, flapping, vanish, interruption, go dark, went dark, cut out, stop responding, stopped responding,
         became unreachable, power outage, lost network, lose network, go away, went away, leave mesh, left mesh, last see, last heard, lose any nodes, lose node, lost node,

@@ -525,6 +525,17 @@ export const vocabulary: Vocabulary = {
       slots: { name: { type: FILE, isRequired: true }, folder: { type: TOP_FOLDER, isRequired: true } },
       restate: ({ name, folder }) => removalIfListed(name, folder),
     }),
+    commandFrame({
+      method: 'objects.remove',
+      commands: ['store rm'],
+      examples: ['delete the folder {folder}'],
+      verbs: REMOVE,
+      nouns: ['=folder, =directory'],
+      also: 'stored, from store, from storage, whole, entire',
+      // "The folder in docs" is another one.
+      slots: { folder: { type: TOP_FOLDER, isRequired: true, notAfter: /\b(?:in|(?<!rid )of|on|for|to)\b/ } },
+      command: ({ folder }) => ['store', 'rm', '-r', folder],
+    }),
     restatedFrame({
       method: 'objects.remove',
       commands: ['store rm'],
@@ -534,7 +545,7 @@ export const vocabulary: Vocabulary = {
       slots: { folder: { type: FOLDER, isRequired: true } },
       restate: ({ folder }) => ({
         sentences: () => Promise.resolve([]),
-        ifNone: `a sentence deletes only single files; \`robonet store rm -r ${folder}\` deletes a stored folder`,
+        ifNone: `a sentence deletes only a file, or a top-level folder that it calls a folder; \`robonet store rm -r ${folder}\` deletes a stored folder`,
       }),
     }),
     restatedFrame({
