@@ -32,15 +32,8 @@ export interface TinyImage {
 }
 
 /** The archive that `docker save` would write. `/data` belongs to user 1000 and holds the file `seed`. */
-export async function tinyImage({
-  name,
-  text,
-  architecture = process.arch === 'x64' ? 'amd64' : process.arch,
-  programs = [],
-  applets = [],
-  padding,
-  config,
-}: TinyImage): Promise<Buffer> {
+export async function tinyImage(image: TinyImage): Promise<Buffer> {
+  const { text, programs = [], applets = [], padding } = image;
   const libraries = (await runChecked(['ldd', BUSYBOX, ...programs])).stdout.match(/\/\S+(?= \()/g) ?? [];
   const layers = [
     await tarOf([
@@ -58,6 +51,19 @@ export async function tinyImage({
     await tarOf([[{ name: 'www/index.html' }, `${text}\n`]]),
     ...(padding === undefined ? [] : [await tarOf([[{ name: 'padding' }, padding]])]),
   ];
+  return archiveOf(layers, image);
+}
+
+/** Small enough for a fixture: it runs the programs of its node, whose `/usr` the container must mount. */
+export async function imageWithoutPrograms(image: TinyImage): Promise<Buffer> {
+  const links = ['bin', 'lib', 'lib64'].map((name): Entry => [{ name, type: 'symlink', linkname: `usr/${name}` }]);
+  return archiveOf([await tarOf([...links, [{ name: 'www/index.html' }, `${image.text}\n`]])], image);
+}
+
+function archiveOf(
+  layers: readonly Buffer[],
+  { name, architecture = process.arch === 'x64' ? 'amd64' : process.arch, config, padding }: TinyImage,
+): Promise<Buffer> {
   const files = layers.map((layer) => `${hash('sha256', layer)}.tar`);
   const configuration = JSON.stringify({
     architecture,

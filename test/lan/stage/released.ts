@@ -17,6 +17,7 @@ const ROOT = resolve(import.meta.dirname, '../../..');
 /** State folders that a release wrote, and what it reported about them. */
 export const RELEASED_STATE = join(ROOT, 'test/fixtures/state-b7fa499');
 export const RELEASED_FEATURE_STATE = join(ROOT, 'test/fixtures/state-b4890c2d');
+export const RELEASED_APP_STATE = join(ROOT, 'test/fixtures/state-eaa91080');
 /** Lets a state folder open on another machine. */
 export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
