@@ -100,7 +100,7 @@ test('an app with grants goes to the node that has its disk, and does not start 
   await sh(`echo '/srv/usb /mnt/usb none bind,nofail' >> /etc/fstab; mount /mnt/usb`, 'b');
   await write('media/compose.yaml', MEDIA);
   expect(await sh('! robonet app up media </dev/null 2>&1')).toMatch(
-    /host path \/mnt\/usb\/films.*device \/dev\/tuner.*host's network.*NET_ADMIN/,
+    /NET_ADMIN.*device \/dev\/tuner.*host's network.*host path \/mnt\/usb\/films \(read-only\)/,
   );
   expect(await sh('robonet app up media --yes 2>&1')).toContain('healthy on b');
   expect(await page('b', 8080)).toBe('film');

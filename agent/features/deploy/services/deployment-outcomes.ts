@@ -42,11 +42,12 @@ async function recordOutcome(parts: Parts, registry: Registry, name: string): Pr
   const entry = records.deployments.local.get(name);
   const last = entry?.value.last;
   if (entry === undefined || last === undefined) return;
-  const { failed, rejection } = records.placementOf(name);
+  const { failed, failure, rejection } = records.placementOf(name);
   const fallback = failed.includes(last.version) ? fallbackOf(parts, name) : undefined;
   if (fallback !== undefined) {
     const ofData = `; clients may have written to it, so its data stays unless you run \`robonet app rollback ${name} --with-data\``;
-    const lateReason = `it kept failing${hasVolumes(fallback.spec) ? ofData : ''}`;
+    const cause = failure?.version === last.version ? ` (${failure.reason})` : '';
+    const lateReason = `it kept failing${cause}${hasVolumes(fallback.spec) ? ofData : ''}`;
     return registry.undo(fallback, last, rejection?.version === last.version ? rejection.reason : lateReason);
   }
   if (last.isComplete) return;

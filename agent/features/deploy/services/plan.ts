@@ -25,6 +25,8 @@ export interface ObservedReplica extends PlannedReplica {
   readonly earlyFailures?: number | undefined;
   /** Why its node has given up an update to this version. */
   readonly rejection?: string | undefined;
+  /** The node's words for the replica's state. */
+  readonly detail?: string | undefined;
   /** Whether a move would leave data behind. */
   readonly hasData: boolean;
 }

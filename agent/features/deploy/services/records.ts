@@ -44,6 +44,8 @@ export const placement = z.object({
   failed: names.default([]),
   /** The last version that failed before clients reached it. */
   rejection: z.object({ version: z.string(), reason: z.string() }).optional(),
+  /** What a replica last reported of a version in `failed`. */
+  failure: z.object({ version: z.string(), reason: z.string() }).optional(),
   attempt: z.int().optional(),
   /** Nodes whose left-behind data the owner has acknowledged. */
   dismissed: names.default([]),

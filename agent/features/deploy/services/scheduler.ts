@@ -86,9 +86,14 @@ export class Scheduler {
     const [rejection] = observed.flatMap(({ version, rejection: reason }) =>
       reason === undefined ? [] : [{ version, reason }],
     );
+    const [failure] = observed.flatMap(({ version, condition, detail: reason }) => {
+      const hasJustFailed = planned.failed.includes(version) && !before.failed.includes(version);
+      return hasJustFailed && condition === 'looping' && reason !== undefined ? [{ version, reason }] : [];
+    });
     const next: Placement = {
       ...before,
       ...(rejection && { rejection }),
+      ...(failure && { failure }),
       ...planned,
       versions: Object.fromEntries(kept.map((each) => [each.version, each.spec])),
       authors: Object.fromEntries(
@@ -97,6 +102,7 @@ export class Scheduler {
       dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
     };
     if (!planned.failed.includes(next.rejection?.version ?? '')) delete next.rejection;
+    if (!planned.failed.includes(next.failure?.version ?? '')) delete next.failure;
     if (isDeepStrictEqual(next, before)) return;
     const packed = Object.fromEntries(kept.map((each) => [each.version, packSpec(each.spec)]));
     const { succeeded } = await platform.store.transact({
@@ -131,11 +137,13 @@ export class Scheduler {
     const status = report?.replicas.find(({ name, version }) => name === running.name && version === running.version);
     const isRefusing = report !== undefined && report.refusal !== null;
     const standing = isRefusing ? 'forbidden' : this.#standing(replica.node, running);
+    const detail = status?.detail?.slice(0, REASON_CHARACTERS_MAX);
     return {
       ...replica,
       standing,
+      detail,
       condition: conditionOf(status),
-      rejection: status?.isRejected === true ? (status.detail ?? '').slice(0, REASON_CHARACTERS_MAX) : undefined,
+      rejection: status?.isRejected === true ? (detail ?? '') : undefined,
       earlyFailures: status?.earlyFailures,
       hasData: this.#hasData(replica.node, running.name),
     };
