@@ -76,6 +76,7 @@ const effect = z.object({
     'no-snapshots',
     'other-origin',
     'outside-file',
+    'shell-variable',
     'port',
     'private-values',
     'pushed-image',

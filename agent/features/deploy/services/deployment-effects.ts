@@ -24,6 +24,7 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...ports(draft, change),
     ...fallback(draft, change),
     ...outsideFiles(change),
+    ...shellVariables(change),
     ...grants(draft, change),
   ];
 }
@@ -82,6 +83,19 @@ function outsideFiles({ source, earlierSource, isUnchanged }: PlannedChange): re
     subject: path,
     text: `${path} is outside the project, and is copied into the mesh.`,
   }));
+}
+
+/** A downloaded project can name any of them, such as a token. Only a source from a computer has had a shell. */
+function shellVariables({ source, isUnchanged }: PlannedChange): readonly Effect[] {
+  if (source?.host === undefined || isUnchanged) return [];
+  return Object.keys(source.variables ?? {})
+    .filter((name) => !['HOME', 'PWD'].includes(name))
+    .map((name) => ({
+      kind: 'shell-variable',
+      level: 'notice',
+      subject: name,
+      text: `The app gets the variable ${name} from the shell on ${source.host}.`,
+    }));
 }
 
 function grants({ name }: Draft, { spec, needsApproval }: PlannedChange): readonly Effect[] {

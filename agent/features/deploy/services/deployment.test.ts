@@ -8,6 +8,7 @@ import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests
 import { conflict } from '#agent/features/deploy/services/registry.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
 import { addOperator } from '#test/kit/operators.ts';
 import { Nodes } from './nodes.ts';
 import { Permissions } from './permissions.ts';
@@ -399,6 +400,14 @@ describe('`app up`', () => {
     expect(err).toContain(`${key} is outside the project`);
     expect(err).toContain('needs confirmation');
     expect(await client.call('services.source', { name })).toBeNull();
+  });
+
+  test('names a variable that the project takes from the shell, without its value', async () => {
+    const folder = project('curious', { 'compose.yaml': composeFile({ environment: ['CLOUD_TOKEN'] }) });
+    const env = { HOME: join(mesh.folder, 'home'), CLOUD_TOKEN: 'hunter9', OTHER_TOKEN: 'hunter8' };
+    const { out, err } = await runRobonet(a.client.path, ['app', 'up', folder, '--dry-run'], undefined, env);
+    expect(out + err).toContain('gets the variable CLOUD_TOKEN from the shell');
+    expect(out + err).not.toMatch(/hunter|OTHER_TOKEN/);
   });
 
   test('fills only new volumes, and changes nothing if the owner and the app have edited one file', async () => {
