@@ -43,7 +43,8 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     );
     return { tally: sumOf(results.map(({ tally }) => tally)), failures: results.flatMap(({ failures }) => failures) };
   },
-  unit: async (all) => await vitest('unit', all),
+  // Each test file has a process of its own, which would compile vitest and the libraries again.
+  unit: async (all) => await vitest('unit', all, [], { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compile') }),
   fuzz: async () =>
     one(
       'fuzz',
