@@ -7,6 +7,7 @@ import {
   frame,
   type NameType,
   optionWords,
+  restatedFrame,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import type { Listing } from './contract.ts';
@@ -38,6 +39,13 @@ function stemsOf(query = ''): readonly string[] {
     .split(' ')
     .filter((word) => !/^(?:an?|the|my|our|of|for|to|and|with|in|on|all|some|keep|host|i|can|use)$/.test(word))
     .map((word) => word.replace(/(?<=\w{4})(?:ing|ers?)$|(?<=\w\w)s$/, ''));
+}
+
+/** Stricter than the search: each word must begin a word of the tagline. */
+function isDescribedAs({ tagline }: Listing, purpose: string): boolean {
+  const words = tagline.toLowerCase().split(/\W+/);
+  const stems = stemsOf(purpose);
+  return stems.length > 0 && stems.every((stem) => words.some((word) => word.startsWith(stem)));
 }
 
 function offer(apps: readonly Listing[]): Answer {
@@ -126,6 +134,22 @@ export const vocabulary: Vocabulary = {
       also: `${CATALOGUE}, from, new, mesh, cluster, somewhere, here, server`,
       slots: { app, node: { type: 'node', after: 'on, onto, to' } },
       command: ({ app, node }) => ['app', 'install', app, ...optionWords('--on', node)],
+    }),
+    restatedFrame({
+      method: 'services.apply',
+      commands: ['app install'],
+      examples: ['install the app for {purpose} [on {node}]'],
+      verbs: 'install',
+      nouns: ['=app'],
+      isUnspoken: true,
+      slots: { purpose: { type: 'word', isRequired: true, after: 'app for' }, node: { type: 'node', after: 'on' } },
+      restate: ({ purpose, node }) => ({
+        sentences: async (api) =>
+          (await api.call('catalog.search', { query: stemsOf(purpose).join(' ') })).apps
+            .filter((one) => isDescribedAs(one, purpose))
+            .map(({ id }) => ['install the app', id, ...optionWords('on', node)].join(' ')),
+        ifNone: `no catalogue describes an app as "${purpose}"; \`robonet app search\` lists their apps`,
+      }),
     }),
     frame({
       method: 'catalog.search',

@@ -70,6 +70,14 @@ const STATELESS: NameType = {
   list: async (api) =>
     (await api.call('services.list', {})).filter(({ spec }) => spec.volumes === undefined).map(({ name }) => name),
 };
+/** A move from one node must not move the replicas on the others. */
+const SINGLE_STATELESS: NameType = {
+  ...SERVICE,
+  list: async (api) =>
+    (await api.call('services.list', {}))
+      .filter(({ spec }) => spec.volumes === undefined && spec.replicas === 1)
+      .map(({ name }) => name),
+};
 /** The nodes are asked about any other port. */
 const PORT: NameType = {
   nouns: 'port',
@@ -184,6 +192,16 @@ function historyOf(
       : `${name} was ${last.action === 'created' ? '' : 'last '}${last.action} by ${last.by}: ${last.time}.${before}`;
   const isFull = all.length > 0 && all[0]?.action !== 'created';
   return withLead({ text, rows }, ...(isFull ? droppedBefore('Changes', all[0]?.at ?? -Infinity, range) : []));
+}
+
+async function latestChanges(all: readonly ServiceView[], _: unknown, { api }: AnswerContext): Promise<Answer> {
+  const histories = await Promise.all(
+    all.map(async ({ name }) => ({ name, entries: await api.call('services.history', { name }) })),
+  );
+  const sentences = histories
+    .toSorted((a, b) => (b.entries.at(-1)?.at ?? 0) - (a.entries.at(-1)?.at ?? 0))
+    .map(({ name, entries }) => historyOf(entries, { name, range: undefined }).text);
+  return { text: sentences.join(' ') || 'There are no services.' };
 }
 
 const unknownStart = (name: string): string =>
@@ -407,6 +425,21 @@ export const vocabulary: Vocabulary = {
       input: ({ name }) => ({ name }),
       answer: ([service], { name }, { members }) =>
         service === undefined ? { text: `${name} is gone.` } : nodesWithout(service, members),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service history'],
+      examples: ['which app was changed last'],
+      nouns: [
+        'app, application, service, =what did i',
+        '=changed, =updated, =installed, =deployed, =added, =modified, =install, =deploy, i change, i update',
+        'last, most recently, recently, lately',
+      ],
+      also: 'was, were, when',
+      coversPast: true,
+      isUnspoken: true,
+      input: () => ({}),
+      answer: latestChanges,
     }),
     ranking('memory', 'memory, ram, most memory, most ram'),
     ranking('CPU', 'cpu, most cpu'),
@@ -966,6 +999,20 @@ export const vocabulary: Vocabulary = {
       },
       command: ({ name, node }) => ['service', 'update', name, '--on', node],
     }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['service update'],
+      examples: ['move {name} from {from} to {node}'],
+      verbs: 'move, migrate, relocate, shift, transfer',
+      also: 'over, back',
+      isUnspoken: true,
+      slots: {
+        name: { type: SINGLE_STATELESS, isRequired: true },
+        from: { type: 'node', isRequired: true, after: 'from, off' },
+        node: { type: 'node', isRequired: true, after: 'to, onto' },
+      },
+      command: ({ name, node }) => ['service', 'update', name, '--on', node],
+    }),
     frame({
       method: 'services.list',
       commands: ['service list'],
@@ -992,7 +1039,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['service list'],
       examples: ['what is on port {port}'],
-      nouns: ['=port', 'what, who'],
+      nouns: ['=port', 'what, who, anything, something, taken, free, in use'],
       also: 'use, using, run, listen',
       isUnspoken: true,
       slots: { port: { type: PORT, isRequired: true } },

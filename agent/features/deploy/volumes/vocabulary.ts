@@ -42,6 +42,8 @@ const COPIES =
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
         second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
         copied, ago, how long ago, at risk, lose, if node dies, if its node dies, if node fails, if it failed over, more than one, survive, belong, has, when, last, was, pi, elsewhere, else, photo, file, page, document`;
+const TO_A_SNAPSHOT =
+  'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset, go back, return';
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
 
@@ -246,7 +248,7 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.restore',
       commands: ['volume restore'],
       examples: ['restore {volume} to its latest snapshot'],
-      verbs: 'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset, go back, return',
+      verbs: TO_A_SNAPSHOT,
       nouns: ['snapshot', 'last, latest, newest, most recent'],
       also: 'from, its',
       slots: { volume },
@@ -256,6 +258,23 @@ export const vocabulary: Vocabulary = {
             .slice(-1)
             .map(({ id }) => `restore ${volume} to the snapshot "${id}"`),
         ifNone: `${volume} has no reachable snapshot`,
+      }),
+    }),
+    restatedFrame({
+      method: 'volumes.restore',
+      commands: ['volume restore'],
+      examples: ['restore {volume} to its previous snapshot'],
+      verbs: TO_A_SNAPSHOT,
+      nouns: ['snapshot', 'previous, prior'],
+      also: 'from, its',
+      slots: { volume },
+      restate: ({ volume }) => ({
+        // The latest snapshot has the present data.
+        sentences: async (api) =>
+          (await api.call('volumes.snapshots', { volume }))
+            .slice(-2, -1)
+            .map(({ id }) => `restore ${volume} to the snapshot "${id}"`),
+        ifNone: `${volume} has no reachable snapshot before its latest`,
       }),
     }),
     frame({

@@ -86,7 +86,7 @@ export function removeCourtesy(all: readonly Word[], isName: (text: string) => b
     isQuestion,
     endsAsQuestion: words.at(-1)?.text === '?',
     allowsGerund: leading.includes('mind') || leading.includes('try'),
-    isWish: leading.some((word) => /^(need|want|like)$/.test(word)),
+    isWish: leading.some((word) => /^(need|want|like|love)$/.test(word)),
   };
 }
 

@@ -94,6 +94,16 @@ test.each([
   ["install nas's pending updates", 'update the packages on nas'],
   ['free space in the file store', 'how full is the store'],
   ['will immich get new versions on its own', 'show the automatic updates of immich'],
+  ['initiate a reboot of the nas box right this minute', 'reboot nas'],
+  ["move nas's apps elsewhere", 'drain nas'],
+  ['allow apps on nas again', 'undrain nas'],
+  ['start a security audit', 'run a security scan'],
+  ['install security updates on nas', 'update the packages on nas'],
+  ['roll back immich by one version', 'roll back immich'],
+  ['make immich available again', 'start immich'],
+  ['check that my backup really restores', 'test the backup'],
+  ['has any node rebooted today', 'uptime of all nodes'],
+  ['how close is nas to being full', 'disk space of nas'],
   ['try a test restore', 'test the backup'],
   ['how many days has nas been on', 'uptime of nas'],
 ])('"%s" is "%s"', async (sentence, plain) => {
@@ -103,6 +113,14 @@ test.each([
 test.each([
   'stop immich on the laptop',
   'remove nas',
+  'allow apps on nas?',
+  'never start the immich update',
+  'have immich restart if it hangs',
+  'roll back immich by two versions',
+  'install only security updates on nas',
+  'can we have immich back',
+  'get mealie from the catalog and put it on nas',
+  'is the backup encrypted',
   'delete the folder in docs',
   'delete a folder from docs',
   'delete the folder in the folder docs',
@@ -179,6 +197,26 @@ test('an app is not restored from a backup of another time than the one that was
   };
   expect((await read(NOW - 86_400_000)).graph).toMatchObject([{ method: 'backups.restore-app' }]);
   expect((await read(NOW)).message).toContain('not from that time');
+});
+
+test.each([
+  ['install the recipe manager', ['app', 'install', 'mealie']],
+  ['install the password manager', undefined],
+])('an app is installed by its description only if its tagline has each word: %s', async (sentence, command) => {
+  const apps = [{ id: 'mealie', tagline: 'Manages recipes' }];
+  const call = async (method) => (method === 'catalog.search' ? { apps } : namesApi.call(method));
+  const reading = await interpret(sentence, { lexicon: namedLexicon, now: NOW }, features, { ...namesApi, call });
+  expect(reading.intent?.command).toEqual(command);
+});
+
+test.each([
+  ['nas', ['store', 'restore', 'docs', '--from', '/mnt/usb']],
+  ['laptop', undefined],
+])('a folder is restored only on the node that has the backup: %s', async (name, command) => {
+  const answers = { status: { nodes: [{ name, self: true }] }, 'backups.list': [{ host: 'nas', path: '/mnt/usb' }] };
+  const api = { ...namesApi, call: async (method, input) => answers[method] ?? namesApi.call(method, input) };
+  const reading = await interpret('restore docs from the backup', { lexicon: namedLexicon, now: NOW }, features, api);
+  expect(reading.intent?.command).toEqual(command);
 });
 
 test('says whether an app is installed', async () => {

@@ -40,7 +40,7 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
     'no query reports whether a node needs a reboot. `robonet update-packages` says so after it has updated a node',
   ],
   [
-    [/^(install|apply) .*\bsecurity (updates|patches|fixes)\b/],
+    [/^(install|apply) .*\bsecurity (updates|patches|fixes)\b/, /\b(only|just)\b/],
     'security updates are installed together with the others: say "update the packages on all nodes"',
   ],
   [
@@ -56,7 +56,7 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
     'sentences do not predict the effect of this failure. Ask "what happens if NODE fails". `robonet store status` and `robonet volume list` show the copies of your data',
   ],
   [
-    [/(?:^|, )(?:(?:take|make|create|do) an? (?:\w+ )?snapshot|snapshot)\b/],
+    [/(?:^|, )(?:(?:take|make|create|do|save|grab) an? (?:\w+ )?(?:snapshot|restore point)|snapshot|checkpoint)\b/],
     'volumes get their snapshots automatically, and before each update. "Snapshots of APP" lists them, and "back up now" makes a backup',
   ],
   [

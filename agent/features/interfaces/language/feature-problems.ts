@@ -9,6 +9,8 @@ const DATA = /^(?:OBJECT|BACKUP|VOLUME)_/;
 const WORKFLOWS = /^(?:WORKFLOW|SCHEDULE)S?_/;
 /** The codes of the problems, by the first part of the method's name. */
 const CODES: Readonly<Record<string, RegExp>> = {
+  // A problem may have raised no alert yet.
+  alerts: /./,
   objects: DATA,
   backups: DATA,
   volumes: /^(?:BACKUP|VOLUME)_/,

@@ -1,6 +1,8 @@
 /** The direct request behind a wish, a complaint or an order with words of manner. Pure. */
 import type { Utterance } from './courtesy.ts';
 import type { Known } from './reason.ts';
+import { KIND_OF_APP } from './rewrite-rules.ts';
+import { rewritesOf } from './rewrite.ts';
 import { textOf } from './tokenize.ts';
 import { anyOf, BYSTANDERS, MANNERS, TEMPORARY } from './word-classes.ts';
 
@@ -9,9 +11,6 @@ const MANNER = new RegExp(
   'g',
 );
 const WANTED = '(?:i want|get|have|make|put|bring)';
-const KIND_OF_APP =
-  anyOf(`server, manager, blocker, gallery, player, reader, client, tracker, dashboard, library, editor, monitor,
-  downloader, planner, organizer, organiser, viewer`);
 const SEEKING =
   anyOf(`is there, are there, do you have, have you got, do you know, got, find, find me, recommend, suggest, search for,
   install, add, set up, set me up with, get me, give me, can i (?:get|install|have), look for, looking for, i am looking for, i am after, i want, what is, what can i use as, show me`);
@@ -92,7 +91,7 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ['(?:put|run|host) (.+) (?:on|onto) (.+)', 'move $1 to $2'],
   ['(?:put|run|host|get|i want) (.+?)(?: running)? (?:on|onto) (.+)', 'install $1 on $2'],
   [
-    '(?:get|i want) (.+) (?:set up|running|going|up and running|installed)|(?:get|grab|download) (.+) from the .+',
+    '(?:get|i want) (.+) (?:set up|running|going|up and running|installed)|(?:get|grab|download) (.+) from the \\w+(?: store| catalog| catalogue)?',
     'install $1$2',
   ],
   ['(?:get|take|fish|pull) (.+) (?:back )?(?:out of|from) the (?:trash|bin|recycle bin)', 'restore the file $1'],
@@ -303,9 +302,12 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
 ];
 const PATTERNS = CONSTRUCTIONS.map(([pattern, request]) => [new RegExp(`^(?:${pattern})$`), request] as const);
 
-const POLITE_WISH = /^(?:can|could) (?:i|we) (?=(?:get|have) .+ (?:back on|back up|running again)$)/;
+const POLITE_WISH =
+  /^(?:can|could) (?:i|we) (?=(?:get|have) .+ (?:back on|back up|running again)$|(?:get|have) an? (?:reboot|restart) of )/;
 const WANTED_STATE =
   /^have .+ (?:again|run on .+)$|^(?!wh|any)(?:the )?\S+ (?:can be \w+ed|needs re\w+ing|should (?:live|run) on .+)$/;
+const ORDER_WITH_ASKING_VERB =
+  /^(?:get \w+ backup \w+|grab the new.+|(?:check|make sure) .*backups? (?:\w+ restorable|can be restored)|go (?:run|do) .+|do a (?:test restore|restore test) .+|do the \S+ up(?:grade|date)|have \S+ (?:host|run) .+|give \S+ its .+|auto\S* ?updates? off for .+)$/;
 
 /** "I want the wiki off" has the words of a question about its state. */
 export function statesWish(utterance: Utterance | undefined): boolean {
@@ -313,7 +315,7 @@ export function statesWish(utterance: Utterance | undefined): boolean {
   const isWish =
     utterance?.isWish === true &&
     /^(?!see|know|check|ask).* (?:\w+ed|off|on|up|running|again|offline)(?: ,|$)/.test(text);
-  return isWish || POLITE_WISH.test(text) || WANTED_STATE.test(text);
+  return isWish || POLITE_WISH.test(text) || WANTED_STATE.test(text) || ORDER_WITH_ASKING_VERB.test(text);
 }
 
 /** The likeliest is first. A question keeps its question mark, and so never becomes an order. */
@@ -325,7 +327,8 @@ export function directRequests(
   const verb = isWish && first === 'have' ? 'get' : first;
   const whole = [allowsGerund ? baseFormOf(verb, known) : verb, ...rest].join(' ').replaceAll(' ,', ',');
   const plain = activeOf(whole.replace(POLITE_WISH, '').replaceAll(MANNER, ''), known);
-  const requests = [plain, ...(isWish || (allowsGerund && words.length === 1) ? [`i want ${plain}`] : [])].flatMap(
+  const wordings = [plain, ...(isWish || (allowsGerund && words.length === 1) ? [`i want ${plain}`] : [])];
+  const requests = [...new Set([...wordings, ...wordings.flatMap((text) => rewritesOf(text, known))])].flatMap(
     (text) => [
       ...PATTERNS.filter(([pattern]) => pattern.test(text)).map(([pattern, request]) => text.replace(pattern, request)),
       text,
@@ -336,14 +339,16 @@ export function directRequests(
   const isComplaint = names.length === 1 && TROUBLE.test(whole) && !hasVerb && !/^(?:wh[aeio]\w*|do not)\b/.test(whole);
   const name = names[0]?.text ?? '';
   const isBareName = isQuestion && words.length === 1 && names.length === 1;
-  const searchesForName = (request: string): boolean =>
-    names.some(({ text }) => known.isRunning(text)) && request.startsWith('find an app');
+  // A running app or a node is neither a stored file nor something to search the catalogue for.
+  const mistakesName = (request: string): boolean =>
+    names.some(({ text }) => known.isRunning(text)) &&
+    /^(?:find an app|restore the file (?:the |my )?[\w-]+$)/.test(request);
   return [
     ...requests,
     ...(isComplaint ? [known.isNode(name) ? `is ${name} dead` : `status of the service ${name}`] : []),
     ...(isBareName ? [`status of ${first}`] : []),
   ]
-    .filter((request) => !searchesForName(request))
+    .filter((request) => !mistakesName(request))
     .map((request) => (isQuestion && !POLITE_WISH.test(whole) ? `${request}?` : request));
 }
 

@@ -11,7 +11,7 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/^(?:is (?:it )?possible(?: to)?|(?:can|could|may) i(?: please)?) (see|know|get|have)\b/i, 'show'],
   [/^(?:say|explain|inform|make) (?:to )?me(?: see| know)?\b/i, 'tell me'],
   [new RegExp(`\\b(?:make|do|perform) (?:an? |the )?(${ORDER}) (?:of|for|to|on)\\b`, 'i'), '$1'],
-  [/\b(?:turn|switch) (.+) off and (?:then )?(?:back )?on(?: again)?/i, 'restart $1'],
+  [/\b(?:turn|switch) (.+) off,? (?:and|then|and then) (?:back )?on(?: again)?/i, 'restart $1'],
   [/\b(?:turn|switch) off and (?:back )?on(?: again)?|\bstop and (?:re)?start\b/i, 'restart'],
   [/^(.+) (?:needs|could use|could do with) (?:an? )?(restart|reboot|rollback|update)(?:ing)?$/i, '$2 $1'],
   [
@@ -105,7 +105,7 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/^how far back can (?:i|we) (?:restore|rewind|go with) /i, 'oldest snapshot of '],
   [/\bboth (?=\S+(?: \S+)? and )/i, ''],
   [/^((?:please )?(scale|set|move) .+ to .+?),? and (?!then )(.+ to .+)$/i, '$1, then $2 $3'],
-  [/^(is|are) ((?:the |my )?\S+) (?:running )?on .+ or .+?(\??)$/i, 'where $1 $2$3'],
+  [/^(is|are) ((?:the |my )?\S+) (?:running )?on \D.* or \D.*?(\??)$/i, 'where $1 $2$3'],
   [/^did (?:the )?(\S+) (?:update|upgrade|deploy|rollout) (?:work|go through|succeed|finish)(\??)$/i, 'status of $1'],
   [/^is there a newer (?!version|release)(\S+?)(\??)$/i, 'is $1 up to date$2'],
   [
@@ -152,10 +152,43 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
     /^(?:i|we)\S* .*\b(?:away|gone|holiday|vacation)\b.*? for (?:an? )?((?:\w+ )?(?:day|week|month)s?)[,.] what (?:did (?:i|we) miss|(?:has )?happened)\??$/i,
     'what happened in the last $1',
   ],
+  [/\bmake (.+) (?:available|reachable|accessible) again\b/i, 'start $1'],
   [/^systemctl (restart|status|stop)\b/i, '$1'],
   [/^(?:docker(?: compose)?|podman) (logs|restart|stop|images)\b/i, '$1'],
   [/^journalctl(?: -u)?\b/i, 'logs'],
 ];
+
+/** Questions whose words, read one by one, ask for something else. */
+const IDIOMS: readonly (readonly [RegExp, string])[] = [
+  [/^how\b.*\b(?:cluster|mesh|everything|setup) holding up\b/i, 'how is everything'],
+  [/^is (?:everything|the whole thing|it all) running (?:smoothly|fine|well)\b/i, 'is everything ok'],
+  [
+    /^(?:what )?did the (?:last |latest )?(?:security )?(?:scan|audit) (?:find|turn up|show|say|report|flag)(?: anything)?/i,
+    'run a security scan',
+  ],
+  [
+    /^(?:has|have|did) any (?:of (?:the|my) )?(?:pi|node|machine)s? (?:been )?re(?:boot|start)(?:ed)?(?: today| recently| lately)?\??$/i,
+    'uptime of all nodes',
+  ],
+  [
+    /^(?:(?:show|list)(?: me)?(?: the| all)? available apps|(?:what|which) apps are available)\??$/i,
+    'search the catalogue',
+  ],
+  [/^((?:is|are) .*\b(?:apps?|os|packages|software)(?: on \S+)?) current\??$/i, '$1 up to date'],
+  [/^is (?:there )?anything not (?:being )?backed up\??$/i, 'which apps are backed up'],
+  [/^(?:are )?all systems (?:go|ok|normal)\b/i, 'is everything ok'],
+  [/^what (?:have (?:i|we) got|do (?:i|we) have) running\b/i, 'what is running'],
+  [/^(?:what|which) backups can (?:i|we) restore(?: from)?\??$/i, 'list the backups'],
+  [/^when did (\S+) (?:last )?(?:come|start) up\??$/i, 'uptime of $1'],
+  [/^what(?:'?s| is) (?!(?:not|still|currently) )(\S+) running\??$/i, 'what is running on $1'],
+  [/^(how (?:full|big) is (?:the|my|our)) storage\??$/i, '$1 store'],
+];
+
+/** The plain form of such a question, which is tried before the sentence itself. */
+export function withoutIdiom(sentence: string): string | undefined {
+  const idiom = IDIOMS.find(([pattern]) => pattern.test(sentence));
+  return idiom && sentence.replace(idiom[0], idiom[1]);
+}
 
 /** Undefined if the sentence has none of these wordings. */
 export function paraphrase(sentence: string): string | undefined {

@@ -8,6 +8,7 @@ import type { Lexicon } from './lexicon.ts';
 import { ORDER_TEMPLATES, UPDATE } from './machine-vocabulary.ts';
 import type { Selection } from './parse-selection.ts';
 import { parseTarget } from './parse-target.ts';
+import { PIS } from './pis.ts';
 import { ask, ParseError, spanOf } from './reading.ts';
 import { resemblesName } from './spelling.ts';
 import {
@@ -105,7 +106,7 @@ function matcherFor(lexicon: Lexicon): Matcher {
     const tag = lexicon.get(text);
     const isFree =
       tag === undefined || ['service', 'unsupported', 'change'].includes(tag.kind) || SERVICE_NOUNS.test(text);
-    return isFree && !NO_NAME.test(text) && !resemblesName(text, lexicon);
+    return isFree && !NO_NAME.test(text) && !PIS.test(text) && !resemblesName(text, lexicon);
   };
   const kindsOf = (words: readonly Word[]): string => {
     const { tokens, trailing } = lexicon.tag(words);

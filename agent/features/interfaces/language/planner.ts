@@ -20,7 +20,7 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { loadNames, type Unavailable } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
 import { withNodeNames } from './node-set.ts';
-import { paraphrase } from './paraphrase.ts';
+import { paraphrase, withoutIdiom } from './paraphrase.ts';
 import { PIS, withNodesForPis } from './pis.ts';
 import { questionsIn } from './question-clause.ts';
 import { hasUnknownWord, readExactly, readSentence, utteranceOf } from './read-sentence.ts';
@@ -37,6 +37,7 @@ import { type Known, mayHaveReason, withoutReason } from './reason.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
 import { rewordedQuestion } from './rewording.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
+import { readByTopic } from './topic.ts';
 import { type Declared, Loading, NamesNeeded, nameTypesOf } from './vocabularies.ts';
 
 export interface Mesh {
@@ -73,6 +74,11 @@ export async function interpret(
 ): Promise<Reading> {
   const read = async (text: string): Promise<Reading> =>
     inItsTense(await readInAnyWording(text, mesh, features, api, previous), text, mesh, features, api);
+  const question = withoutIdiom(sentence);
+  if (question !== undefined) {
+    const plan = await read(question);
+    if (plan.kind === 'graph' && !changesSomething(plan)) return { ...plan, sentence: plan.sentence ?? question };
+  }
   const general = withNodesForPis(sentence, mesh.lexicon);
   let reading = await read(sentence);
   if (reading.kind !== 'graph' && general !== sentence) {
@@ -234,7 +240,7 @@ async function readReworded(
           .map((text) => rewordedQuestion(text, lexicon, declared, known))
           .find((one) => one !== undefined)
       : { sentence: direct, ignored: [] };
-  if (reworded === undefined) return literal;
+  if (reworded === undefined) return readByTopic(sentence, lexicon, declared, known) ?? literal;
   const plan = await readWithNames(reworded.sentence, mesh, features, api, undefined);
   if (plan.kind !== 'graph') return literal;
   const dated = await inItsTense({ ...plan, sentence: reworded.sentence }, reworded.sentence, mesh, features, api);

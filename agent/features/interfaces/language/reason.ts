@@ -23,7 +23,7 @@ const FINITE_VERB =
   should be, runs, uses, eats, works, loads, crashes, freezes, sucks, fell, lost, left, took, gave, said, told, bought, sold, could, might, shows, gives, \\w{2,}ed`);
 /** A subject and a verb, or a statement without its "I" or "it". */
 const STATEMENT = new RegExp(
-  `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s (?:\\w+(?:ing|ed)|here|not|been|gone|dead|down|stuck|frozen|slow|broken|full|on|off|out|an?|too|so)\\b|` +
+  `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s (?:\\w+(?:ing|ed)|here|back|not|been|gone|dead|down|stuck|frozen|slow|broken|full|on|off|out|an?|too|so)\\b|` +
     `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|been|seems|looks|keeps|too|can'?t|won'?t|just (?:got|bought|saw|\\w+ed)|never|no longer|no new|heard|saw|found|bought|sold|forgot|tired|sick|done|off to|new|might as well) |` +
     `(?!the |my )(?:\\w+ ){0,2}(?:\\w{2,}(?:ing|ed)|stuck|frozen|hung|slow|dead|broken|again|time|cut|outage|storm|overdue)\\b)`,
   'i',
@@ -211,7 +211,7 @@ function isTopic(name: string, reason: string): boolean {
   const endsPhrase =
     after === undefined ||
     new RegExp(
-      `^(?:${FINITE_VERB}|should|to|by|any|anymore|now|again|not|for|and|so|back|this|today|yesterday|earlier|last|at|in|from|much|these|please|\\w+ing|stuck|frozen|dead|down|slow)$`,
+      `^(?:${FINITE_VERB}|should|to|by|any|anymore|now|again|not|for|and|so|back|this|today|yesterday|earlier|last|at|in|from|much|these|right|please|\\w+ing|stuck|frozen|dead|down|slow)$`,
     ).test(after);
   return endsPhrase && !/^(?:in|on|of|at|to|from|by|near|for|behind|under)$/.test(before);
 }

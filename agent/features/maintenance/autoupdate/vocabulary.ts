@@ -9,6 +9,7 @@ import {
   frame,
   LATEST_WORDS,
   type NameType,
+  restatedFrame,
   type TimeRange,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
@@ -22,7 +23,7 @@ const APP: NameType = {
 };
 const app = { type: APP, isRequired: true } as const;
 const AUTOMATIC =
-  'automatic update, auto update, auto-update, autoupdate, unattended update, unattended upgrade, update schedule, nightly update, automatic upgrade';
+  'automatic update, auto update, auto-update, autoupdate, unattended update, unattended upgrade, update schedule, nightly update, automatic upgrade, automatic app update';
 const BY_ITSELF = 'automatically, by itself, on its own';
 
 function appWords({ name, schedule, checkedAt, available, last }: Overview['apps'][number]): string {
@@ -93,6 +94,21 @@ function switches(state: 'on' | 'off', verbs: string): readonly AnyFrame[] {
       slots: { app },
       command: ({ app }) => ['auto-update', 'app', app, ...flags],
     }),
+    restatedFrame({
+      method: 'autoupdate.schedule-app',
+      commands: ['auto-update app'],
+      examples: [`turn ${state} automatic updates for all apps`],
+      verbs,
+      nouns: [AUTOMATIC, '=apps, every app, each app'],
+      also: 'all',
+      restate: () => ({
+        sentences: async (api) => {
+          const names = await APP.list(api);
+          return names.length === 0 ? [] : [`turn ${state} automatic updates for ${names.join(' and ')}`];
+        },
+        ifNone: 'no app is installed',
+      }),
+    }),
     commandFrame({
       method: 'autoupdate.schedule-nodes',
       commands: ['auto-update nodes'],
@@ -113,9 +129,9 @@ export const vocabulary: Vocabulary = {
       commands: ['auto-update list'],
       examples: ['show the automatic updates [of {app}]'],
       nouns: [
-        `${AUTOMATIC}, update automatically, automatically updated, update itself, update themselves, update by itself, next update, updated automatically, updates automatic, update on its own, update on their own`,
+        `${AUTOMATIC}, update automatically, automatically updated, update itself, update themselves, update by itself, next update, updated automatically, updates automatic, update on its own, update on their own, update policy, update setting`,
       ],
-      also: `${ABOUT_STATE}, ${LATEST_WORDS}, next, run, was, go, set up, set to, will, turned on, off, pi, package, succeed`,
+      also: `${ABOUT_STATE}, ${LATEST_WORDS}, next, run, was, go, set up, set to, will, turned on, switched on, turned off, switched off, disabled, setting, off, pi, package, succeed`,
       coversNegation: true,
       coversPast: true,
       isUnspoken: true,

@@ -1,6 +1,6 @@
 /** Sentences about backups of the object store. */
 import { FILE } from '#agent/lib/objects/file-names.ts';
-import { isWithin, listOf, momentWords, withLead } from '#agent/platform/contract/answers.ts';
+import { counted, isWithin, listOf, momentWords, withLead } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import {
   ABOUT_STATE,
@@ -50,6 +50,8 @@ const STORED: NameType = {
   },
   unlisted: /^[^/.:][^:]*[/.]\w/,
 };
+/** Any other path may be a local one, which no backup covers. */
+const LISTED: NameType = { nouns: STORED.nouns, list: (api) => STORED.list(api) };
 const IN_BACKUP =
   'backup, back-up, backed up, in backup, last backup, latest backup, have backup, backup include, backup cover, backup contain, backup of';
 const ABOUT_APPS = `${ABOUT_STATE}, ${LATEST_WORDS}, include, cover, contain, part, missing, left out, data, database, volume, photo, file, was, were, made, saved, nightly, usb, disk, restore, i restore, safe, protected`;
@@ -232,7 +234,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store backup'],
       examples: ['back up the store'],
       verbs: BACK_UP,
-      nouns: ['store, data, file, everything, now, =apps, stuff, mesh, usb, =photos, =documents, =docs'],
+      nouns: ['store, data, file, everything, now, =apps, stuff, mesh, usb, =photos, =documents'],
       also: `${CONTENTS}, usb, usb disk, usb drive, backup disk, external disk, external drive`,
       restate: toEachDestination,
     }),
@@ -307,11 +309,15 @@ export const vocabulary: Vocabulary = {
       coversPast: true,
       input: () => ({}),
       answer: async (all, _, { api }) => {
-        const gaps = (await api.call('backups.list', {})).flatMap(({ path, lastGood }) => {
+        const backups = await api.call('backups.list', {});
+        const files = backups.flatMap(({ path, lastGood }) =>
+          lastGood === null ? [] : [`The backup in ${path} has ${counted(lastGood.objects, 'stored file')}.`],
+        );
+        const gaps = backups.flatMap(({ path, lastGood }) => {
           const omitted = [...(lastGood?.omitted ?? []), ...(lastGood?.lacksSecrets === true ? ['the secrets'] : [])];
           return omitted.length === 0 ? [] : [`The backup in ${path} leaves out ${listOf(omitted)}.`];
         });
-        return withLead(appsAnswer(all, { app: undefined }), ...gaps);
+        return withLead(appsAnswer(all, { app: undefined }), ...gaps, ...files);
       },
     }),
     frame({
@@ -321,7 +327,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         'restore test, restore drill, backup test, backup drill, test restore, last drill, backup tested, been tested, last tested, ever tested, be restored, restorable, =backup restores, =i restore from',
       ],
-      also: `${ABOUT_APPS}, backup, pass, succeed, go, went, result, run`,
+      also: `${ABOUT_APPS}, backup, pass, succeed, successful, go, went, result, run`,
       coversPast: true,
       isUnspoken: true,
       slots: { app: { type: APP } },
@@ -357,6 +363,43 @@ export const vocabulary: Vocabulary = {
       also: 'data',
       slots: { app: { ...app, isSingle: true } },
       restate: toEachDestination,
+    }),
+    restatedFrame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['back up the stored folder {path}'],
+      verbs: 'back up, backup',
+      also: 'stored',
+      slots: { path: { type: LISTED, isRequired: true, isSingle: true, notAfter: /\b(?:to|in|on)\b/ } },
+      restate: toEachDestination,
+    }),
+    commandFrame({
+      method: 'backups.list',
+      commands: ['store restore'],
+      examples: ['restore the file {path} from the backup in {folder}'],
+      verbs: 'restore, recover, bring back, get back',
+      nouns: ['=from'],
+      also: 'backup, at',
+      slots: { path: { type: STORED, isRequired: true }, folder },
+      command: ({ path, folder }) => ['store', 'restore', path, '--from', folder],
+    }),
+    restatedFrame({
+      method: 'objects.restore',
+      commands: ['store restore'],
+      examples: ['restore the file {path} from the newest backup'],
+      verbs: 'restore, recover, bring back, get back, put back, pull, retrieve',
+      nouns: ['=backup', '=from, out of'],
+      also: 'last, latest, newest, most recent, usb, daily, nightly',
+      slots: { path: { type: STORED, isRequired: true } },
+      restate: ({ path }) => ({
+        sentences: async (api) => {
+          const here = (await api.call('status', {})).nodes.find(({ self }) => self)?.name;
+          return (await api.call('backups.list', {}))
+            .filter((backup) => backup.host === here && backup.path.startsWith('/'))
+            .map((backup) => `restore the file ${path} from the backup in ${backup.path}`);
+        },
+        ifNone: `run \`robonet store restore ${path} --from TARGET\` on the node that has the backup; \`robonet store backups\` lists the targets. A file that was deleted or replaced recently needs no backup: say "restore NAME"`,
+      }),
     }),
     commandFrame({
       method: 'backups.list',

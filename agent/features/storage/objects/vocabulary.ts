@@ -114,6 +114,19 @@ function listAnswer({ objects: all, folders, next }: Listing): Answer {
   };
 }
 
+/** If all files are in subfolders, and fit one page, they are listed too. */
+async function deepListAnswer(
+  top: Listing,
+  asked: { readonly folder: string | undefined },
+  { api }: AnswerContext,
+): Promise<Answer> {
+  if (top.objects.length > 0 || top.folders.length === 0) return listAnswer(top);
+  const all = await api.call('objects.list', { prefix: listInput(asked).prefix });
+  if (all.next !== null) return listAnswer(top);
+  const files = all.objects.map(({ name }) => name).filter((name) => !name.endsWith('/'));
+  return { ...listAnswer(all), text: `${listing('folder', top.folders)} ${listing('file', files)}` };
+}
+
 const FORGOTTEN = 'Purged versions and those beyond the retention period are not listed.';
 
 function changeWords({ name, deleted, author, storedBy, storedAt }: ObjectInfo): string {
@@ -268,7 +281,7 @@ export const vocabulary: Vocabulary = {
       also: `${STORE}, storage, under, inside, saved, kept, put, uploaded, top level, big, large, size, was, storing, keep, keeping, name, root`,
       slots: { folder: { type: FOLDER, after: 'in, under' } },
       input: listInput,
-      answer: listAnswer,
+      answer: deepListAnswer,
     }),
     frame({
       method: 'objects.list',
