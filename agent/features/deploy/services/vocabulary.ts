@@ -441,6 +441,17 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: latestChanges,
     }),
+    frame({
+      method: 'services.list',
+      commands: ['volume list'],
+      examples: ['does {app} have a volume'],
+      nouns: ['volume, data, snapshot, standby, replicated, disk space, much space, much storage'],
+      also: `${ABOUT_STATE}, copy, safe, stored, store, kept, keep, hold, live, located, persistent, use, saved, last, when, pi, using, take up`,
+      isUnspoken: true,
+      slots: { app: { type: STATELESS, isRequired: true } },
+      input: () => ({}),
+      answer: (_, { app }) => ({ text: `${app} uses no volume, so the mesh copies no data that it writes.` }),
+    }),
     ranking('memory', 'memory, ram, most memory, most ram'),
     ranking('CPU', 'cpu, most cpu'),
     frame({

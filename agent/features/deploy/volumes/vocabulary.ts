@@ -28,13 +28,6 @@ const VOLUME: NameType = {
   sharedNouns: 'volume',
   aliases: (reference) => reference.split('/').slice(1),
 };
-const WITHOUT_VOLUME: NameType = {
-  nouns: 'app, service',
-  list: async (api) => {
-    const owners = await VOLUME.list(api);
-    return (await api.call('services.list', {})).map(({ name }) => name).filter((name) => !owners.includes(name));
-  },
-};
 const volume = { type: VOLUME, isRequired: true } as const;
 const MEASURING_MS = 1_500;
 const COPIES =
@@ -164,17 +157,6 @@ export const vocabulary: Vocabulary = {
       slots: { volume },
       input: ({ volume }) => ({ volume }),
       answer: overview,
-    }),
-    frame({
-      method: 'volumes.list',
-      commands: ['volume list'],
-      examples: ['does {app} have a volume'],
-      nouns: ['volume, data, snapshot, standby, replicated, disk space, much space, much storage'],
-      also: `${ABOUT_VOLUMES}, using, take up`,
-      isUnspoken: true,
-      slots: { app: { type: WITHOUT_VOLUME, isRequired: true } },
-      input: () => ({}),
-      answer: (_, { app }) => ({ text: `${app} has no volume, so the mesh keeps and copies no data for it.` }),
     }),
     frame({
       method: 'volumes.snapshots',
