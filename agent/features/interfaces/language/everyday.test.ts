@@ -209,14 +209,10 @@ test.each([
   expect(reading.intent?.command).toEqual(command);
 });
 
-test.each([
-  ['nas', ['store', 'restore', 'docs', '--from', '/mnt/usb']],
-  ['laptop', undefined],
-])('a folder is restored only on the node that has the backup: %s', async (name, command) => {
-  const answers = { status: { nodes: [{ name, self: true }] }, 'backups.list': [{ host: 'nas', path: '/mnt/usb' }] };
-  const api = { ...namesApi, call: async (method, input) => answers[method] ?? namesApi.call(method, input) };
-  const reading = await interpret('restore docs from the backup', { lexicon: namedLexicon, now: NOW }, features, api);
-  expect(reading.intent?.command).toEqual(command);
+test('a folder is restored only from a backup that the sentence locates, because the command reads it locally', async () => {
+  const { intent } = await readOnNamedMesh('restore docs from the backup in /mnt/usb');
+  expect(intent.command).toEqual(['store', 'restore', 'docs', '--from', '/mnt/usb']);
+  expect((await readOnNamedMesh('restore docs from the backup')).message).toContain('on the node that has the backup');
 });
 
 test('says whether an app is installed', async () => {

@@ -383,24 +383,6 @@ export const vocabulary: Vocabulary = {
       slots: { path: { type: STORED, isRequired: true }, folder },
       command: ({ path, folder }) => ['store', 'restore', path, '--from', folder],
     }),
-    restatedFrame({
-      method: 'objects.restore',
-      commands: ['store restore'],
-      examples: ['restore the file {path} from the newest backup'],
-      verbs: 'restore, recover, bring back, get back, put back, pull, retrieve',
-      nouns: ['=backup', '=from, out of'],
-      also: 'last, latest, newest, most recent, usb, daily, nightly',
-      slots: { path: { type: STORED, isRequired: true } },
-      restate: ({ path }) => ({
-        sentences: async (api) => {
-          const here = (await api.call('status', {})).nodes.find(({ self }) => self)?.name;
-          return (await api.call('backups.list', {}))
-            .filter((backup) => backup.host === here && backup.path.startsWith('/'))
-            .map((backup) => `restore the file ${path} from the backup in ${backup.path}`);
-        },
-        ifNone: `run \`robonet store restore ${path} --from TARGET\` on the node that has the backup; \`robonet store backups\` lists the targets. A file that was deleted or replaced recently needs no backup: say "restore NAME"`,
-      }),
-    }),
     commandFrame({
       method: 'backups.list',
       commands: ['store restore'],
