@@ -40,6 +40,7 @@ declare module '#core/node/command-line/invocation.ts' {
     jsonLines: true;
     keep: true;
     keepData: true;
+    keepNodes: true;
     keysOnly: true;
     local: true;
     microphoneOnly: true;

@@ -41,11 +41,8 @@ test('every method that changes something declares its safeguard and its entry i
   expect(methodsWith(hasWrongField)).toEqual([]);
 });
 
-test('the exceptions are those that docs/reference/security.md names', () => {
-  const named = `revoke-invitation members.revert-node approve deny access.verify state.dismiss volumes.dismiss
-    services.dismiss schedule-dismiss alerts.acknowledge federation-card voice.record backups.record-restore
-    volumes.take-over-from update.finalize`;
-  expect(methodsWith(({ safeguard }) => typeof safeguard === 'object').sort()).toEqual(words(named).sort());
+test('the only exception is the one that docs/reference/security.md names', () => {
+  expect(methodsWith(({ safeguard }) => typeof safeguard === 'object')).toEqual(['update.finalize']);
 });
 
 test('a method that claims an undo or an approval is in test/kit/safeguard-examples.ts', () => {
@@ -64,7 +61,7 @@ test('a method that claims an undo or an approval is in test/kit/safeguard-examp
 describe('a member without a key', { timeout: 240_000 }, () => {
   /** Histories, and what the agents derive from definitions. */
   const BOOKKEEPING = [
-    /^(store|kv-operator)\/|^\w+\/nodes\/|\/changed-by\//,
+    /^(store|kv-operator|members)\/|^\w+\/nodes\/|\/changed-by\//,
     /^services\/trusted\/(histories|placements|deployments)/,
     /^workflows\/trusted\/(definitions|cursors|status|removed)/,
     /^plugins\/retained|^alerts\/trusted\/alerts|^pools\/trusted\/(journal|problems)/,

@@ -69,6 +69,8 @@ export interface UndoableKeys {
   readonly what: string;
   /** The agent also writes them by itself. Those writes are not kept. */
   readonly hasRoutineWrites?: true;
+  /** `rules` returns some fields into the present record, so later routine writes do not prevent a revert. */
+  readonly isPartial?: true;
   /** For a record that refers to other data, or whose key means nothing to a person. It may throw a fault. */
   readonly rules?: () => Promise<{
     readonly reversalOf: (platform: Platform, reverted: RevertedKey) => Promise<Reversal> | Reversal;

@@ -6,15 +6,18 @@ import type { Member, Registry } from './registry.ts';
 export interface AdmittedThrough {
   /** The ids of the invitations that were requested on it. */
   readonly invitations: readonly string[];
-  /** The names of the present members that used one of those, or were approved on it. */
-  readonly members: readonly string[];
+  /** The present members that used one of those, or were approved on it. */
+  readonly members: readonly { readonly aid: string; readonly name: string; readonly invitation: string | undefined }[];
 }
 
 export function admittedThrough(registry: Registry, node: string, since: Millis): AdmittedThrough {
   const tokens = [...registry.tokens.all].filter(({ by, madeAt }) => aidText(by) === node && madeAt >= since);
-  const invited = new Set(tokens.flatMap(({ usedBy }) => usedBy.map(aidText)));
+  const invited = new Map(tokens.flatMap(({ text, usedBy }) => usedBy.map((aid) => [aidText(aid), text] as const)));
   const isApproved = ({ way, admittedAt }: Member): boolean =>
     way.kind === 'approval' && aidText(way.by) === node && admittedAt >= since;
   const members = [...registry.members.values()].filter((member) => invited.has(member.text) || isApproved(member));
-  return { invitations: tokens.map(({ text }) => text), members: members.map(({ name }) => name) };
+  return {
+    invitations: tokens.map(({ text }) => text),
+    members: members.map(({ text, name }) => ({ aid: text, name, invitation: invited.get(text) })),
+  };
 }

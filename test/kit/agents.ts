@@ -21,6 +21,8 @@ interface Options {
   readonly join?: 'token';
   /** A second mesh on the network of this one. */
   readonly beside?: { readonly network: MemoryNetwork };
+  /** Further agents, which belong to no mesh. */
+  readonly outsiders?: readonly string[];
   readonly features?: readonly Feature[];
   readonly settings?: (name: string) => Partial<Settings>;
   /** The calls through which the mesh's own files go. */
@@ -90,10 +92,11 @@ export async function startAgents(names: readonly string[], options: Options = {
   const features = (options.features ?? builtIn).map((feature) =>
     isChecked(feature) ? withCheckedOutputs(feature, mismatches) : feature,
   );
-  const agents = names.map((name, index) =>
+  const all = [...names, ...(options.outsiders ?? [])].map((name, index) =>
     agentIn(folder, network, name, `127.0.${subnet}.${index + 1}`, { ...options, features }),
   );
-  for (const agent of agents) await agent.start();
+  for (const agent of all) await agent.start();
+  const agents = all.slice(0, names.length);
   const [founder, ...others] = agents;
   const created = await founder!.robonet(['init', 'home']);
   if (created.code !== 0) throw new Error(created.err);
@@ -116,10 +119,11 @@ export async function startAgents(names: readonly string[], options: Options = {
   });
   return {
     agents,
+    outsiders: all.slice(names.length),
     network,
     folder,
     stop: async () => {
-      await Promise.all(agents.map((agent) => agent.stop()));
+      await Promise.all(all.map((agent) => agent.stop()));
       rmSync(folder, { recursive: true, force: true });
       if (mismatches.size > 0) throw new Error([...mismatches].join('\n'));
     },

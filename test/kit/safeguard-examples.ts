@@ -37,7 +37,7 @@ const catalogue = (folder: string): Call => [
   { source: '/store', name: 'store' },
   `${JSON.stringify({ folder, text: `services: {web: {image: "${image}"}}\nx-casaos: {title: {en_US: ${folder}}}` })}\n`,
 ];
-const schedule = (minutes: number) => ({
+export const schedule = (minutes: number) => ({
   sentence: `every ${minutes} minutes`,
   steps: [
     { kind: 'schedule', timing: { kind: 'interval', minutes } },
@@ -127,6 +127,7 @@ export const UNDONE: readonly Call[] = [
   ['schedule-add', schedule(700)],
   ['backups.record-drill', { name: 'wiki', ok: true, text: '', target: backup.path }],
   ['backups.record', { ...backup, outcome: { good: { mountPoint: '/mnt', generation: 1, objects: 0, bytes: 0 } } }],
+  ['backups.record-restore', { from: backup.path, isSuccessor: true, isFinished: true, missing: [], more: 0 }],
   ['backups.forget', backup],
   ['backups.restore-bucket', { name: 'photos', settings: { expiry: [deleteAll] } }],
   ['voice.configure', { user: 'kim', changes: { rate: 150 } }],
@@ -172,6 +173,7 @@ export const WAITING: readonly Call[] = [
 export const REFUSED: readonly (readonly [method: string, input: object, text: string])[] = [
   ['forge.add', { node: 'a', config: { name: 'relay', url: 'http://127.0.0.1:0/v1' } }, 'only an admin'],
   ['forge.remove', { node: 'a', name: 'relay' }, 'only an admin'],
+  ['state.dismiss', { node: 'a' }, 'only an admin'],
   ['autoupdate.run-app', { name: 'wiki' }, 'is not approved'],
   ['autoupdate.run-nodes', { run: 'now' }, 'no schedule for updating nodes is approved'],
 ];
@@ -183,6 +185,8 @@ export const HARMLESS: readonly Call[] = [
   ['objects.upload-begin', { ...upload, metadata: {} }],
   ['objects.upload-part', { ...upload, number: 1 }, 'part'],
   ['s3.disable', {}],
+  ['state.dismiss', {}],
+  ['federation-card', { doors: [] }],
   ['metrics.serve', { listen: null }],
   ['forge.endpoint', {}],
   ['images.put-files', { files: [] }],
@@ -198,7 +202,9 @@ export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
   'test/indirect-rights.test.ts': `secrets.set secrets.revoke volumes.set-retention volumes.remove ingress.set-https
     services.delegate-updates services.fill-host-path services.request-stop autoupdate.schedule-app
     autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device
-    volumes.recover backups.restore-app`,
+    volumes.recover volumes.take-over-from backups.restore-app`,
+  'test/undo-admissions.test.ts': 'approve access.verify',
+  'test/undo-dismissals.test.ts': 'volumes.dismiss services.dismiss schedule-dismiss alerts.acknowledge',
   'mesh/node/approvals.test.ts': 'answer close forget remove-voter act',
 };
 

@@ -19,7 +19,7 @@ export type Safeguard =
   | 'approval'
   /** Without an admin's key, it changes only the node that it is called on. */
   | 'own-node'
-  /** It starts, feeds or ends work, and changes no definition or stored data. */
+  /** It starts, feeds or ends work or an attempt to join, and changes no definition or stored data. */
   | 'transient'
   /** An exception of the security model, with what the owner can do about a misuse. */
   | { readonly none: string };

@@ -49,6 +49,10 @@ export const revertReportSchema = z.strictObject({
     z.strictObject({ name: z.string(), action: z.string().describe('such as "restore the earlier version"') }),
   ),
   skips: reasons,
+  bans: z
+    .array(z.strictObject({ aid: z.string(), name: z.string() }))
+    .optional()
+    .describe('skipped machines that were admitted without a key; `sentinel undo` bans them with `bar`'),
   failures: reasons.optional().describe('what could not be reverted, or does not run afterwards'),
 });
 export type RevertReport = z.infer<typeof revertReportSchema>;

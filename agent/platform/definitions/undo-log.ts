@@ -60,6 +60,13 @@ interface Prepared {
 /** What to write for a key, or undefined to leave it. */
 export type Prepare = (reverted: RevertedKey<Uint8Array>) => Promise<Prepared | undefined> | Prepared;
 
+interface Reverted extends Keys {
+  readonly prepare: Prepare;
+  readonly store: Store;
+  /** Only the changes in this log count as later ones. */
+  readonly isPartial?: boolean | undefined;
+}
+
 interface Planned extends Pick<RevertedKey<Uint8Array>, 'earlier' | 'current'> {
   readonly revision: number;
   /** Nobody has changed the key after the node. */
@@ -102,7 +109,7 @@ export class UndoLog {
   }
 
   async revert(
-    { prefix, what, prepare, store }: Keys & { readonly prepare: Prepare; readonly store: Store },
+    { prefix, what, prepare, store, isPartial = false }: Reverted,
     request: RevertRequest,
     by: Principal,
   ): Promise<RevertReport> {
@@ -110,7 +117,7 @@ export class UndoLog {
     await store.get(prefix);
     this.#follow();
     this.#flush();
-    const { wanted, skips } = this.#plan(prefix, request);
+    const { wanted, skips } = this.#plan(prefix, isPartial, request);
     const together = new Set([...wanted].flatMap(([key, { isLatest }]) => (isLatest ? [key] : [])));
     const changes = new Map<string, RevertReport['changes'][number]>();
     const failures: RevertReport['skips'] = [];
@@ -139,6 +146,7 @@ export class UndoLog {
   /** The keys are without the prefix. Those that the node added go first, to make room for the values that return. */
   #plan(
     prefix: string,
+    isPartial: boolean,
     { node, since, includeUnverified = false }: RevertRequest,
   ): { wanted: Map<string, Planned>; skips: RevertReport['skips'] } {
     const wanted = new Map<string, Planned>();
@@ -172,7 +180,8 @@ export class UndoLog {
       const isReverted =
         earlier === null || current === null ? earlier === current : Buffer.compare(earlier, current) === 0;
       if (isReverted) continue;
-      const isLatest = last === rows.length - 1 && revision === (latest?.isDeletion === 1 ? 0 : latest?.revision);
+      const isAsLogged = revision === (latest?.isDeletion === 1 ? 0 : latest?.revision);
+      const isLatest = last === rows.length - 1 && (isPartial || isAsLogged);
       wanted.set(name, { earlier, current, revision, isLatest });
     }
     return { wanted, skips };

@@ -1,4 +1,5 @@
 /** The members feature inside the running agent. */
+import { recordIfUnsigned } from '#agent/lib/members/unsigned-admissions.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -7,17 +8,8 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 import { revertAdmissions } from './undo.ts';
 
-export async function start({
-  node,
-  settings,
-  liveSettings,
-  api,
-  use,
-  fatal,
-  members,
-  rpc,
-  workloads,
-}: Platform): Promise<Service<'members'>> {
+export async function start(platform: Platform): Promise<Service<'members'>> {
+  const { node, settings, liveSettings, api, use, fatal, members, rpc, workloads } = platform;
   const { presence } = await use('discovery');
   // After creating, joining or leaving a mesh, different rules apply.
   const changed = (): Promise<StatusAnswer> => {
@@ -55,7 +47,7 @@ export async function start({
             ends: false,
             next: `robonet invite revoke ${tokenId}`,
           })),
-      'members.revert-node': (request) => revertAdmissions(node, request),
+      'members.revert-node': (request) => revertAdmissions(platform, request),
       init: async (request) => {
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
           throw new Fault(
@@ -80,13 +72,21 @@ export async function start({
         liveSettings.setDefaultName(undefined);
         return changed();
       },
-      invite: (request) => node.invite(request),
+      invite: async (request, { principal }) => {
+        const invitation = await node.invite(request);
+        await recordIfUnsigned(platform, principal, invitation.tokenId);
+        return invitation;
+      },
       invitations: () => node.invitations(),
       'revoke-invitation': async ({ tokenId }) => {
         await node.revokeInvitation(tokenId);
         return {};
       },
-      approve: ({ fingerprint, replaces }) => node.approve(fingerprint, replaces),
+      approve: async ({ fingerprint, replaces }, { principal }) => {
+        const machine = await node.approve(fingerprint, replaces);
+        await recordIfUnsigned(platform, principal, machine.aid);
+        return machine;
+      },
       deny: ({ fingerprint, reason }) => node.deny(fingerprint, reason),
       forget: ({ node: reference }) => node.forget(reference),
       close: ({ node: reference, replacedBy }) => node.closeIdentity(reference, replacedBy),

@@ -10,7 +10,7 @@ export const contract = {
       summary: 'Stop reporting the files that a node has lost. Deletes nothing.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'It ends a warning, and deletes nothing.' },
+      safeguard: 'own-node',
       timeline: 'dismiss the report of lost files',
       input: z.strictObject({ node: nodeReference.optional(), dryRun: z.boolean().default(false) }),
       output: dismissed,

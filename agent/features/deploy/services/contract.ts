@@ -351,7 +351,7 @@ export const contract = {
       summary: 'Stop reporting the data that a service left on a node. Deletes nothing.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'It ends a warning, and deletes nothing.' },
+      safeguard: 'undo',
       timeline: 'dismiss the data that {name} left behind',
       input: named.extend({ node: nodeReference, dryRun: z.boolean().default(false) }),
       output: z.object({ path: z.string() }),

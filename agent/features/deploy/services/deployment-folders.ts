@@ -96,6 +96,8 @@ async function reportUndelivered(draft: Draft, folder: Folder, holder: string): 
   const result = await compare(draft, folder, holder, { signal }).catch((error: unknown) => {
     // A deployment without edits does not depend on the holder.
     if (!isFault(error)) throw error;
+    const text = `Whether your earlier edits of ${folder.path} have arrived is unknown: ${error.message}.`;
+    effects.push({ kind: 'file-kept', level: 'notice', subject: folder.path, text });
     return undefined;
   });
   if (result?.hasManifest !== true) return;

@@ -12,6 +12,15 @@ export const services: Feature = {
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  undoable: [
+    {
+      prefix: 'trusted/placements/',
+      what: 'warnings about data left behind',
+      hasRoutineWrites: true,
+      isPartial: true,
+      rules: () => import('./undo-dismissal.ts'),
+    },
+  ],
   service: () => import('./service.ts'),
   background: ({ store, directory }, wake) => {
     const check = (): void => {

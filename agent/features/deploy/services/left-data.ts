@@ -1,4 +1,5 @@
 /** A service's folder stays on its node. This names the data that a move leaves, or has left, behind. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataFolder } from './contract.ts';
@@ -69,7 +70,13 @@ export function holdingsOn(parts: Parts, node: string, folders: readonly DataFol
 }
 
 /** Returns the folder's path. */
-export async function dismiss(parts: Parts, name: string, reference: string, dryRun: boolean): Promise<string> {
+export async function dismiss(
+  parts: Parts,
+  name: string,
+  reference: string,
+  by: Principal,
+  dryRun: boolean,
+): Promise<string> {
   const { platform, records } = parts;
   const node = platform.members.find(reference);
   for (;;) {
@@ -86,7 +93,7 @@ export async function dismiss(parts: Parts, name: string, reference: string, dry
       });
     const value = { ...stored.value, dismissed: [...new Set([...stored.value.dismissed, node.aid])] };
     const checks = [{ kind: 'revision', key: name, equals: stored.revision }] as const;
-    if ((await records.placements.transact({ checks, writes: [{ kind: 'put', key: name, value }], dryRun })).succeeded)
-      return path;
+    const writes = [{ kind: 'put', key: name, value }] as const;
+    if ((await records.placements.as(by).transact({ checks, writes, dryRun })).succeeded) return path;
   }
 }

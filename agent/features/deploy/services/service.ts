@@ -162,7 +162,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.node-needs': ({ node, appsOnly }) => preparation.needsOf(members.find(node), appsOnly),
       'services.dismiss': async ({ name, node, dryRun }, { principal }) => {
         checkRights(name, principal, 'dismiss the warning about its data');
-        return { path: await dismiss(parts, name, node, dryRun) };
+        return { path: await dismiss(parts, name, node, principal, dryRun) };
       },
       'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
       'services.dependants': (holder) => parts.permissions.dependants(holder),

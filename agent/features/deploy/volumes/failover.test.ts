@@ -77,6 +77,16 @@ test.each([
   await expect(takeOverFrom({ platform }, [], { node: 'a' })).rejects.toThrow(message);
 });
 
+test('a member without a key takes over only as the only voter', async () => {
+  const lost = { aid: 'a', name: 'a', address: null };
+  const platform = {
+    members: { find: () => lost, list: () => [lost], hasFailed: () => true },
+    authority: { actsAsAdmin: () => false },
+  };
+  const sets = [{ service: 'db', self: 'b', record: { holder: 'a', volumes: { data: 'replicated' } } }];
+  await expect(takeOverFrom({ platform }, sets, { node: 'a', dryRun: false })).rejects.toThrow('only an admin');
+});
+
 test('volumes without a service go only to verified nodes that the service allowed', () => {
   const nodes = Object.entries({ a: 'verified', c: 'verified', d: 'invited', e: 'verified' }).map(
     ([aid, admission]) => ({ aid, access: { admission, rights: {} } }),

@@ -16,6 +16,15 @@ export const volumes: Feature = {
   requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
+  undoable: [
+    {
+      prefix: 'trusted/sets/',
+      what: 'warnings about lost changes',
+      hasRoutineWrites: true,
+      isPartial: true,
+      rules: () => import('./undo-dismissal.ts'),
+    },
+  ],
   service: () => import('./service.ts'),
   background: (platform, wake) => {
     const { store, state, workloads } = platform;

@@ -127,6 +127,11 @@ export class Lease {
     return isPromised;
   }
 
+  /** The same promise to the holder's fence, whose tokens were issued under these terms. */
+  promiseToFence(own: Versioned, terms: string, now: number): boolean {
+    return termsOf(own.value) === terms && this.promise(own, own.value.holder, own.revision, now);
+  }
+
   /** Every standby of the record has promised, after `askedAt`. */
   onPromised({ revision }: Versioned, askedAt: number): void {
     if (this.hasWritten(revision)) this.#extend(askedAt + LIMITS.leaseMs);

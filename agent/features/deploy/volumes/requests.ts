@@ -166,10 +166,8 @@ export class Requests {
       const { service: key, record, revision } = await this.#current(volume);
       if (record.loss === null) throw notFound(`no loss is reported for ${key}`);
       const writes = [{ kind: 'put', key, value: { ...record, loss: null, earlierLosses: [] } }] as const;
-      if (
-        (await this.#parts.sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes, dryRun }))
-          .succeeded
-      )
+      const checks = [{ kind: 'revision', key, equals: revision }] as const;
+      if ((await this.#parts.sets.as(this.#principal).transact({ checks, writes, dryRun })).succeeded)
         return { service: key };
     }
   }

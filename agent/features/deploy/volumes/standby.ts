@@ -64,7 +64,7 @@ export class Standby {
     const terms = termsOf(entry.value);
     const promiseToFence = (): boolean => {
       const own = parts.sets.local.get(service);
-      return own !== undefined && termsOf(own.value) === terms && lease.promise(own, from, own.revision, sinceBoot());
+      return own !== undefined && lease.promiseToFence(own, terms, sinceBoot());
     };
     const isPromised = lease.promise(entry, from, request.revision, sinceBoot());
     if (isFromHolder) guard.confirm();

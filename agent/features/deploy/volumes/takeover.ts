@@ -1,5 +1,7 @@
 /** Continues the services of a node that its owner has declared switched off. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
 import { refused } from '#agent/lib/volumes/errors.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Takeover } from './contract.ts';
@@ -8,7 +10,6 @@ import type { LocalSet } from './local-set.ts';
 import { isAbsent, nameOf, type Parts } from './parts.ts';
 import { usableCopies } from './placement.ts';
 import { isEmpty } from './records.ts';
-import { checkRights } from './rights.ts';
 
 export async function takeOverFrom(
   parts: Parts,
@@ -26,6 +27,7 @@ export async function takeOverFrom(
       result.resumed.push(service);
     }
     if (record.holder !== lost.aid || isEmpty(record)) continue;
+    requireAdmin(parts, principal, dryRun);
     const [copy] = await usableCopies(parts, service, record);
     if (copy === undefined || !canMove(record)) {
       const reason = canMove(record)
@@ -34,8 +36,6 @@ export async function takeOverFrom(
       result.skipped.push({ service, reason });
       continue;
     }
-    // The survivor has no admin's key, and would take over by itself if the mesh had more voters.
-    if (copy.node !== self) checkRights(parts, service, principal, 'move');
     const to = nameOf(parts, copy.node);
     let lostSince = copy.newest.at;
     if (!dryRun) {
@@ -47,6 +47,13 @@ export async function takeOverFrom(
     result.moved.push({ service, from: lost.name, to, lostSince });
   }
   return result;
+}
+
+/** Without a quorum, a repair comes between the dry run and the takeover, and makes this node the only voter. */
+function requireAdmin({ platform }: Parts, principal: Principal, isDryRun: boolean): void {
+  const precedesRepair = isDryRun && (quorumMargin(platform.node.status()) ?? 0) < 0;
+  if (precedesRepair || platform.authority.actsAsAdmin(principal)) return;
+  throw refused('only an admin or the only voter may take over the volumes of another node', USE_ADMIN_KEY);
 }
 
 /** A pinned service outlives its agent, so a machine that answers at all may still run it. */

@@ -76,7 +76,7 @@ export const contract = {
       summary: 'Add an attempted change to the voice audit.',
       role: 'user',
       risk: 'write',
-      safeguard: { none: 'It only adds to the voice audit.' },
+      safeguard: 'own-node',
       timeline: 'add to the voice audit',
       isFrequent: true,
       input: attempt,

@@ -57,7 +57,10 @@ export function start(platform: Platform): Service<'voice'> {
           node: members.self().name,
           operator: principal.kind === 'operator' ? principal.name : null,
         };
-        const expired = audit.local.list('').entries.slice(0, 1 - VOICE_LIMITS.auditRecordsMax);
+        const { entries } = audit.local.list('');
+        const excess = Math.max(0, entries.length + 1 - VOICE_LIMITS.auditRecordsMax);
+        const own = entries.filter((entry) => entry.value.node === value.node);
+        const expired = own.slice(0, 1 - VOICE_LIMITS.auditRecordsOfNodeMin).slice(0, excess);
         await audit.transact({
           writes: [
             ...expired.map(({ key }) => ({ kind: 'delete', key }) as const),

@@ -252,7 +252,7 @@ export const contract = {
       summary: 'Record that such a restore has begun, or what it has left out.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'see what is missing with `robonet store restore --from TARGET --dry-run`' },
+      safeguard: 'undo',
       timeline: 'record a restore from {from}',
       input: z.strictObject(lastRestore.shape),
       output: z.null(),

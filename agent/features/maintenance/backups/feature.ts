@@ -21,6 +21,7 @@ export const backups: Feature = {
   undoable: [
     { prefix: 'trusted/results/', what: 'backup results', hasRoutineWrites: true, rules: () => import('./undo.ts') },
     { prefix: 'trusted/drills/', what: 'drill results', hasRoutineWrites: true },
+    { prefix: 'trusted/restore', what: 'restore results', hasRoutineWrites: true },
   ],
   service: () => import('./service.ts'),
   // `status` tells of an app without a backup.

@@ -110,7 +110,9 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
             next: USE_ADMIN_KEY,
           });
         const isSuccessor = result.isSuccessor || last?.isSuccessor === true;
-        await registry.restore.put('', { ...result, missing: [...result.missing], isSuccessor, isByAdmin });
+        await registry.restore
+          .as(principal)
+          .put('', { ...result, missing: [...result.missing], isSuccessor, isByAdmin });
         return null;
       },
       'backups.find': (place) => registry.find(locationOf(place)) ?? null,

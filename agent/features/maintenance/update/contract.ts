@@ -42,7 +42,9 @@ export const contract = {
       summary: 'Raise the mesh version, which ends the rollback window.',
       role: 'admin',
       risk: 'high',
-      safeguard: { none: 'The mesh would do it by itself when the time for a rollback has passed.' },
+      safeguard: {
+        none: 'It changes only a mesh of release 0.1, which has no admins, and would do it by itself within a day.',
+      },
       timeline: 'raise the mesh version',
       input: z.strictObject({ dryRun: z.boolean().default(false) }),
       output: z.object({ from: z.int(), to: z.int() }),

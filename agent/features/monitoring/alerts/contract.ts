@@ -103,9 +103,9 @@ export const contract = {
       output: z.array(alertRecord),
     },
     'alerts.mark': {
-      summary: 'Acknowledge an alert.',
+      summary: 'Acknowledge an alert. If `by` is null, withdraw that.',
       access: 'read',
-      input: z.object({ id: ruleName, by: z.string().max(80) }),
+      input: z.object({ id: ruleName, by: z.string().max(80).nullable() }),
       output: alertRecord,
     },
     'alerts.publish': {
@@ -135,7 +135,7 @@ export const contract = {
       summary: 'Stop the repeats of an alert, named by its id or rule.',
       role: 'user',
       risk: 'write',
-      safeguard: { none: 'The alert stays listed until its cause ends.' },
+      safeguard: 'undo',
       timeline: 'acknowledge the alert {alert}',
       input: z.strictObject({ alert: ruleName, dryRun: z.boolean().default(false) }),
       output: alertView,

@@ -57,12 +57,12 @@ export class Coordinator {
     return this.#running;
   }
 
-  async acknowledge(id: string, by: string): Promise<Alert> {
+  async acknowledge(id: string, by: string | null, unsigned: Alert['unsigned'] = null): Promise<Alert> {
     await this.#ensureCoordinating();
     const alert = this.#store.get(id);
-    if (alert === undefined || !canAcknowledge(alert))
+    if (alert === undefined || (by !== null && !canAcknowledge(alert)))
       throw new Fault(errors['RN-ALERT-002'], `alert ${id} is not firing`);
-    const acknowledged = { ...alert, acknowledgedBy: by, hasNews: false };
+    const acknowledged = { ...alert, acknowledgedBy: by, unsigned, hasNews: false };
     this.#store.set(acknowledged);
     await this.run();
     return acknowledged;

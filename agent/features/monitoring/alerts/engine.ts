@@ -72,6 +72,16 @@ export function isSilenced(
 export const canAcknowledge = ({ state, rule, acknowledgedBy }: Alert): boolean =>
   state === 'firing' || (rule === BLACKOUT_RULE && acknowledgedBy === null);
 
+/** Whether the node has acknowledged it without a key since that time, and it would otherwise still show. */
+export function isAcknowledgedBy(
+  alert: Alert,
+  { node, since }: { readonly node: string; readonly since: number },
+): boolean {
+  const { acknowledgedBy, unsigned } = alert;
+  if (acknowledgedBy === null || unsigned?.node !== node || unsigned.at < since) return false;
+  return canAcknowledge({ ...alert, acknowledgedBy: null });
+}
+
 export function viewOf(alert: Alert, silences: readonly Silence[], now: number): AlertView {
   const { id, sequence, rule, state, severity: level, summary, nodes, startedAt, endedAt, acknowledgedBy } = alert;
   const names = nodes.map(({ name }) => name);

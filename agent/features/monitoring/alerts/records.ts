@@ -87,6 +87,8 @@ export const alertRecord = z.object({
   startedAt: z.number(),
   endedAt: z.number().nullable(),
   acknowledgedBy: z.string().nullable(),
+  /** Where and when it was last acknowledged, if that was without a key. */
+  unsigned: z.object({ node: z.string(), at: z.number() }).nullish(),
   /** It has news that a silence holds back. */
   hasNews: z.boolean(),
   /** When `sequence` was last queued for delivery. */

@@ -1,6 +1,6 @@
 /** The alerts feature inside the running agent. */
 import { randomBytes } from 'node:crypto';
-import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import type { Api, ApiContext, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -10,7 +10,7 @@ import { AlertStore } from './alert-store.ts';
 import { actingFor, Authorship, silenceSubject } from './authorship.ts';
 import type { SilenceView } from './contract.ts';
 import { Coordinator } from './coordinator.ts';
-import { canAcknowledge, receiverKey, receiverName, viewOf } from './engine.ts';
+import { canAcknowledge, isAcknowledgedBy, receiverKey, receiverName, viewOf } from './engine.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import { MeshWatch } from './mesh-watch.ts';
@@ -83,6 +83,12 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       await systemClock.sleep(SECOND / 2, { signal });
     }
   };
+  const mark = (
+    id: string,
+    by: string | null,
+    { principal, signal }: Pick<ApiContext, 'principal' | 'signal'>,
+  ): Promise<Alert> =>
+    atCoordinator(signal, (aid) => platform.as(principal).rpc.call(aid, 'alerts.mark', { id, by }, { signal }));
   const authorship = new Authorship(platform);
   const apply = async (
     settings: AlertSettings,
@@ -107,11 +113,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         if (alert === undefined)
           throw new Fault(errors['RN-ALERT-002'], `no firing alert has the id or rule '${reference}'`);
         const by = fixedName(principal) ?? members.self().name;
-        return view(
-          dryRun
-            ? alert
-            : await atCoordinator(signal, (aid) => rpc.call(aid, 'alerts.mark', { id: alert.id, by }, { signal })),
-        );
+        return view(dryRun ? alert : await mark(alert.id, by, { principal, signal }));
       },
       'alerts.silence': async ({ rule = null, node, forMs, dryRun }, { principal }) => {
         const known = [...rulesOf(store.settings).map(({ name }) => name), ...store.list().map((alert) => alert.rule)];
@@ -160,7 +162,13 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       'alerts.apply': ({ settings, dryRun }, { principal }) => apply(settings as AlertSettings, principal, dryRun),
       'alerts.restore': async ({ dryRun }, { principal }) => apply(await authorship.previous(), principal, dryRun),
       'alerts.adopt': ({ dryRun }, { principal }) => store.sync().then(() => apply(store.settings, principal, dryRun)),
-      'alerts.revert-node': (request, { principal }) => authorship.revert(request, principal),
+      'alerts.revert-node': async (request, context) => {
+        const report = await authorship.revert(request, context.principal);
+        const hidden = (await current()).filter((alert) => isAcknowledgedBy(alert, request));
+        for (const { id } of request.dryRun ? [] : hidden) await mark(id, null, context);
+        const changes = hidden.map(({ rule }) => ({ name: rule, action: 'withdraw its acknowledgement' }));
+        return { ...report, reverted: report.reverted + changes.length, changes: [...report.changes, ...changes] };
+      },
       'alerts.dependants': (holder) => authorship.dependants(holder),
     },
     rpc: {
@@ -176,7 +184,8 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         return sendHere(platform, receiver, { ...alert, nodes: [...alert.nodes] }, reached);
       },
       'alerts.unsaved': () => store.unsaved,
-      'alerts.mark': ({ id, by }) => coordinator.acknowledge(id, by),
+      'alerts.mark': ({ id, by }, { from, principal }) =>
+        coordinator.acknowledge(id, by, principal.kind === 'node' ? { node: from, at: clock.wall() } : null),
       'alerts.publish': (notification) => coordinator.publish(notification),
     },
     problems: () => [...problemsOf(store.list(), store.settings, view), ...authorship.problems()],

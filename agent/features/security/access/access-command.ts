@@ -24,7 +24,10 @@ export async function verify(invocation: Invocation, context: VerbContext): Prom
     });
   if (access?.suspended != null)
     throw new Fault('RN-MESH-030', `${name} cannot be verified: ${access.remedy ?? access.suspended}`);
-  if (invocation.flag('dryRun')) return sayWould(context, `verify ${printable(name)} (${fingerprint})`);
+  if (invocation.flag('dryRun')) {
+    await client.call('access.verify', { node: aid, dryRun: true }, { signal });
+    return sayWould(context, `verify ${printable(name)} (${fingerprint})`);
+  }
   output.document('node-verified', { node: await client.call('access.verify', { node: aid }, { signal }) });
   output.line(`${printable(name)} (${fingerprint}) is verified.`);
   if ((await client.call('policy', {}, { signal })).rights === 'strict')

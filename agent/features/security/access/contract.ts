@@ -11,9 +11,9 @@ export const contract = {
       summary: 'Record that the owner vouches for a member.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'Ban the verified node.' },
+      safeguard: 'undo',
       timeline: 'verify {node}',
-      input: z.strictObject({ node: nodeReference }),
+      input: z.strictObject({ node: nodeReference, dryRun: z.boolean().optional() }),
       output: z.custom<NamedIdentity>(),
     },
     'access.allow': {

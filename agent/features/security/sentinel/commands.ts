@@ -41,6 +41,7 @@ const subcommands: readonly VerbSpec[] = [
         text: 'also revert changes that name an operator whose signature this node has not seen',
       },
       { flags: '--keep-data', text: 'leave the data in volumes as it is' },
+      { flags: '--keep-nodes', text: 'do not ban the machines that it admitted without a key' },
       { flags: '--yes', text: 'do not ask for confirmation' },
       dryRunOption,
     ],

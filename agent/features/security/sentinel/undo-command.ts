@@ -8,6 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { UndoResult } from './contract.ts';
+import { ban, bansOf, withBans } from './undo-bans.ts';
 
 export async function undo(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
@@ -24,7 +25,9 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
     ...(invocation.flag('unverified') && { includeUnverified: true }),
     ...(invocation.flag('keepData') && { keepData: true }),
   };
-  const preview = await client.call('sentinel.undo', { node, ...scope, dryRun: true }, options);
+  const planned = await client.call('sentinel.undo', { node, ...scope, dryRun: true }, options);
+  const bans = invocation.flag('keepNodes') ? [] : bansOf(planned);
+  const preview = withBans(planned, bans);
   const would = preview.reports.flatMap(({ what, reverted, changes }) => [
     ...changes.map(({ name, action }) => `${action}: ${name}${name === what ? '' : ` (${what})`}`),
     ...(reverted > changes.length ? [`revert ${reverted - changes.length} more ${what}`] : []),
@@ -49,6 +52,7 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
       { node: preview.aid, ...scope, until: preview.until, dryRun: false },
       options,
     );
+    result = await ban(client, result, bans, context);
   }
   output.document('sentinel-undone', result);
   const counts = result.reports

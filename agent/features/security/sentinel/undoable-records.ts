@@ -7,6 +7,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import { type Prepare, UndoLog } from '#agent/platform/definitions/undo-log.ts';
 import type { Feature, Platform, UndoableKeys } from '#agent/platform/feature.ts';
 import type { Requester } from '#agent/platform/store/requesters.ts';
+import { KV_OPERATOR_KEY } from '#agent/platform/store/store-quotas.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { AppliedChange } from '#mesh/store/types.ts';
 
@@ -36,14 +37,17 @@ export class UndoableRecords {
       if (this.#log !== undefined) return;
       const changes = store.raw.recentChanges('', seen);
       seen = changes.at(-1)?.revision ?? 0;
-      if (changes.some(({ key }) => this.#kindOf(key) !== undefined)) opening.runUntilDone(() => this.#open());
+      const hasRequester = changes.some(({ key }) => key === KV_OPERATOR_KEY);
+      const kinds = changes.flatMap(({ key }) => this.#kindOf(key) ?? []);
+      if (kinds.some(({ hasRoutineWrites }) => hasRequester || hasRoutineWrites !== true))
+        opening.runUntilDone(() => this.#open());
     };
     this.#unsubscribe = store.raw.onChange('', check);
     check();
   }
 
   async revert(kind: Kind, request: RevertRequest, by: Principal): Promise<RevertReport> {
-    const { prefix, what } = kind;
+    const { prefix, what, isPartial } = kind;
     // A revert passes none of the checks with which a feature guards these keys.
     const mayRevert = this.#platform.authority.actsAsAdmin(by);
     const platform = this.#platform.platformOf(kind.feature).as(by);
@@ -51,12 +55,12 @@ export class UndoableRecords {
       const values = { earlier: earlier && unpack(earlier), current: current && unpack(current.subarray()) };
       const { reversalOf } = (await kind.rules?.()) ?? {};
       const reversal = await reversalOf?.(platform, { ...rest, ...values });
-      const { name = rest.key, value = values.earlier } = reversal ?? {};
+      const { name = rest.key || what, value = values.earlier } = reversal ?? {};
       if (isDeepStrictEqual(value, values.current)) return undefined;
       const action = reversal?.action ?? (earlier === null ? 'remove it' : 'restore it');
       return { name, action, value: value === null ? null : pack(value) };
     };
-    const keys = { prefix, what, prepare, store: platform.store.raw };
+    const keys = { prefix, what, isPartial, prepare, store: platform.store.raw };
     const report = await (await this.#open()).revert(keys, { ...request, dryRun: request.dryRun || !mayRevert }, by);
     if (mayRevert || report.reverted === 0) return report;
     return revertReport(what, [], report.skips, [{ name: what, reason: `they need an admin. ${USE_ADMIN_KEY}` }]);

@@ -31,7 +31,7 @@ export const contract = {
       summary: 'Create the card that identifies this mesh to another.',
       role: 'admin',
       risk: 'write',
-      safeguard: { none: 'The card gives no rights.' },
+      safeguard: 'transient',
       timeline: 'create a federation card',
       input: z.strictObject({ doors: z.array(address).max(FEDERATION_LIMITS.endpointsMax) }),
       output: z.custom<{ readonly card: string; readonly fingerprint: string }>(),

@@ -2,7 +2,7 @@ import type { Server } from 'node:http';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { requireOwnNode } from '#agent/lib/members/own-node.ts';
 import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { keyFor, userOfKey } from './api-keys.ts';
@@ -50,13 +50,8 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
       throw new Fault('RN-TASK-002', `${members.self().name} accepts no work from other nodes (\`tasks: false\`)`);
   };
   // A server receives the private prompts that its node is trusted with, and no undo brings back a removed one's key.
-  const checkRights = (node: string, principal: Principal): void => {
-    const { self, name } = members.find(node);
-    if (self || authority.actsAsAdmin(principal)) return;
-    throw new Fault('RN-MESH-131', `only an admin may change the model servers of ${name} from another node`, {
-      next: `${USE_ADMIN_KEY} On ${name} itself, it needs no key.`,
-    });
-  };
+  const checkRights = (node: string, principal: Principal): void =>
+    requireOwnNode(platform, node, principal, 'change the model servers');
   offerModelFiles();
   await endpoint.restore();
   return {

@@ -335,7 +335,7 @@ export const contract = {
       summary: 'Dismiss the notification of a schedule.',
       role: 'user',
       risk: 'write',
-      safeguard: { none: 'The result stays in the list of runs.' },
+      safeguard: 'undo',
       timeline: 'dismiss the notification of the schedule {schedule}',
       input: z.strictObject({ schedule: scheduleNumber }),
       output: z.custom<ScheduleView>(),

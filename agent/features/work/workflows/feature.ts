@@ -12,6 +12,15 @@ export const workflows: Feature = {
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  undoable: [
+    {
+      prefix: 'trusted/status/',
+      what: 'notifications of schedules',
+      hasRoutineWrites: true,
+      isPartial: true,
+      rules: () => import('./undo-dismissal.ts'),
+    },
+  ],
   service: () => import('./service.ts'),
   background: ({ store, stateDirectory, state }, wake) => {
     const prefixes = ['trusted/saved/', 'trusted/active/'];

@@ -1,4 +1,5 @@
 /** The layout of workflows in the store. Reads use this node's copy; writes are built here and committed as transactions. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { createHash, randomBytes } from 'node:crypto';
 import type * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
@@ -22,7 +23,7 @@ import {
   type StepRecord,
 } from '#agent/lib/workflows/records.ts';
 
-export type Backend = Pick<FeatureStore, 'local' | 'transact' | 'onChange'>;
+export type Backend = Pick<FeatureStore, 'local' | 'transact' | 'onChange'> & Partial<Pick<FeatureStore, 'as'>>;
 export type Change = Write<unknown>;
 
 const CACHED_DEFINITIONS_MAX = 128;
@@ -151,8 +152,9 @@ export class Repository {
   }
 
   /** False if a check failed. */
-  async commit(writes: readonly Change[], checks: readonly Check[] = []): Promise<boolean> {
-    return (await this.#backend.transact({ checks, writes })).succeeded;
+  async commit(writes: readonly Change[], checks: readonly Check[] = [], by?: Principal): Promise<boolean> {
+    const backend = (by && this.#backend.as?.(by)) ?? this.#backend;
+    return (await backend.transact({ checks, writes })).succeeded;
   }
 
   definition(version: string): Workflow {

@@ -105,7 +105,7 @@ export class Schedules {
     return this.view(located);
   }
 
-  async dismiss(prefix: string): Promise<ScheduleView> {
+  async dismiss(prefix: string, caller: Principal): Promise<ScheduleView> {
     const located = this.find(prefix);
     const { repository, name } = located;
     const { status } = repository;
@@ -113,6 +113,7 @@ export class Schedules {
       await repository.commit(
         [status.put(name, { ...(status.get(name) ?? NO_STATUS), told: null })],
         [status.unchanged(name)],
+        caller,
       );
     return this.view(located);
   }

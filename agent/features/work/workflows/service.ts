@@ -177,7 +177,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
         return { schedule: schedules.view(located), answers: await answersOf(located) };
       },
       'schedule-run': ({ schedule }, { principal }) => schedules.runNow(schedule, principal),
-      'schedule-dismiss': ({ schedule }) => schedules.dismiss(schedule),
+      'schedule-dismiss': ({ schedule }, { principal }) => schedules.dismiss(schedule, principal),
       'schedule-remove': ({ schedule }, { principal }) => schedules.remove(schedule, principal),
     },
     operations: { 'workflows.grant': (grant) => grants.offer({ ...grant, origins: [...grant.origins] }) },

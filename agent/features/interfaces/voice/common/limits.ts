@@ -17,6 +17,8 @@ export const VOICE_LIMITS = {
   spokenCharactersMax: 1_000,
   /** Personal phrases of one user. */
   phrasesMax: 50,
-  /** Records in `voice audit`. The oldest is deleted; the agent's log keeps them all. */
+  /** Records in `voice audit`. Beyond it, a node deletes its own oldest; the agent's log keeps them all. */
   auditRecordsMax: 200,
+  /** A node keeps this many of its own records, even if the others have filled the audit. */
+  auditRecordsOfNodeMin: 20,
 } as const;

@@ -1,0 +1,50 @@
+/** Bans the machines that a node admitted without a key. The client does it, because it signs the approvals. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { removeVote } from '#agent/lib/voters/hand-over.ts';
+import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { UndoResult } from './contract.ts';
+
+type Machines = NonNullable<RevertReport['bans']>;
+
+export const bansOf = ({ reports }: UndoResult): Machines => reports.flatMap(({ bans = [] }) => bans);
+
+/** Reports these machines as banned instead of skipped. */
+export function withBans(result: UndoResult, machines: Machines): UndoResult {
+  if (machines.length === 0) return result;
+  const changes = machines.map(({ name }) => ({ name, action: 'ban it' }));
+  const reports = result.reports.map(({ bans, ...report }) => {
+    if (bans === undefined) return report;
+    const skips = report.skips.filter((skip) => !machines.some(({ name }) => name === skip.name));
+    return { ...report, skips, skipped: report.skipped - machines.length };
+  });
+  return { ...result, reports: [...reports, revertReport('machines that it admitted', changes, [])] };
+}
+
+/** Bans only machines that the user has confirmed, and that are still listed after the other changes were reverted. */
+export async function ban(
+  client: AgentClient,
+  result: UndoResult,
+  confirmed: Machines,
+  context: VerbContext,
+): Promise<UndoResult> {
+  const banned: Machines = [];
+  const failures = [...result.failures];
+  for (const { aid, name } of bansOf(result)) {
+    if (!confirmed.some((machine) => machine.aid === aid)) continue;
+    try {
+      const node = findNode(await client.call('status', {}, { signal: context.signal }), aid);
+      if (node.voter) await removeVote(client, node, context);
+      const reason = `${result.name} admitted it without a key`;
+      await approved(client, await client.call('bar', { node: aid, reason }), context);
+      banned.push({ aid, name });
+    } catch (error) {
+      if (!isFault(error) || context.signal.aborted) throw error;
+      failures.push({ feature: 'members', name, error: error.message });
+    }
+  }
+  return withBans({ ...result, failures }, banned);
+}
