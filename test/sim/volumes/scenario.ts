@@ -3,7 +3,7 @@
  * effect after they seemed to fail, and clocks that differ in rate. The data is a count of writes.
  */
 import { chooseSuccessor } from '#agent/features/deploy/volumes/choices.ts';
-import { handedOver, Lease, takenOver, type Versioned } from '#agent/features/deploy/volumes/lease.ts';
+import { handedOver, Lease, takenOver, termsOf, type Versioned } from '#agent/features/deploy/volumes/lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/limits.ts';
 import type { VolumeSet } from '#agent/features/deploy/volumes/records.ts';
 import { parseSnapshot } from '#agent/features/deploy/volumes/snapshots.ts';
@@ -14,6 +14,8 @@ const FAULTY_MS = 400_000;
 const SETTLING_MS = 150_000;
 /** The fence looks at its deadline this often. */
 const FENCE_POLL_MS = 250;
+/** It renews the lease by itself until this long after the agent's deadline. */
+const FENCE_STALL_MS = 25_000;
 const DETECTION_MS = 5_000;
 const NAMES = ['a', 'b', 'c'];
 
@@ -28,6 +30,10 @@ class SimNode {
   isPinSaved = false;
   isBusy = false;
   deadline = 0;
+  /** The deadline that the fence has obtained by itself. */
+  renewedUntil = 0;
+  /** What the fence may ask with. Only the agents that issued the tokens know them. */
+  tokens: { readonly terms: string; readonly issuers: ReadonlyMap<SimNode, Lease> } | undefined;
   frozenUntil = 0;
   reachesQuorum = true;
   side = 0;
@@ -46,7 +52,7 @@ class SimNode {
 }
 
 export class VolumeSimulation {
-  readonly counts = { takeovers: 0, quickTakeovers: 0, handovers: 0, writesWithoutQuorum: 0 };
+  readonly counts = { takeovers: 0, quickTakeovers: 0, handovers: 0, writesWithoutQuorum: 0, writesByFence: 0 };
   readonly nodes: readonly SimNode[];
   readonly #rng: Rng;
   readonly #log: Versioned[];
@@ -113,7 +119,13 @@ export class VolumeSimulation {
   /** The service and its fence outlive the agent, and the next agent may find an older copy of the store. */
   restartAgent(node: SimNode): void {
     const entry = this.#log[Math.max(0, node.entry.revision - Math.floor(3 * this.#rng.next()))];
-    Object.assign(node, { lease: new Lease(node.name, node.isPinSaved), entry, matched: undefined, isBusy: false });
+    Object.assign(node, {
+      lease: new Lease(node.name, node.isPinSaved),
+      entry,
+      matched: undefined,
+      isBusy: false,
+      tokens: undefined,
+    });
   }
 
   #fault(): void {
@@ -123,7 +135,7 @@ export class VolumeSimulation {
     const ms = 40_000 * this.#rng.next();
     const faults = [
       () => {
-        Object.assign(node, { isOn: false, isRunning: false, deadline: 0 });
+        Object.assign(node, { isOn: false, isRunning: false, deadline: 0, renewedUntil: 0 });
         this.restartAgent(node);
         this.#after(ms, () => {
           node.isOn = true;
@@ -152,7 +164,7 @@ export class VolumeSimulation {
   }
 
   #step(node: SimNode): void {
-    if (this.#now % FENCE_POLL_MS === 0 && this.#clock(node) >= node.deadline) node.isRunning = false;
+    if (this.#now % FENCE_POLL_MS === 0 && node.isRunning) this.#fence(node);
     if (node.isRunning && node.live !== undefined) node.live.writes += 1;
     if (node.isRunning && !node.reachesQuorum) this.counts.writesWithoutQuorum += 1;
     if (!this.#isAwake(node)) return;
@@ -164,6 +176,20 @@ export class VolumeSimulation {
     if (this.#now % LIMITS.roundMs !== 0) return;
     if (set.holder === node.name) this.#hold(node, set);
     else if (set.standbys.includes(node.name)) this.#standBy(node, set);
+  }
+
+  #fence(node: SimNode): void {
+    const { deadline, renewedUntil, tokens } = node;
+    const now = this.#clock(node);
+    node.isRunning = deadline > 0 && now < Math.max(deadline, renewedUntil);
+    if (node.isRunning && now >= deadline) this.counts.writesByFence += 1;
+    const isOverdue = now > deadline - LIMITS.leaseMs + LIMITS.promiseMsMax && now < deadline + FENCE_STALL_MS;
+    if (!node.isRunning || !isOverdue || tokens === undefined) return;
+    const promises = ([standby, lease]: [SimNode, Lease]): boolean => {
+      const answers = this.#isAwake(standby) && standby.side === node.side && standby.lease === lease;
+      return answers && lease.promiseToFence(standby.entry, tokens.terms, this.#clock(standby));
+    };
+    if ([...tokens.issuers].every(promises)) node.renewedUntil = now + LIMITS.leaseMs;
   }
 
   #start(node: SimNode, set: VolumeSet): void {
@@ -181,9 +207,11 @@ export class VolumeSimulation {
     const askedAt = this.#clock(node);
     const snapshot = this.#snapshot(node);
     let missing = set.standbys.length;
+    const issuers = new Map<SimNode, Lease>();
     for (const standby of set.standbys.map((name) => this.#node(name)))
       this.#send(node, standby, () => {
         const own = this.#observe(standby);
+        issuers.set(standby, standby.lease);
         if (own.holder === node.name && own.epoch === set.epoch && snapshot !== undefined)
           Object.assign(standby, { newest: snapshot, matched: { epoch: set.epoch, at: this.#clock(standby) } });
         if (standby.lease.promise(standby.entry, node.name, entry.revision, this.#clock(standby)))
@@ -192,6 +220,8 @@ export class VolumeSimulation {
             if (missing > 0) return;
             lease.onPromised(entry, askedAt);
             node.promisedAt = askedAt;
+            if (node.lease === lease && lease.hasWritten(entry.revision))
+              node.tokens = { terms: termsOf(set), issuers };
           });
       });
     const wanted = (record: VolumeSet): VolumeSet => {
@@ -294,6 +324,7 @@ export class VolumeSimulation {
       )
         return end();
       const next = { ...change(value), waitMs: 0 };
+      if (termsOf(next) !== termsOf(value)) node.tokens = undefined;
       lease.beforeWrite(value, next, askedAt);
       this.#apply(node);
       const onAnswer = (entry: Versioned): void => {

@@ -9,13 +9,14 @@ afterEach(() => vi.restoreAllMocks());
 
 test('there is one writer, no empty start and no loss in a planned move, for 300 seeds', { timeout: 60_000 }, () => {
   const counts = simulate(300);
-  for (const kind of ['takeovers', 'quickTakeovers', 'handovers', 'writesWithoutQuorum'])
+  for (const kind of ['takeovers', 'quickTakeovers', 'handovers', 'writesWithoutQuorum', 'writesByFence'])
     expect(counts.filter((each) => each[kind] > 0).length, kind).toBeGreaterThan(50);
 });
 
 test.each([
   ['does not wait for the former lease', 'hasWaited', () => true],
   ['promises after it has taken over', 'promise', () => true],
+  ['promises to a fence after a takeover', 'promiseToFence', () => true],
   ['keeps its lease while it writes the record', 'beforeWrite', () => undefined],
 ])('the simulation finds the fault in a node that %s', (_, method, fake) => {
   vi.spyOn(Lease.prototype, method).mockImplementation(fake);
