@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { isOver } from '#agent/lib/tasks/task.ts';
 import type { RunAllRequest } from '#agent/lib/tasks/run-all-request.ts';
-import { apart, introduce, makeSwitch, plug } from '#bench/membership/lan.ts';
+import { apart, introduce, makeSwitch, plug, type Port } from '#bench/membership/lan.ts';
 import { robonetCluster } from '#bench/membership/robonet.ts';
 import { pidsOf, processorMs } from '#bench/processor-time.ts';
 import { median } from '#bench/statistics.ts';
@@ -15,9 +15,10 @@ import type { Scatter, ScatterRow } from './scatter.ts';
 
 const AGENTS = `robonet-linux-x64 agent --state-dir ${LAB_DIRECTORY}/scatter`;
 const JOINED_MS_MAX = 120_000;
+const JOINS_AT_ONCE = 9;
 const CALM_LOOK_MS = 250;
-const CALM_CORES = 1.4;
-const CALM_MS_MAX = { join: 5_000, command: 300_000 };
+const CALM_CORES = 1.6;
+const CALM_MS_MAX = { join: 15_000, command: 20_000 };
 const REST_MS = 2_000;
 const COMMAND_LOOK_MS = 5_000;
 const IDLE_LOOK_MS = 30_000;
@@ -29,20 +30,16 @@ const ports = await Promise.all(Array.from({ length: Number(count) }, (_, index)
 await introduce(ports);
 const cluster = robonetCluster(`${LAB_DIRECTORY}/scatter`);
 try {
-  for (const [index, port] of ports.entries()) {
-    await cluster.start(port);
-    const isMember = async (): Promise<boolean> => (await cluster.clientOf(port).call('status', {})).mesh !== null;
-    // A handshake can time out while all agents share this machine's processors.
-    await waitFor(
-      `${port.name} has joined`,
-      { withinMs: JOINED_MS_MAX },
-      async () => (await isMember()) || cluster.join(port).then(() => true),
-    );
-    await calm(CALM_MS_MAX.join, CALM_LOOK_MS);
-    if ((index + 1) % 5 === 0) process.stderr.write(`scatter: ${String(index + 1)} have joined\n`);
-  }
   const [first] = ports;
   if (first === undefined) throw new Error('there is nobody to ask');
+  await cluster.start(first);
+  for (let joined = 1; joined < ports.length; joined += JOINS_AT_ONCE) {
+    const batch = ports.slice(joined, joined + JOINS_AT_ONCE);
+    for (const port of batch) await cluster.start(port);
+    await Promise.all(batch.map(join));
+    await calm(CALM_MS_MAX.join, CALM_LOOK_MS);
+    process.stderr.write(`scatter: ${String(joined + batch.length)} have joined\n`);
+  }
   const client = cluster.clientOf(first);
   // Each join changes the rings. The links to former neighbours close when they are idle.
   if (ports.length > SWIM_LIMITS.fullViewMembersMax) await pause(MEMBERSHIP_LIMITS.idleLinkMs);
@@ -69,6 +66,13 @@ try {
   process.stdout.write(`${JSON.stringify({ rows, idleCores, uses } satisfies Scatter)}\n`);
 } finally {
   await cluster.stop();
+}
+
+/** A handshake can time out while all agents share this machine's processors. */
+async function join(port: Port): Promise<void> {
+  const isMember = async (): Promise<boolean> => (await cluster.clientOf(port).call('status', {})).mesh !== null;
+  const attempt = async (): Promise<boolean> => (await isMember()) || cluster.join(port).then(() => true);
+  await waitFor(`${port.name} has joined`, { withinMs: JOINED_MS_MAX }, attempt);
 }
 
 async function coresInUse(forMs: number): Promise<number> {
