@@ -924,7 +924,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.apply',
       commands: ['service restore'],
       examples: ['start the stopped service {name}'],
-      verbs: `start, restore, restart, bring back, bring up, turn on, switch on, start up, spin up, resume, enable, relaunch, launch, revive, put back, run again, reactivate,
+      verbs: `start, restore, restart, bring back, bring up, turn on, switch on, start up, spin up, fire up, boot up, wake up, resume, enable, relaunch, launch, revive, put back, run again, reactivate,
         undelete`,
       also: 'stopped, again, back, up, online, on, running',
       slots: { name: { type: STOPPED, isRequired: true } },

@@ -12,13 +12,15 @@ const LEADING = new RegExp(
   `^(?:(?:${MARKER}\\b[ ,.…]*)+(.+)|(?:(?:and )?(?:what|how) about|and|same for|now for) (.+)|(.+) instead\\W*)$`,
   'i',
 );
+/** Without punctuation, "no" may negate what follows it: "no need to update", "no reboot". */
+const BARE_NO = new RegExp(`\\bno +(?!(?:${MARKER}|the)\\b)\\w`, 'i');
 const NEGATION = /\b(not|no|never|nothing|cancel|stop|wait|forget|leave)\b|n't/i;
 
 export interface Correction {
   readonly earlier: string;
   readonly fix: string;
-  /** "What about nas?" continues a question, and never repeats an order. */
-  readonly isFollowUp: boolean;
+  /** "What about nas?" continues a question, and "no nas" may negate. Neither makes an order. */
+  readonly isReadOnly: boolean;
 }
 
 export function correctionIn(sentence: string, previous: string | undefined): Correction | undefined {
@@ -35,12 +37,13 @@ export function correctionIn(sentence: string, previous: string | undefined): Co
     NEGATION.test(fix)
   )
     return undefined;
-  return { earlier, fix, isFollowUp: earlier === previous && (followUp !== undefined || sentence.includes('?')) };
+  const isFollowUp = earlier === previous && (followUp !== undefined || sentence.includes('?'));
+  return { earlier, fix, isReadOnly: isFollowUp || BARE_NO.test(sentence) };
 }
 
 /** Replaces the fewest words that give a plan, preferring one of the same kind as before. Several such plans become choices. */
 export function applyCorrection(
-  { earlier, fix, isFollowUp }: Correction,
+  { earlier, fix, isReadOnly }: Correction,
   parse: (sentence: string) => Reading,
 ): Reading | undefined {
   const before = parse(earlier);
@@ -57,7 +60,7 @@ export function applyCorrection(
           (meaningOf(reading) === meaningOf(before) || changesSomething(reading) !== wasOrder))
       )
         return [];
-      return isFollowUp && changesSomething(reading) ? [] : [{ ...reading, sentence }];
+      return isReadOnly && changesSomething(reading) ? [] : [{ ...reading, sentence }];
     });
   const replacing = (length: number): readonly string[] =>
     words.slice(length - 1).map((_, at) => words.toSpliced(at, length, fix).join(' ') + end);

@@ -59,6 +59,16 @@ test.each([
   expect((await readOnNamedMesh(sentence)).kind).not.toBe('graph');
 });
 
+test.each([
+  'no need to update immich',
+  'no reboot',
+  'no restart immich',
+  'no pi-attic',
+  'reboot nas, no need to stop web',
+])('a "no" that may negate corrects no order: %s', async (sentence) =>
+  expect((await readOnNamedMesh(sentence, 'shut down nas')).kind).not.toBe('graph'),
+);
+
 test.each(['install Uptime Kuma', "I'd like to try uptime-kuma, can you set it up"])(
   'a name of one word may be typed as two: %s',
   async (sentence) => {

@@ -153,6 +153,13 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
     'what happened in the last $1',
   ],
   [/\bmake (.+) (?:available|reachable|accessible) again\b/i, 'start $1'],
+  [
+    /^(?:would|will|do) (?:i|we) lose (?:my |the )?(\S+)(?: data)? if .* (?:die[ds]|fail(?:s|ed)|breaks|broke)\??$/i,
+    'where is the data of $1',
+  ],
+  [/^(?:can|do) you (?:still )?(?:see|reach|hear) (.+?)\??$/i, 'is $1 online'],
+  // A new schedule of updates runs every night.
+  [/(?<=\bauto.*updat.*|\bupdat.*automatically) (?:every (?:night|day)|nightly|daily)$/i, ''],
   [/^systemctl (restart|status|stop)\b/i, '$1'],
   [/^(?:docker(?: compose)?|podman) (logs|restart|stop|images)\b/i, '$1'],
   [/^journalctl(?: -u)?\b/i, 'logs'],

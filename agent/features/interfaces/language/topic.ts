@@ -10,18 +10,25 @@ type Subject = 'app' | 'node' | 'other' | 'none';
 type Topic = readonly [words: string, question: string];
 
 const AUTOMATIC = 'auto\\S* ?updat\\w+, automatic\\w* up\\w+, updat\\w+ (?:\\w+ )?automatically';
+const LOGS = 'logs, log(?! in| on| level), logged(?! in), printed, errors?';
 const TOPICS: Readonly<Record<Subject, readonly Topic[]>> = {
   app: [
     ['ports?', 'what port does NAME use'],
     ['url, link, address, browser', 'what is the address of NAME'],
-    ['logs, log(?! in| on| level), logged(?! in)', 'logs of NAME'],
+    [LOGS, 'logs of NAME'],
     ['backups?, backed up', 'is NAME backed up'],
     ['snapshots?', 'snapshots of NAME'],
-    ['standbys?, volumes?, takes? over, fail ?over, replicated, protected', 'where is the data of NAME'],
+    [
+      'standbys?, volumes?, takes? over, fail ?over, replicated, protected, (?:keeps?|stores?|saves?) (?:any |its )?data',
+      'where is the data of NAME',
+    ],
     [AUTOMATIC, 'show the automatic updates of NAME'],
     ['be updated, be upgraded, newer, outdated, out of date', 'is NAME up to date'],
     ['stopped, paused, turned off, switched off', 'how long has NAME been stopped'],
-    ['history, changed?, changes, deployments?', 'history of NAME'],
+    [
+      'history, changed?, changes, deployments?, (?:go|roll) back, (?:older|earlier|previous) versions?',
+      'history of NAME',
+    ],
   ],
   node: [
     [
@@ -37,9 +44,10 @@ const TOPICS: Readonly<Record<Subject, readonly Topic[]>> = {
     ['vulnerab\\w+, scan\\w*', 'run a security scan on NAME'],
   ],
   other: [
+    [LOGS, 'logs of NAME'],
     ['backups?, backed up', 'is NAME backed up'],
     ['deleted?, removed?, undelet\\w+, recover\\w*, trash, bin, versions?', 'versions of NAME'],
-    ['stored, saved, kept, exists?', 'where is NAME stored'],
+    ['stored, saved, kept, exists?, still (?:have|there)', 'where is NAME stored'],
   ],
   none: [
     ['(?:the|my|our|last|latest) backups?', 'list the backups'],

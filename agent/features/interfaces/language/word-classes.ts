@@ -51,6 +51,9 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   outdated: 'stale, behind, obsolete, due an update, due for an update, upgradable, upgradeable',
   'backed up': 'back up, backing up, backs up, backuped',
   backup: 'offsite copy, off-site copy, safety copy, backup copy, backup job, backup run',
+  logged: 'thrown, threw, throwing, spat out, spitting out',
+  'the least load': 'the least (?:to do|work)',
+  'the most load': 'the most (?:to do|work)',
   tested: 'test, verified, verify, checked, proven, tried, validated, rehearsed',
   deleted:
     'gone missing, went missing, gone, gone for good, disappeared, vanished, wiped, trashed, binned, thrown away, got rid of, (?:did|have) (?:i|we) (?:lose|lost)',
