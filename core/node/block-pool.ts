@@ -4,8 +4,8 @@
  */
 import { freeBuffer } from './free-buffer.ts';
 
-/** Holds a stored chunk of 1 MiB with its header. */
-export const BLOCK_BYTES = 1028 * 1024;
+/** The largest message of a stream. */
+export const BLOCK_BYTES = 2048 * 1024;
 const SPARE_MAX = 8;
 
 const lent = new WeakSet<Uint8Array>();
@@ -15,7 +15,7 @@ const spare: WeakRef<ArrayBufferLike>[] = [];
 
 /** An uninitialised buffer. */
 export function takeBlock(length: number): Uint8Array {
-  const isPooled = length > BLOCK_BYTES / 2 && length <= BLOCK_BYTES;
+  const isPooled = length > BLOCK_BYTES / 4 && length <= BLOCK_BYTES;
   if (!isPooled) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
   const block = new Uint8Array(spare.pop()?.deref() ?? Buffer.allocUnsafeSlow(BLOCK_BYTES).buffer, 0, length);
   lent.add(block);

@@ -27,10 +27,11 @@ export class CongestionWindow {
   #speedPeriodEnd = 0;
   #hasBulkChannel = false;
 
-  /** Whether segments may have the size of a whole block: the link carries one without a long queue. */
-  get takesBlocks(): boolean {
+  /** The largest block that the link carries without a long queue, if any. */
+  get blockBytes(): number | undefined {
+    if (!this.#hasBulkChannel) return undefined;
     const bytesWithoutQueue = Math.max(this.#bytes, this.#speed * LIMITS.queueDelayMsMax);
-    return this.#hasBulkChannel && bytesWithoutQueue >= BULK_LIMITS.blockBytesMax;
+    return [BULK_LIMITS.blockBytesMax, BULK_LIMITS.blockBytes].find((bytes) => bytes <= bytesWithoutQueue);
   }
 
   get hasRoom(): boolean {
@@ -38,7 +39,8 @@ export class CongestionWindow {
   }
 
   get segmentBytesMax(): number {
-    if (this.takesBlocks) return BULK_LIMITS.blockBytesMax;
+    const { blockBytes } = this;
+    if (blockBytes !== undefined) return blockBytes;
     return Math.min(
       this.#frameBytes - HEADER_BYTES,
       Math.max(LIMITS.inFlightBytesMin / 2, Math.floor(this.#bytes / 4)),

@@ -11,7 +11,7 @@ export const STREAM_LIMITS = {
   streamsMax: 2_048,
   /** Unread bytes at which the sender stops. The window grows from the first value to the second as the reader consumes data. */
   creditBytesMin: 32 * 1024,
-  creditBytesMax: 4 * 1024 * 1024,
+  creditBytesMax: 8 * 1024 * 1024,
   /** Growth of all credit windows of a node together; beyond it windows keep their size. */
   creditPoolBytes: 24 * 1024 * 1024,
   /** Unsent bytes of one stream at which `write` waits. */
@@ -35,12 +35,13 @@ export const BULK_LIMITS = {
   startPeriodMs: 2 * SECOND,
   /** Smaller segments stay on the link. */
   blockBytesMin: 16 * 1024,
-  /** On a fast link, segments grow to this size, so that few calls carry much data. */
-  blockBytesMax: 1028 * 1024,
+  /** On a fast link, segments grow to these sizes, so that few calls carry much data. The first holds a stored chunk. */
+  blockBytes: 1028 * 1024,
+  blockBytesMax: 2048 * 1024,
   /** Replaces the limit on unacknowledged bytes while the channel is open. */
-  inFlightBytesMax: 4 * 1024 * 1024,
+  inFlightBytesMax: 8 * 1024 * 1024,
   /** Unsent or unclaimed bytes at which a channel is closed; twice what a sender may have in flight. */
-  bufferedBytesMax: 8 * 1024 * 1024,
+  bufferedBytesMax: 16 * 1024 * 1024,
   /** How long after its digest a block may arrive; then the link takes over. */
   blockMsMax: 3 * SECOND,
   /** An unused channel is closed after this time. */

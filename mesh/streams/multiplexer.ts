@@ -4,7 +4,7 @@
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { CongestionWindow } from './congestion-window.ts';
-import { BULK_LIMITS, STREAM_LIMITS as LIMITS } from './limits.ts';
+import { STREAM_LIMITS as LIMITS } from './limits.ts';
 import { type CreditPool, ReceiveBuffer } from './receive-buffer.ts';
 import { endOf, MESSAGE_OVERHEAD, type Receipt, SEGMENT, type Segment } from './segment.ts';
 import { type Fragment, SendBuffer } from './send-buffer.ts';
@@ -88,8 +88,8 @@ export class Multiplexer {
 
   /** The size into which a byte stream is best split now. */
   chunkBytesOf(stream: StreamState): number {
-    const takesBlocks = this.#peers.get(stream.peer)?.window.takesBlocks === true && stream.outgoing.hasGrownCredit;
-    return takesBlocks ? BULK_LIMITS.blockBytesMax : LIMITS.chunkBytes;
+    if (!stream.outgoing.hasGrownCredit) return LIMITS.chunkBytes;
+    return this.#peers.get(stream.peer)?.window.blockBytes ?? LIMITS.chunkBytes;
   }
 
   write(stream: StreamState, message: Uint8Array): void {

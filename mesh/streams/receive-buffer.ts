@@ -101,7 +101,7 @@ export class ReceiveBuffer {
     // The emptier the pool, the smaller the windows, which leaves some credit for later streams.
     const growth = Math.max(
       0,
-      Math.min(2 * bytes, Math.min(LIMITS.creditBytesMax, Math.floor(this.#pool.free / 4)) - this.#window),
+      Math.min(2 * bytes, Math.min(LIMITS.creditBytesMax, Math.floor(this.#pool.free / 2)) - this.#window),
     );
     this.#window += growth;
     this.#pool.free -= growth;

@@ -110,7 +110,7 @@ test('blocks that no digest claims close the channel', () => {
   const dial = vi.fn(() => vi.fn());
   const inbox = new BulkInbox(true, dial);
   const [{ space, filled }] = dial.mock.calls[0];
-  for (let count = 0; count < 34; count += 1) {
+  for (let count = 0; count < 68; count += 1) {
     expect(inbox.isOpen).toBe(true);
     space().set(blockHeader(messageAt(1)));
     filled(4);
