@@ -43,7 +43,8 @@ async function loadImages(mesh: AppMesh, endsAt: number): Promise<void> {
     await repeat('robonet image push -', await tinyImage({ name, text: '', padding }));
     await repeat(`robonet service run ${service} --on attic --image ${name} --detach`);
     await repeat(`robonet service list | grep -E '^${service} +1/1'`);
-    await repeat(`robonet service stop ${service}`);
+    // It fails if the busy machine confirms the stop late, and the service is then gone.
+    await repeat(`robonet service stop ${service} || :`);
     await period;
   }
 }

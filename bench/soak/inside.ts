@@ -21,15 +21,19 @@ const durationMs = Number(process.argv[2]) * 60_000;
 
 async function sampleOf(host: Host): Promise<Sample> {
   const pid = (await agentPid(host)) ?? 0;
-  // `du` fails if a file is deleted meanwhile, and still prints the total.
-  const { stdout } = await attempt(host, `du -sck ${STATE} ${USB_DISK}/robonet 2>/dev/null | tail -1`);
-  const stateMb = (Number.parseInt(stdout, 10) * 1_024) / 1e6;
+  // `du` counts each file once. It fails if one is deleted meanwhile, and still prints the sizes.
+  const { stdout } = await attempt(host, `cd ${STATE}; du -sk features/* * ${USB_DISK}/robonet 2>/dev/null`);
+  const parts = Array.from(
+    stdout.matchAll(/^(\d+)\t(.+)$/gm),
+    ([, kib, path = '']) => [path, (Number(kib) * 1_024) / 1e6] as const,
+  );
   return {
     node: host.name,
     pid,
     residentMb: memoryOf(pid).residentMb,
     openFiles: readdirSync(`/proc/${String(pid)}/fd`).length,
-    stateMb,
+    stateMb: parts.reduce((sum, [, megabytes]) => sum + megabytes, 0),
+    partsMb: Object.fromEntries(parts),
   };
 }
 
@@ -59,7 +63,12 @@ try {
     );
     await Promise.all([...uses, sleep(ROUND_MS)]);
     samples.push(...(await Promise.all(lab.hosts.map(sampleOf))));
-    process.stderr.write(`soak: ${String(rounds + 1)} rounds, ${String(failures.length)} failed uses\n`);
+    const sizes = samples
+      .slice(-lab.hosts.length)
+      .map(({ residentMb, stateMb }) => `${residentMb.toFixed(0)}/${stateMb.toFixed(1)}`);
+    process.stderr.write(
+      `soak: ${rounds + 1} rounds, ${failures.length} failed uses; resident/state MB: ${sizes.join(' ')}\n`,
+    );
   }
   process.stdout.write(`${JSON.stringify({ uses: rounds * FEATURE_USES.length, failures, samples } satisfies Soak)}\n`);
 } finally {

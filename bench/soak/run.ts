@@ -10,6 +10,8 @@ export interface Sample {
   readonly residentMb: number;
   readonly openFiles: number;
   readonly stateMb: number;
+  /** The state, by file or folder. */
+  readonly partsMb: Readonly<Record<string, number>>;
 }
 
 export interface Soak {
@@ -22,19 +24,14 @@ export interface Soak {
 const MEASURES = { residentMb: 'resident MB', openFiles: 'open files', stateMb: 'state MB' } as const;
 /** A measure is level if its median in the last quarter exceeds that of the second by no more than this share. */
 const GROWTH_MAX = 0.05;
+const PART_GROWTH_MB_SHOWN = 0.2;
 const FAILURES_SHOWN = 5;
 
 export async function run({ brief, minutes = brief ? 10 : 30 }: SuiteOptions): Promise<SuiteResult> {
   const soak = (await measuredInLab('bench/soak/inside.ts', String(minutes))) as Soak;
   const rows = [...Map.groupBy(soak.samples, ({ node }) => node)].flatMap(([node, samples]) =>
     (Object.keys(MEASURES) as (keyof typeof MEASURES)[]).map((measure) => {
-      const quarters = [0, 1, 2, 3].map((quarter) =>
-        median(
-          samples
-            .filter((_, index) => Math.floor((4 * index) / samples.length) === quarter)
-            .map((sample) => sample[measure]),
-        ),
-      );
+      const quarters = quartersOf(samples.map((sample) => sample[measure]));
       return [node, MEASURES[measure], ...quarters.map((value) => value.toFixed(1)), verdictOf(samples, quarters)];
     }),
   );
@@ -42,8 +39,29 @@ export async function run({ brief, minutes = brief ? 10 : 30 }: SuiteOptions): P
   const title = `Soak of ${String(minutes)} minutes: ${String(soak.failures.length)} of ${String(soak.uses)} uses failed`;
   return {
     figures: soak,
-    table: [title, ...soak.failures.slice(0, FAILURES_SHOWN), ...renderTable(columns, rows)].join('\n'),
+    table: [
+      title,
+      ...soak.failures.slice(0, FAILURES_SHOWN),
+      ...renderTable(columns, rows),
+      ...growingParts(soak),
+    ].join('\n'),
   };
+}
+
+function quartersOf(values: readonly number[]): readonly number[] {
+  const quarterOf = (index: number): number => Math.floor((4 * index) / values.length);
+  return [0, 1, 2, 3].map((quarter) => median(values.filter((_, index) => quarterOf(index) === quarter)));
+}
+
+function growingParts(soak: Soak): readonly string[] {
+  return [...Map.groupBy(soak.samples, ({ node }) => node)].flatMap(([node, samples]) =>
+    Object.keys(samples.at(-1)?.partsMb ?? {}).flatMap((path) => {
+      const [, second = 0, , last = 0] = quartersOf(samples.map(({ partsMb }) => partsMb[path] ?? 0));
+      return last - second < PART_GROWTH_MB_SHOWN
+        ? []
+        : `${node}: ${path} grew from ${second.toFixed(1)} to ${last.toFixed(1)} MB`;
+    }),
+  );
 }
 
 function verdictOf(
