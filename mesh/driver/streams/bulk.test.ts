@@ -7,6 +7,7 @@ import { blockHeader } from '#mesh/streams/bulk.ts';
 import { createTcpTransport } from '#mesh/transport/tcp.ts';
 import { createMeshNode } from '../create-mesh-node.ts';
 import { BulkInbox } from './bulk-inbox.ts';
+import { BulkSender } from './bulk-sender.ts';
 
 const ENDPOINT = { name: 'source', access: 'member' };
 const MB = 1_000_000;
@@ -104,6 +105,16 @@ test.each([
   readMore(100).catch(() => undefined);
   await vi.waitFor(() => expect(channel.isClosed).toBe(true), { timeout: 8_000 });
   expect(channel.bytes - before).toBeLessThan(5 * MB);
+});
+
+test('a key opens one connection, and the sender then answers no other', () => {
+  const sender = new BulkSender();
+  const [id, key] = [randomBytes(16), randomBytes(32)];
+  sender.expect('peer', { id, key, aes: true, sha256: true });
+  const acceptor = sender.acceptor();
+  acceptor.opened(id.toString('hex'), { destroy: vi.fn() });
+  expect([acceptor.keyOf(id.toString('hex')), sender.acceptor()]).toEqual([undefined, undefined]);
+  sender.closeAll();
 });
 
 test('blocks that no digest claims close the channel', () => {

@@ -46,7 +46,24 @@ export class Problems {
         ...ulimits(entry),
       ]),
     ];
-    return [...replicas.flatMap(failing), ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
+    const ofNode = replicas.flatMap((replica) => {
+      const problems = failing(replica);
+      return problems.length > 0 ? problems : this.#afterCrashLoop(replica);
+    });
+    return [...ofNode, ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
+  }
+
+  /** A replica that moves because of a crash loop counts its failures anew, and looks healthy until it crashes again. */
+  #afterCrashLoop({ name, isStable }: NodeReport['replicas'][number]): readonly Problem[] {
+    const { platform, records, nodes } = this.#parts;
+    const { aid } = platform.members.self();
+    const { tried } = records.placementOf(name).replicas.find(({ node }) => node === aid) ?? {};
+    if (tried === undefined || isStable === true) return [];
+    const names = tried.map((node) => nodes.nameOf(node)).join(', ');
+    const text = `service ${name} kept failing on ${names}, and is not stable here yet`;
+    return [
+      { code: 'SERVICE_FAILING', severity: 'warning', subject: name, text, next: `robonet service logs ${name}` },
+    ];
   }
 
   /** A replica that its node cannot update counts as missing. */

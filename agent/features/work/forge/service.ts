@@ -22,7 +22,7 @@ import { jsonOf } from '#agent/lib/forge/server-client.ts';
 import { Usage } from './usage.ts';
 
 export async function start(platform: Platform): Promise<Service<'forge'>> {
-  const { authority, members, rpc, settings } = platform;
+  const { members, rpc, settings } = platform;
   const local = new LocalStrikers(platform);
   const directory = new Directory(platform);
   const usage = new Usage(platform);

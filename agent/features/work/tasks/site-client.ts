@@ -122,13 +122,17 @@ export class SiteClient {
   /** Returns the mesh if it has not confirmed yet. It is then told when the link returns. */
   async cancel(task: Task, reason: string): Promise<readonly Party[]> {
     if (task.isOver) return [];
-    const { id, node } = task.view;
-    task.end({ state: 'cancelled', exitCode: null, reason, tookMs: null });
+    const { id, node, state } = task.view;
+    const end = (why: string): void => task.end({ state: 'cancelled', exitCode: null, reason: why, tookMs: null });
+    // This also ends the attempts to start it.
+    if (state !== 'running') end(reason);
     const told = this.#insist(task, { kind: 'cancel', id }).then(
       () => [],
       () => [node],
     );
-    return Promise.race([told, systemClock.sleep(LIMITS.cancelMsMax).then(() => [node])]);
+    const unreached = await Promise.race([told, systemClock.sleep(LIMITS.cancelMsMax).then(() => [node])]);
+    end(unreached.length === 0 ? reason : `${reason}, but it may run until ${node.name} is reachable`);
+    return unreached;
   }
 
   async #start(task: Task, order: TaskOrder, needs: string, firstEpoch: string): Promise<void> {

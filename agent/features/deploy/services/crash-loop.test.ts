@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { Problems } from './problems.ts';
+
+test.each([
+  [['attic'], false, ['service web kept failing on attic, and is not stable here yet']],
+  [['attic'], true, []],
+  [undefined, false, []],
+])('a replica that has left %j in a crash loop is reported until it is stable: %s', (tried, isStable, texts) => {
+  const problems = new Problems({
+    platform: { members: { self: () => ({ aid: 'shed' }) }, clock: { now: () => ({ mono: 0 }) } },
+    records: { all: () => [], placementOf: () => ({ replicas: [{ node: 'shed', tried }] }) },
+    nodes: { nameOf: (node) => node },
+  });
+  const listed = problems.list({ replicas: [{ name: 'web', state: 'healthy', failures: 0, isStable }] });
+  expect(listed.map(({ text }) => text)).toEqual(texts);
+});
