@@ -99,6 +99,18 @@ test('a move and a reboot lose no commit', async () => {
   expect((await volume()).loss).toBeNull();
 }, 400_000);
 
+test('a standby that was unplugged does not take over on its return', async () => {
+  const { holder } = await volume();
+  for (const seconds of [14, 20]) {
+    await replicated();
+    await lan.host(other(holder)).unplug();
+    await sh(`sleep ${seconds}`);
+    await lan.host(other(holder)).replug();
+  }
+  await replicated();
+  expect(await volume()).toMatchObject({ holder, loss: null });
+}, 400_000);
+
 test('after a power cut the standby starts from its snapshot, and the loss is stated', async () => {
   const start = Date.now();
   const { holder } = await volume();

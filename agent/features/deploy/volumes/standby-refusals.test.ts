@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { Lease } from './lease.ts';
 import { Standby } from './standby.ts';
 
 /** The standby `b` of the holder `a` in epoch 2. */
@@ -47,7 +48,11 @@ function standbyOf(
       promises: { issue },
       pool: { measure: async () => ({ freeBytes, reserveBytes: 100 }) },
     },
-    lease: { beforeTakeover: () => 0, promise: (own, _, revision) => own.revision === revision },
+    lease: {
+      beforeTakeover: () => 0,
+      promiseToFence: Lease.prototype.promiseToFence,
+      promise: (own, _, revision) => own.revision === revision,
+    },
     copy: { snapshots, load: vi.fn(), receive },
     disk: { run: (work) => work() },
   });
@@ -110,6 +115,10 @@ test.each([
   const { standby, swap } = standbyOf(changes, options);
   await expect(standby.takeOver(2)).rejects.toThrow(message);
   expect(swap).not.toHaveBeenCalled();
+});
+
+test('an automatic takeover ends if the holder has written the record since the decision', async () => {
+  await expect(standbyOf().standby.takeOver(2, false, 6)).rejects.toThrow('has renewed its lease');
 });
 
 test('a standby takes over a pinned volume once its holder is no member', async () => {

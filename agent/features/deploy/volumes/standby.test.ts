@@ -1,9 +1,18 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
 import { Standby } from './standby.ts';
 
-/** Whether the standby `b` takes over from `a`, which its own failure detector still finds up. */
-async function takesOver({ silenceMs = 10_000, isDegraded = false, responds = false, isMissedByOther = false }) {
+/** Whether the standby `b` takes over from `a`. By default its own failure detector still finds `a` up. */
+async function takesOver({
+  silenceMs = 10_000,
+  isDegraded = false,
+  responds = false,
+  isMissedByOther = false,
+  detector = { isDown: false },
+  onRead = vi.fn(),
+  rounds = 1,
+}) {
   const record = {
     epoch: 1,
     holder: 'a',
@@ -29,9 +38,15 @@ async function takesOver({ silenceMs = 10_000, isDegraded = false, responds = fa
     self: 'b',
     record,
     entry,
-    read: async () => entry,
+    read: async () => {
+      onRead(detector);
+      return entry;
+    },
     parts: {
-      platform: { members: { list: () => members, online: () => members, hasFailed: () => false }, rpc: { call } },
+      platform: {
+        members: { list: () => members, online: () => members, hasFailed: () => detector.isDown },
+        rpc: { call },
+      },
       demandOf: () => ({ isRunning: true, candidates: ['b', 'c'] }),
     },
     lease: { isCurrent: true, silenceMs: () => silenceMs },
@@ -41,6 +56,7 @@ async function takesOver({ silenceMs = 10_000, isDegraded = false, responds = fa
   const takeOver = vi.spyOn(standby, 'takeOver').mockResolvedValue(0);
   await standby.watch();
   await standby.round();
+  if (rounds > 1) await sleep(3_100).then(() => standby.round());
   return takeOver.mock.calls.length > 0;
 }
 
@@ -61,6 +77,13 @@ test('it leaves a holder that responds, or that may still have its lease', async
       ].map(takesOver),
     ),
   ).toEqual([false, false, false, false]);
+});
+
+test('a standby that was cut off leaves a holder that it finds again on its return', async () => {
+  const reconnect = (detector) => Object.assign(detector, { isDown: false });
+  const cases = [{ onRead: reconnect }, { isDegraded: true }, {}, { isDegraded: true, rounds: 2 }];
+  const results = await Promise.all(cases.map((each) => takesOver({ ...each, detector: { isDown: true } })));
+  expect(results).toEqual([false, false, true, true]);
 });
 
 test.each([

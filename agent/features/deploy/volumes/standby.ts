@@ -5,7 +5,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { chooseSuccessor, type StandbyCopy } from './choices.ts';
 import { refused } from '#agent/lib/volumes/errors.ts';
-import { takenOver, termsOf, withLoss } from './lease.ts';
+import { takenOver, termsOf, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { canReplicate, isAbsent, memberOf, nameOf, reportOf } from './parts.ts';
@@ -33,6 +33,8 @@ export class Standby {
   #brokenEpoch: number | undefined;
   /** The revision of the record whose holder has fallen silent. */
   #silentRevision: number | undefined;
+  /** When this node first had a quorum while the holder of this revision was lost. */
+  #confirmation: { readonly revision: number; readonly at: number } | undefined;
 
   constructor(set: LocalSet) {
     this.#set = set;
@@ -132,7 +134,7 @@ export class Standby {
   /** Runs on every node but the holder. */
   async round(): Promise<void> {
     const { parts, copy, disk, self } = this.#set;
-    const { standbys, epoch } = this.#set.record;
+    const { standbys } = this.#set.record;
     if (!standbys.includes(self) && !parts.pool.exists) return;
     await disk.run(async () => {
       await copy.load().catch((error: unknown) => {
@@ -144,11 +146,18 @@ export class Standby {
       await this.#set.retireLives();
     });
     if (!standbys.includes(self)) return;
-    if (this.#isHolderLost() && (await this.#successor()) === self) await this.takeOver(epoch);
+    if (!(await this.#isTakeoverDue())) return;
+    // A standby that is cut off also finds the holder lost and itself the successor. This read then waits for its return.
+    const entry = await this.#set.read();
+    if ((await this.#isTakeoverDue()) && this.#isLossConfirmed(entry))
+      await this.takeOver(entry.value.epoch, false, entry.revision);
   }
 
-  /** Returns the time after which changes are lost. `isHolderOff` is the owner's word, which overrides a pin. */
-  takeOver(epoch: number, isHolderOff = false): Promise<number> {
+  /**
+   * Returns the time after which changes are lost. `isHolderOff` is the owner's word, which overrides a pin. An automatic
+   * takeover names the revision for which it was decided.
+   */
+  takeOver(epoch: number, isHolderOff = false, decidedFor?: number): Promise<number> {
     const { parts, copy, disk, self, service } = this.#set;
     this.#receiving?.abort(new Error('this node takes over'));
     return disk.run(async () => {
@@ -158,6 +167,8 @@ export class Standby {
       const name = nameOf(parts, self);
       const holder = nameOf(parts, value.holder);
       if (value.epoch !== epoch) throw refused(`the volumes of ${service} have just moved to ${holder}`);
+      const isOutdated = decidedFor !== undefined && (revision !== decidedFor || !this.#isHolderLost());
+      if (isOutdated) throw refused(`${holder} has renewed its lease on the volumes of ${service}`);
       if (newest === undefined || !value.standbys.includes(self))
         throw refused(`${name} has no copy of the volumes of ${service}`);
       if (value.isPinned && memberOf(parts, value.holder) !== undefined) this.#requireOverride(isHolderOff);
@@ -189,6 +200,22 @@ export class Standby {
       throw refused(text, `If that node is gone for good, run \`robonet node forget ${holder}\` first.`);
     if (!isHolderOff || !isAbsent(parts, record.holder))
       throw refused(text, `Switch ${holder} off, and run ${takeOverCommand(parts, record.holder)}.`);
+  }
+
+  async #isTakeoverDue(): Promise<boolean> {
+    const isDue = this.#isHolderLost() && (await this.#successor()) === this.#set.self;
+    if (!isDue) this.#confirmation = undefined;
+    return isDue;
+  }
+
+  /**
+   * Call it after a read with a quorum. A working holder leaves a degraded record unchanged, so this node's own failure
+   * detector then gets some time to find the holder again.
+   */
+  #isLossConfirmed({ value, revision }: Versioned): boolean {
+    if (!value.isDegraded || this.#silentRevision === revision) return true;
+    if (this.#confirmation?.revision !== revision) this.#confirmation = { revision, at: sinceBoot() };
+    return sinceBoot() - this.#confirmation.at >= LIMITS.responseMsMax;
   }
 
   #isHolderLost(): boolean {
