@@ -1,4 +1,5 @@
 /** Makes this node's listeners, names and floating addresses follow the directory. */
+import { isBehind, leavesToRepaired } from './after-repair.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -100,13 +101,15 @@ export class Gateway {
     ]);
     const hasWork = all.length > 0 || this.servesDns || this.#directory.hasHttps;
     this.#directory.own = isProxy && hasWork ? this.#ownRecord() : undefined;
-    const online = this.#directory.online();
+    const repairs = this.#platform.node.ownStatus().mesh?.repairs ?? [];
+    const online = this.#directory.online().filter(({ node }) => !isBehind(repairs, this.networks.nameOf(node)));
     const choice = (lan: Lan): Map<string, boolean> => {
       const neighbours = online.filter(
         ({ node }) => node === self || lan.contains(this.networks.hostOf(node) || '0.0.0.0'),
       );
       const isChosen = (each: Publication): boolean =>
         chooseNode(each, this.#directory.candidates(each, undefined, neighbours)) === self &&
+        !leavesToRepaired(repairs, each) &&
         !(each.hasHttp && this.listeners.isOpening(HTTP_PORT, 'tcp'));
       return new Map(this.served.map((each) => [`${each.name}.local`, isChosen(each)]));
     };

@@ -1,0 +1,12 @@
+/** Until a node follows a quorum repair, it does not know where the services have moved. Pure. */
+import type { Publication } from '#agent/lib/ingress/publication.ts';
+import type { RepairAdvice } from '#mesh/node/state/repair-views.ts';
+
+export function isBehind(repairs: readonly RepairAdvice[], peer: string): boolean {
+  return repairs.some(({ kind, nodes }) => kind === 'unfollowed' && nodes.includes(peer));
+}
+
+/** Any member can claim a repair, so this node gives up only a name that it cannot serve. */
+export function leavesToRepaired(repairs: readonly RepairAdvice[], { backends }: Publication): boolean {
+  return repairs.some(({ kind }) => kind === 'offered') && backends.every(({ state }) => state !== 'healthy');
+}
