@@ -12,6 +12,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import type { SecretView } from './contract.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { errors } from './errors.ts';
+import { appOfSecret, howToReplace } from '#agent/lib/secrets/app-secrets.ts';
 import { readValue } from '#agent/lib/secrets/read-value.ts';
 
 export async function set(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -22,6 +23,10 @@ export async function set(invocation: Invocation, context: VerbContext): Promise
     });
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
+  if (appOfSecret(name) !== undefined)
+    throw new Fault('RN-CLI-001', `${name} holds all private values of an app, which could not start with one value`, {
+      next: `Instead, ${howToReplace(name)}.`,
+    });
   const readers = await client.call(
     'secrets.readers',
     { name, nodes: invocation.texts('on'), all: invocation.flag('all') },

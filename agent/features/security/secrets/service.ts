@@ -8,6 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import type { Write } from '#mesh/store/types.ts';
+import { howToReplace } from '#agent/lib/secrets/app-secrets.ts';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
 import type { Secrets } from './contract.ts';
 import { errors } from './errors.ts';
@@ -83,7 +84,7 @@ export function start(platform: Platform): Service<'secrets'> {
     problems: () =>
       secrets.local.list('').entries.flatMap(({ key }): Problem[] => {
         if (!readers(key).some((aid) => platform.node.credentials.removal(aid) === 'bar')) return [];
-        const next = `Change it where it is used, then run \`robonet secret set ${key}\`.`;
+        const next = `Change it where it is used, then ${howToReplace(key)}.`;
         return [
           {
             code: 'SECRET_EXPOSED',
@@ -103,7 +104,7 @@ export function start(platform: Platform): Service<'secrets'> {
           .map(({ key }) => ({
             what: `the secret ${key}, which the node can decrypt`,
             ends: false,
-            next: `change it where it is used, then robonet secret set ${key}`,
+            next: `change it where it is used, then ${howToReplace(key)}`,
           })),
       'secrets.list': async () =>
         (await secrets.list('')).entries.map(({ key, value }) => ({

@@ -41,3 +41,15 @@ test('a node without the secret refuses, and the next step is not to wait', asyn
   expect([code, err]).toEqual([75, expect.stringContaining('not set for c')]);
   expect(err).not.toMatch(/try again/i);
 });
+
+test("`secret set` does not replace an app's private values", async () => {
+  const { code, err } = await robonet(
+    'secret',
+    'set',
+    'app.notes.ad536bf362c2',
+    '--all',
+    '--file',
+    import.meta.filename,
+  );
+  expect([code, err]).toEqual([64, expect.stringContaining('robonet app up')]);
+});
