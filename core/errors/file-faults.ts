@@ -32,7 +32,7 @@ export const fileFaults = {
     why: "The message names the file and the operating system's error.",
     effect: 'Nothing was sent, and no file was changed.',
     changedNothing: true,
-    next: 'Check the path and its permissions.',
+    next: 'Check the path, its permissions and the free space.',
     retry: 'never',
     exit: EXIT.badInput,
   },

@@ -102,3 +102,10 @@ it('a subscription receives from all members, also after one has restarted', asy
   });
   subscription.close();
 }, 90_000);
+
+it('a reader learns at once that the serving node is banned', async () => {
+  const stream = platform().streams.open('shed', 'demo.stall', {}, { idleTimeoutMs: 15_000 });
+  await stream.next();
+  await mesh.agents[0].robonet(['node', 'bar', 'shed']);
+  await expect(stream.next()).rejects.toThrow(/shed .*banned/);
+});

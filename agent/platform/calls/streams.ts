@@ -96,6 +96,8 @@ export class PeerStreams {
       );
     const expire = (ms: number): void =>
       stream.abort(new Fault('RN-MESH-021', `${member.name} has sent nothing for ${formatDuration(ms)}`));
+    const server = this.#authority.ofPeer(member.aid, undefined);
+    const stopWatching = this.#authority.watch(server, (reason) => stream.abort(new Fault('RN-MESH-020', reason)));
     try {
       for (;;) {
         const timer =
@@ -105,6 +107,7 @@ export class PeerStreams {
         yield decode(spec.output, message) as MessageOf<Specs[Name], 'output'>;
       }
     } finally {
+      stopWatching();
       stream.cancel();
     }
   }

@@ -80,8 +80,9 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
       if (fault !== undefined) throw new Fault('RN-ACT-003', fault);
       const [path = '', digest = '', mode = '', how = ''] = words;
       const { code, text } = await withRights([path, mode, staging.pathOf(digest, from), digest, how], PLACE_MS_MAX);
+      // The next upload with this digest would resume a damaged one.
+      if (code === 0 || lastLine(text) === 'the checksum does not match') staging.remove(digest, from);
       if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
-      staging.remove(digest, from);
       return BUNDLE_MODE.test(mode) ? lastLine(text) : `wrote ${path}`;
     },
   };

@@ -165,6 +165,7 @@ describe('a file that is brought (Q-28)', () => {
         'the checksum does not match',
       );
       expect(readFileSync(other, 'utf8')).toBe('old');
+      expect(existsSync(staging.pathOf('f'.repeat(64), 'rn1shed'))).toBe(false);
       expect(await performer.act([place, digest, '0755'], 'rn1shed')).toBe(`wrote ${place}`);
       expect([
         readFileSync(place).equals(data),
