@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import { appsTree } from '#test/lan/lab/base-tree.ts';
 import { debianImages } from '#test/lan/lab/debian-images.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
@@ -10,7 +11,7 @@ import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { robonetOk } from '#test/lan/stage/documents.ts';
 import { startRegistry } from '#test/lan/stage/registry.ts';
 import { USER } from './hosts.ts';
-import { note, perform, show, strong } from './screen.ts';
+import { note, show, showEnd, strong } from './screen.ts';
 
 const EXAMPLE = join(import.meta.dirname, '../../docs/examples/feeds/compose.yaml');
 const PASSWORD = 'demonstration';
@@ -53,7 +54,7 @@ export async function deployApp(laptop: Host, { phone, registry }: Surroundings)
   for (const [name, stdin] of Object.entries({ 'compose.yaml': await readFile(EXAMPLE, 'utf8'), '.env': env }))
     await laptop.check(['sh', '-c', 'cd && mkdir -p feeds && cat >"feeds/$0"', name], { user: USER, stdin });
   await show(laptop, 'robonet', 'config', 'set', 'images.insecure', registry);
-  await show(laptop, 'robonet', 'app', 'up', 'feeds', '--yes');
+  await showEnd(laptop, 'robonet app up feeds --yes', { lines: 4 });
   await served(phone);
   await show(phone, ...CURL, '-w', '\\n', '-d', '{"title":"Written before the power cut"}');
 }
@@ -96,7 +97,7 @@ export async function failUpdate(laptop: Host, phone: Host): Promise<void> {
   note('The new version deletes the database, and exits.');
   await laptop.writeFile(`/home/${USER}/feeds/compose.override.yaml`, BAD_UPDATE);
   // The command fails, because the update is undone.
-  await perform(laptop, ['robonet', 'app', 'up', 'feeds', '--yes']);
+  await showEnd(laptop, 'robonet app up feeds --yes', { lines: 4, expected: EXIT.failed });
   await laptop.check(['rm', `/home/${USER}/feeds/compose.override.yaml`]);
   await readRecord(phone);
 }

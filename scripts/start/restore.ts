@@ -5,7 +5,7 @@ import type { Lab } from '#test/lan/lab/lab.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 import { readRecord } from './app.ts';
 import { enableControllers, USER } from './hosts.ts';
-import { note, show } from './screen.ts';
+import { note, show, showEnd } from './screen.ts';
 
 /** Stands for a USB disk. */
 const DISK = `/home/${USER}/usb`;
@@ -26,7 +26,7 @@ export async function backUp(lab: Lab, laptop: Host): Promise<Host> {
 export async function restore(nodes: readonly Host[], blank: Host, phone: Host): Promise<void> {
   for (const node of nodes) if (node.isOn) await node.powerCut();
   note(`Every node is gone. ${blank.name} has only the backup and its recovery key.`);
-  await show(blank, 'sudo', 'robonet', 'init', 'home');
-  await show(blank, 'robonet', 'store', 'restore', '--from', 'usb', '--key-file', 'recovery.key', '--yes');
+  await showEnd(blank, 'sudo robonet init home', { lines: 2 });
+  await showEnd(blank, 'robonet store restore --from usb --key-file recovery.key --yes', { lines: 7 });
   await readRecord(phone);
 }

@@ -25,8 +25,7 @@ export async function perform(
   argv: readonly string[],
   options: { readonly isSilent?: boolean } = {},
 ): Promise<number> {
-  if (options.isSilent !== true)
-    process.stdout.write(`${strong(`${USER}@${host.name}$`)} ${argv.map(shown).join(' ')}\n`);
+  if (options.isSilent !== true) prompt(host, argv.map(shown).join(' '));
   const [program = '', ...rest] = await host.commandInside(['sh', '-c', 'cd && exec "$@"', 'sh', ...argv], {
     user: USER,
   });
@@ -47,6 +46,22 @@ export async function perform(
 export async function show(host: Host, ...argv: readonly string[]): Promise<void> {
   const code = await perform(host, argv);
   if (code !== EXIT.ok) process.exit(code);
+}
+
+/** Like `show`, with only the last lines of a long output. Any other exit code than `expected` ends the demonstration. */
+export async function showEnd(
+  host: Host,
+  command: string,
+  { lines, expected = EXIT.ok }: { readonly lines: number; readonly expected?: number },
+): Promise<void> {
+  const pipeline = `${command} 2>&1 | tail -n ${lines}`;
+  prompt(host, pipeline);
+  const code = await perform(host, ['bash', '-o', 'pipefail', '-c', pipeline], { isSilent: true });
+  if (code !== expected) process.exit(code || EXIT.failed);
+}
+
+function prompt(host: Host, line: string): void {
+  process.stdout.write(`${strong(`${USER}@${host.name}$`)} ${line}\n`);
 }
 
 /** Bold on a terminal. */
