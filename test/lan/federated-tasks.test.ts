@@ -64,7 +64,7 @@ test('input, output, an exit code and a cancellation outlast a link that drops i
   await sh(hilltop, 'touch /tmp/cut');
   expect((await hilltop.run(['robonet', 'task', 'cancel', idle])).stderr).toContain('unreachable: valley');
   const shown = await hilltop.run(['robonet', 'task', idle]);
-  expect(shown.stdout + shown.stderr).toContain('may run until valley is reachable');
+  expect(shown.stdout + shown.stderr).toContain('while valley was unreachable');
   await until('the connection has timed out', async () => (await isLinked()) === false);
   await cut.heal();
 

@@ -13,7 +13,7 @@ const eventually = (script, host?) =>
     sh(script, host).then(() => true),
   );
 const serviceOf = async (name) => JSON.parse(await sh(`robonet service list ${name} --json`)).services[0];
-const problems = () => sh('robonet status || true');
+const problems = async () => JSON.stringify(JSON.parse(await sh('robonet status --json || true')).problems);
 
 // Only `pi` has systemd.
 const lan = useLan(

@@ -35,9 +35,10 @@ export function demandFor(parts: Parts, service: string, record: VolumeSet): Dem
 export function hasVotersForFailover(
   parts: Parts,
   { holder, standbys }: Pick<VolumeSet, 'holder' | 'standbys'>,
+  isReachable = ({ aid }: NodeView): boolean => !isAbsent(parts, aid),
 ): boolean {
   const { members, node } = parts.platform;
-  const voters = members.list().filter(({ aid, voter }) => voter && !isAbsent(parts, aid));
+  const voters = members.list().filter((member) => member.voter && isReachable(member));
   return canFailOver(
     [holder, ...standbys],
     voters.map(({ aid }) => aid),

@@ -227,6 +227,12 @@ export class Problems {
     });
   }
 
+  #whyNoCopy(standby: string): string {
+    const repairs = this.#parts.platform.node.ownStatus().mesh?.repairs ?? [];
+    const isApart = repairs.some(({ kind, nodes }) => kind !== 'stalled' && nodes.includes(standby));
+    return isApart ? 'it gets none until `robonet voters follow` has joined the two sides' : 'a transfer is under way';
+  }
+
   #lagging(): readonly Problem[] {
     return this.#local.all().flatMap(({ set: { service, record }, holder }) =>
       record.standbys.flatMap((node): Problem[] => {
@@ -234,7 +240,7 @@ export class Problems {
         if (lagMs < LIMITS.lagWarningMs) return [];
         const name = nameOf(this.#parts, node);
         const cause = isOnline(this.#parts, node)
-          ? (holder?.failure?.text ?? failure ?? 'a transfer is under way')
+          ? (holder?.failure?.text ?? failure ?? this.#whyNoCopy(name))
           : `${name} is offline`;
         const text = `the copy of ${service}'s volumes on ${name} is ${ageMs === null ? 'not up to date after ' : 'behind by '}${formatDuration(lagMs)}: ${cause}`;
         const severity = lagMs < LIMITS.lagAlertMs ? 'warning' : 'critical';

@@ -72,7 +72,9 @@ export async function whyNoFailover(parts: Parts, service: string): Promise<stri
     ({ ageMs }) => (ageMs ?? Infinity) <= LIMITS.takeoverAgeMsMax,
   );
   if (copy === undefined) return 'no reachable node that can run it has a recent copy';
-  if (pinned === null && hasVotersForFailover(parts, record)) return null;
+  // A suspected voter does not pin the record yet, but must not count towards a promise to the owner.
+  const hasVoters = hasVotersForFailover(parts, record, ({ self, liveness }) => self || liveness === 'up');
+  if (pinned === null && hasVoters) return null;
   return `${TOO_FEW_VOTERS}; ${nameOf(parts, copy.node)} has a copy, and takes over on your command`;
 }
 

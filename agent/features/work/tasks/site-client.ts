@@ -131,7 +131,11 @@ export class SiteClient {
       () => [node],
     );
     const unreached = await Promise.race([told, systemClock.sleep(LIMITS.cancelMsMax).then(() => [node])]);
-    end(unreached.length === 0 ? reason : `${reason}, but it may run until ${node.name} is reachable`);
+    end(
+      unreached.length === 0
+        ? reason
+        : `${reason} while ${node.name} was unreachable; that takes effect only once the link is back`,
+    );
     return unreached;
   }
 
