@@ -109,7 +109,8 @@ test.each([
 
 test('a key opens one connection, and the sender then answers no other', () => {
   const sender = new BulkSender();
-  const [id, key] = [randomBytes(16), randomBytes(32)];
+  const id = randomBytes(16);
+  const key = randomBytes(32);
   sender.expect('peer', { id, key, aes: true, sha256: true });
   const acceptor = sender.acceptor();
   acceptor.opened(id.toString('hex'), { destroy: vi.fn() });
