@@ -293,17 +293,20 @@ export class Judge {
     if (this.#onUnstable(update, now)) this.#verdicts.news.push(update);
   }
 
-  /** Two reporters rule out a bad link on the reporter's side. In a mesh of two, one is enough. */
+  /** Two reporters rule out a bad link on the reporter's side. In a mesh of two, one is enough. Returns whether to spread the report. */
   #onUnstable({ id, version, by }: Extract<Update, { kind: 'shaky' }>, now: Millis): boolean {
     const known = this.#table.peek(id);
     const recent = known.shakyBy.filter(({ at }) => now - at < LIMITS.unstableMs);
     if (compareVersions(version, known.version) < 0 || by === id) return false;
-    if (recent.some((said) => said.by === by && now - said.at < LIMITS.shakyMs)) return false;
+    const current = recent.filter(({ at }) => now - at < LIMITS.shakyMs);
+    // Further reports add nothing. They would displace the recorded ones, which would then be spread again, without end.
+    if (current.length >= LIMITS.accusersMin || current.some((said) => said.by === by)) return false;
     this.#table.change(id, (row) => {
       row.shakyBy = [...recent.filter((said) => said.by !== by), { by, at: now }].slice(-LIMITS.rowAccusersMax);
       if (row.shakyBy.length >= Math.min(LIMITS.accusersMin, this.#members - 1)) this.#makeUnstable(id, row, now);
     });
-    return true;
+    // On a congested network, late answers say nothing about one member.
+    return this.congestion === 1;
   }
 
   /** Refutes any update about this node that it did not make. */

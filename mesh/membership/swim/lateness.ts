@@ -1,6 +1,6 @@
 /**
  * Detects members whose answers are often late. TCP turns packet loss into delay, so this indicates a bad cable or poor reception, and is reported before the
- * member fails. If most members are late, the local link is at fault and none is blamed.
+ * member fails. If most members are late now and then, the local link or the whole network is at fault, and none is blamed.
  */
 import type { Millis } from '#core/time/time.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
@@ -25,10 +25,9 @@ export class LatenessTracker {
 
   /** Whether this member's link, and not the local one, is poor. */
   isShaky(id: string): boolean {
-    if (!this.#isOftenLate(id)) return false;
-    let shaky = 0;
-    for (const other of this.#answers.keys()) if (this.#isOftenLate(other)) shaky += 1;
-    return this.#answers.size <= 2 || shaky <= this.#answers.size / 2;
+    if (this.#lateAnswers(id) < LIMITS.lateMin) return false;
+    const affected = [...this.#answers.keys()].filter((other) => this.#lateAnswers(other) >= LIMITS.lateOthersMin);
+    return this.#answers.size <= 2 || affected.length <= this.#answers.size / 2;
   }
 
   /** Forgets all other members. */
@@ -36,7 +35,7 @@ export class LatenessTracker {
     for (const id of this.#answers.keys()) if (!ids.has(id)) this.#answers.delete(id);
   }
 
-  #isOftenLate(id: string): boolean {
-    return (this.#answers.get(id)?.late.filter(Boolean).length ?? 0) >= LIMITS.lateMin;
+  #lateAnswers(id: string): number {
+    return this.#answers.get(id)?.late.filter(Boolean).length ?? 0;
   }
 }

@@ -10,6 +10,8 @@ export const SWIM_LIMITS = {
   rings: 5,
   /** Steps along a ring in search of a member that is not down. */
   ringWalkMax: 32,
+  /** When members come up, the view is recomputed after this time, so that a table that fills in parts causes no links that are soon useless. */
+  viewDelayMs: 2 * SECOND,
   /** One member is probed this often; lengthened by poor local health. */
   probePeriodMs: 1 * SECOND,
   /** Interval between a probe's attempts: two direct and two indirect, after which it fails. */
@@ -54,6 +56,8 @@ export const SWIM_LIMITS = {
   /** Late replies among the last `lateWindow` that mark a link as poor. */
   lateMin: 4,
   lateWindow: 8,
+  /** If most members have this many late replies, no link is marked. It is lower, because random delays put some members above `lateMin`. */
+  lateOthersMin: 2,
   /** Interval for reporting a poor link again. */
   shakyMs: 30 * SECOND,
   /** Factor by which suspicions of an unstable member last longer. */

@@ -73,6 +73,7 @@ export class Swim {
   readonly #endedAt = new Map<string, { readonly at: Millis; readonly inOrder: boolean }>();
   #directory: Directory;
   #view: readonly string[] = [];
+  #reviewAt: Millis = NEVER;
   #newsAt: Millis = Number.NEGATIVE_INFINITY;
   #contradictionsAt: Millis = Number.NEGATIVE_INFINITY;
   #gone = false;
@@ -139,6 +140,7 @@ export class Swim {
   #nextTimer(): Millis {
     if (this.#gone || this.#directory.size < 2) return NEVER;
     const earliest = Math.min(
+      this.#reviewAt,
       this.#judge.wakeAt,
       this.#prober.wakeAt,
       this.#relays.wakeAt,
@@ -202,6 +204,7 @@ export class Swim {
     this.#judge.congestion = this.#directory.isFull ? 1 : this.#congestion.factor(now);
     this.#judge.tick(now);
     this.#settle(now);
+    if (now >= this.#reviewAt) this.#reviewLinks(now);
     const { steps, failures } = this.#prober.tick(now, this.#view, (id) => this.#heardAt(id), this.#multiplier);
     for (const step of steps) this.#probe(step, now);
     for (const failure of failures) this.#onFailure(failure, now);
@@ -223,7 +226,10 @@ export class Swim {
     for (const change of changes) if (!this.#isHere(change.id)) this.#prober.drop(change.id);
     this.#out.changes.push(...changes);
     this.#out.unstable.push(...unstable);
-    if (!this.#directory.isFull && changes.some(({ from, to }) => isGone(from) !== isGone(to))) this.#reviewLinks(now);
+    if (this.#directory.isFull) return;
+    if (changes.some(({ from, to }) => !isGone(from) && isGone(to))) this.#reviewLinks(now);
+    else if (changes.some(({ from, to }) => isGone(from) && !isGone(to)))
+      this.#reviewAt = Math.min(this.#reviewAt, now + LIMITS.viewDelayMs * this.#multiplier);
   }
 
   #onMessage(from: string, message: SwimMessage, now: Millis): void {
@@ -426,7 +432,7 @@ export class Swim {
       if (this.#links.size > 0) this.#news.settle(this.#links);
       return;
     }
-    this.#newsAt = now + LIMITS.newsPeriodMs * this.congestion;
+    this.#newsAt = now + LIMITS.newsPeriodMs * (this.#directory.isFull ? 1 : this.#multiplier);
     for (const to of shuffled(due, this.#rng).slice(0, LIMITS.newsFanout))
       this.#sendWithUpdates(to, { kind: 'news', updates: [] });
   }
@@ -468,6 +474,7 @@ export class Swim {
   }
 
   #reviewLinks(now: Millis): void {
+    this.#reviewAt = NEVER;
     const view = this.#directory.view(this.#self, (id) => !this.#isHere(id));
     if (view.length === this.#view.length && view.every((id, index) => this.#view[index] === id)) return;
     // A replacement neighbour may have failed together with its predecessor, so probe it at once.

@@ -397,6 +397,22 @@ describe('telling', () => {
     const living = large.view('n0000', (id) => id === dead).filter((id) => id !== dead);
     expect(living.length).toBeGreaterThanOrEqual(large.view('n0000', () => false).length);
   });
+
+  it('M-15 a node that learns the table in parts dials only its neighbours, and later replaces one that stays unheard', () => {
+    const directory = Directory.of(ids(100));
+    const neighbours = directory.neighbours('n0000');
+    const [dead, partner = ''] = neighbours;
+    const swim = new Swim({ self: 'n0000', incarnation: 1, rng: createRng('rules'), directory }, 0);
+    const outs = [swim.step({ kind: 'linked', id: partner, incarnation: 1 }, 0)];
+    const living = ids(100).filter((id) => id !== dead && id !== 'n0000');
+    for (const [index, id] of living.entries())
+      outs.push(receive(swim, partner, [{ kind: 'alive', id, version: V1 }], 5 * index));
+    expect(all(outs, ({ dial }) => dial).filter((id) => !neighbours.includes(id))).toEqual([]);
+
+    swim.step({ kind: 'tick' }, LIMITS.viewDelayMs);
+    expect(swim.view).toEqual(directory.view('n0000', (id) => id === dead));
+    expect(swim.view.length).toBeGreaterThan(neighbours.length);
+  });
 });
 
 describe('a bad line', () => {
@@ -409,6 +425,10 @@ describe('a bad line', () => {
     answer('n0001', 400);
     expect(ids(4).filter((id) => steadiness.isShaky(id))).toEqual(['n0001']);
     for (const id of ids(4)) answer(id, 400);
+    expect(ids(4).filter((id) => steadiness.isShaky(id))).toEqual([]);
+    // A congested network delays some answers of every member, and by chance more of one.
+    for (const id of ['n0000', 'n0002', 'n0003'])
+      for (let index = 0; index < LIMITS.lateWindow; index += 1) steadiness.answered(id, index % 4 === 0 ? 400 : 2);
     expect(ids(4).filter((id) => steadiness.isShaky(id))).toEqual([]);
 
     const swim = machine(6);
@@ -426,5 +446,17 @@ describe('a bad line', () => {
         'updates' in message ? message.updates : [],
       ),
     ).not.toContainEqual(expect.objectContaining({ kind: 'alive' }));
+  });
+
+  it('M-13 of many reports about one member two are spread, however often they come back', () => {
+    const swim = machine(12);
+    const reports = ids(12)
+      .slice(2)
+      .map((by): Update => ({ kind: 'shaky', id: 'n0001', version: V1, by }));
+    const outs = [1, 2, 3, 4, 5, 6, 7, 8].map((second) => receive(swim, 'n0002', reports, second * 1_000));
+    const spread = all(outs, ({ send }) => send)
+      .filter(({ to }) => to === 'n0003')
+      .flatMap(({ message }) => ('updates' in message ? message.updates : []));
+    expect(spread.filter(({ kind }) => kind === 'shaky')).toEqual(reports.slice(0, LIMITS.accusersMin));
   });
 });
