@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { readInterfaceFacts } from '#provisioner/network/interface-facts.ts';
 import { judgeInterfaces } from '#provisioner/network/interfaces.ts';
 import { MdnsBrowser } from '#provisioner/discover/mdns/browser.ts';
-import { REQUERY_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
+import { CROWD_SERVICES_MIN, REQUERY_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
 
 const SOON = { timeout: 10_000 };
 
@@ -42,6 +42,23 @@ test('who misses somebody asks again; who misses nobody does not, and takes the 
   content.browser.askUnlessAsked(performance.now() - since + REQUERY_MS_MIN);
   await sleep(200);
   expect(content.heard()).toBe(2);
+});
+
+test('on a crowded link a browser repeats no recent question, unless it probes the network', async () => {
+  const type = '_crowded._tcp';
+  const hosts = await Promise.all(Array.from({ length: CROWD_SERVICES_MIN + 1 }, () => browse(type, true)));
+  const seeking = await browse(type, false);
+  for (const [index, { browser }] of hosts.entries())
+    browser.advertise({ instance: `pi${index}`, type, host: `pi${index}.local`, port: 7_411, txt: new Map() });
+  await expect.poll(() => seeking.browser.services().length, SOON).toBe(hosts.length);
+  await sleep(200);
+  const before = seeking.heard();
+
+  seeking.browser.refresh();
+  await sleep(2 * REQUERY_MS_MIN);
+  expect(seeking.heard()).toBe(before);
+  seeking.browser.askNow();
+  await expect.poll(() => seeking.heard(), SOON).toBe(before + 1);
 });
 
 test('an ordinary DNS client gets a unicast reply with a short TTL', async () => {

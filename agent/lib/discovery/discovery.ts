@@ -137,7 +137,7 @@ export class Discovery {
     return this.#browser.services().flatMap((service) => this.#sighting(service) ?? []);
   }
 
-  /** Sends a query at once. */
+  /** Sends a query at once, unless a crowded LAN was asked recently. */
   refresh(): void {
     this.#browser.refresh();
   }
@@ -157,7 +157,7 @@ export class Discovery {
     this.#looped.clear();
     this.#heard.clear();
     const began = systemClock.wall();
-    this.#browser.refresh();
+    this.#browser.askNow();
     await systemClock.sleep(waitMs);
     const used = this.#verdicts.filter((verdict) => verdict.used);
     return {

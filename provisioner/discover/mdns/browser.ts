@@ -5,7 +5,12 @@
 import type { Millis } from '#core/time/time.ts';
 import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 import { isOnInterface } from '#provisioner/network/interfaces.ts';
-import { REQUERY_MS_MAX, REQUERY_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
+import {
+  CROWD_MS_PER_SERVICE,
+  CROWD_SERVICES_MIN,
+  REQUERY_MS_MAX,
+  REQUERY_MS_MIN,
+} from '#provisioner/discover/mdns/limits.ts';
 import { MdnsLink } from '#provisioner/discover/mdns/link.ts';
 import type { Advertisement, MdnsQuestion, MdnsRecord } from '#provisioner/discover/mdns/records.ts';
 import { ServiceCache, type ServiceSighting } from '#provisioner/discover/mdns/service-cache.ts';
@@ -55,6 +60,7 @@ export class MdnsBrowser {
       if (this.#links.has(key)) continue;
       const link = this.#open(verdict);
       this.#links.set(key, link);
+      this.#askedAt.delete(verdict.name);
       if (this.#advertisement !== undefined) link.advertise(this.#advertisement);
       opened = true;
     }
@@ -68,18 +74,22 @@ export class MdnsBrowser {
     for (const link of this.#links.values()) link.advertise(advertisement);
   }
 
-  /** Queries at once, and resets the back-off. */
+  /** Queries at once, unless a crowded link was asked recently, and resets the back-off. */
   refresh(): void {
     this.#requeryMs = REQUERY_MS_MIN;
     this.#ask(0);
   }
 
-  /** Queries once on each link that has seen no query within this time. */
+  /** Queries once on each link that has seen no query within this time, or longer on a crowded network. */
   askUnlessAsked(withinMs: Millis): void {
-    const questions = this.#options.types.map((type): MdnsQuestion => ({ name: `${type}.local`, type: 'PTR' }));
+    const spacingMs = Math.max(withinMs, this.#crowdSpacingMs());
     for (const link of this.#links.values())
-      if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= withinMs)
-        link.query(questions, this.#knownAnswers(link));
+      if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= spacingMs) this.#askOn(link);
+  }
+
+  /** Queries on every link, whatever was asked before. */
+  askNow(): void {
+    for (const link of this.#links.values()) this.#askOn(link);
   }
 
   /** Ask further questions on every link (host names, reverse lookups); answers come through `onRecords`. */
@@ -103,6 +113,18 @@ export class MdnsBrowser {
     const links = [...this.#links.values()];
     this.#links.clear();
     await Promise.all(links.map((link) => link.close()));
+  }
+
+  #askOn(link: MdnsLink): void {
+    const questions = this.#options.types.map((type): MdnsQuestion => ({ name: `${type}.local`, type: 'PTR' }));
+    link.query(questions, this.#knownAnswers(link));
+  }
+
+  /** Keeps the answers that a long-running browser causes at about one a second, whatever the number of hosts. */
+  #crowdSpacingMs(): Millis {
+    const { size } = this.#cache;
+    const isLongRunning = this.#options.missesNobody !== undefined;
+    return isLongRunning && size > CROWD_SERVICES_MIN ? size * CROWD_MS_PER_SERVICE : 0;
   }
 
   /** Known answers (RFC 6762 §7.1). An agent lists none, because each reply tells it that a neighbour is still reachable. */

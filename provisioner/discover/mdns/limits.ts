@@ -29,6 +29,10 @@ export const TTL_MS_MAX = 75 * MINUTE;
 export const REQUERY_MS_MIN = SECOND;
 /** Longest delay before a query is repeated. */
 export const REQUERY_MS_MAX = MINUTE;
+/** Above this many known services, an agent spaces its queries by their number, because every host reads every answer. */
+export const CROWD_SERVICES_MIN = 16;
+/** That spacing for each known service; a query of any host counts. */
+export const CROWD_MS_PER_SERVICE = SECOND;
 /** An announcement is repeated this long after the first (RFC 6762 §8.3). */
 export const ANNOUNCE_DELAYS_MS = [SECOND, 3 * SECOND] as const;
 /** Time to live of our address and port, in seconds (RFC 6762 §10); others forget them after that without a refresh. */

@@ -49,6 +49,10 @@ export class ServiceCache {
     this.#types = types;
   }
 
+  get size(): number {
+    return this.#services.size;
+  }
+
   list(): readonly ServiceSighting[] {
     return [...this.#services.values()];
   }

@@ -19,7 +19,7 @@ import type { AdvertisedState, PendingProperties } from '#provisioner/discover/m
 const PROTOCOL_VERSION = 1;
 /** While a member is missing, known addresses are hinted again at this interval, and one of the members queries the LAN. */
 const SEEK_MS = 5 * SECOND;
-/** Every agent answers a query and reads every answer, so a large LAN is asked, and its addresses are hinted, less often. */
+/** The addresses of a large LAN are hinted less often. */
 const SEEK_MS_PER_AGENT = SECOND / 2;
 
 export interface PresenceOptions {
@@ -132,8 +132,10 @@ export class Presence {
     this.#hintConfigured();
     const periodMs = Math.max(SEEK_MS, this.discovery.agents().length * SEEK_MS_PER_AGENT);
     this.#seeks += 1;
-    if (this.#seeks % Math.floor(periodMs / SEEK_MS) === 0) this.discovery.hintAgain();
-    this.discovery.askUnlessAsked(periodMs);
+    // On a crowded LAN, a joining node gets no new answers for a while.
+    const isJoining = this.#options.node.ownStatus().state === 'joining';
+    if (isJoining || this.#seeks % Math.floor(periodMs / SEEK_MS) === 0) this.discovery.hintAgain();
+    this.discovery.askUnlessAsked(SEEK_MS);
   }
 
   #missesNobody(): boolean {
