@@ -1,9 +1,10 @@
 /** Agents of the built executable, followed by their event streams. */
 import { mkdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { type AgentClient, createClient } from '#agent/api/client.ts';
 import { MALLOC_ENVIRONMENT } from '#provisioner/plan/unit.ts';
 import { type RunningCommand, startCommand } from '#test/lan/lab/command.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 import type { Cluster } from './cluster.ts';
 import type { Port } from './lan.ts';
 
@@ -31,7 +32,7 @@ export function robonetCluster(folder: string): Cluster & { clientOf(port: Port)
     if (agent === undefined) throw new Error(`no agent runs at ${port.name}`);
     return agent;
   };
-  const executable = resolve('dist/robonet-linux-x64');
+  const executable = robonetProgram();
   const environment = Object.entries(MALLOC_ENVIRONMENT).map(([name, value]) => `${name}=${value}`);
   let first: Port | null = null;
 

@@ -1,4 +1,4 @@
-/** Uses the everyday features once, through the command line of one agent. */
+/** Uses the everyday features once, through the command line. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,6 +17,8 @@ export interface FeatureUse {
 
 interface Mesh {
   readonly socket: string;
+  /** The last member to join, which in a large mesh is a gateway of the object store. */
+  readonly newest: { readonly name: string; readonly socket: string };
   readonly otherVoterSockets: () => Promise<readonly string[]>;
   /** Runs before each command. */
   readonly rest: () => Promise<void>;
@@ -45,11 +47,14 @@ export async function useEveryFeature(mesh: Mesh, folder: string): Promise<reado
     'store put FOLDER/numbers numbers',
     'store put FOLDER/hello.yaml hello.yaml',
     'store get numbers FOLDER/copy',
+    `node verify ${mesh.newest.name}`,
   ];
+  const onNewest = ['store put FOLDER/numbers more-numbers', 'store get numbers FOLDER/second-copy'];
   const uses: FeatureUse[] = [];
-  for (const command of commands) {
+  for (const command of [...commands, ...onNewest]) {
     await mesh.rest();
-    const result = await runApproved(mesh, command.replaceAll('FOLDER', folder).split(' '));
+    const { socket } = onNewest.includes(command) ? mesh.newest : mesh;
+    const result = await runApproved({ ...mesh, socket }, command.replaceAll('FOLDER', folder).split(' '));
     const ms = result.elapsedMs;
     const failure = result.code === 0 ? null : describeResult(result);
     uses.push({ command, ms, failure });

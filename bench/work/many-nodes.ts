@@ -15,7 +15,7 @@ import type { Scatter, ScatterRow } from './scatter.ts';
 
 const AGENTS = `robonet-linux-x64 agent --state-dir ${LAB_DIRECTORY}/scatter`;
 const JOINED_MS_MAX = 120_000;
-const JOINS_AT_ONCE = 9;
+const JOINS_AT_ONCE = 3;
 const CALM_LOOK_MS = 250;
 const CALM_CORES = 1.6;
 const CALM_MS_MAX = { join: 15_000, command: 20_000 };
@@ -32,10 +32,10 @@ const cluster = robonetCluster(`${LAB_DIRECTORY}/scatter`);
 try {
   const [first] = ports;
   if (first === undefined) throw new Error('there is nobody to ask');
-  await cluster.start(first);
+  for (const port of ports) await cluster.start(port);
+  await calm(CALM_MS_MAX.command, REST_MS);
   for (let joined = 1; joined < ports.length; joined += JOINS_AT_ONCE) {
     const batch = ports.slice(joined, joined + JOINS_AT_ONCE);
-    for (const port of batch) await cluster.start(port);
     await Promise.all(batch.map(join));
     await calm(CALM_MS_MAX.join, CALM_LOOK_MS);
     process.stderr.write(`scatter: ${String(joined + batch.length)} have joined\n`);
@@ -59,8 +59,10 @@ try {
       .filter((port) => voters.some(({ name }) => name === port.name))
       .map((port) => cluster.clientOf(port).path);
   };
+  const last = ports.at(-1) ?? first;
+  const newest = { name: last.name, socket: cluster.clientOf(last).path };
   const uses = await useEveryFeature(
-    { socket: client.path, otherVoterSockets, rest: () => calm(CALM_MS_MAX.command, COMMAND_LOOK_MS) },
+    { socket: client.path, newest, otherVoterSockets, rest: () => calm(CALM_MS_MAX.command, COMMAND_LOOK_MS) },
     LAB_DIRECTORY,
   );
   process.stdout.write(`${JSON.stringify({ rows, idleCores, uses } satisfies Scatter)}\n`);

@@ -2,8 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { dropFromPageCache, memoryOf } from '#bench/process-memory.ts';
 import { median } from '#bench/statistics.ts';
+import { MALLOC_ENVIRONMENT } from '#provisioner/plan/unit.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
-import { agentPid, invite, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { statusOf } from '#test/lan/stage/documents.ts';
+import { adopt, agentPid, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const [, , megabytes = '500', rounds = '5', processor = 'aes'] = process.argv;
@@ -11,8 +15,15 @@ const SOURCE = '/srv/large';
 const TARGET = '/root/large';
 /** Hides the AES, carry-less multiplication and SHA instructions from OpenSSL, as on a Raspberry Pi 4. */
 const WITHOUT_AES = 'OPENSSL_ia32cap=~0x200000200000000:~0x60020000000';
-/** Without systemd, an agent inherits the environment of the command that starts it. */
-const robonet = ['env', ...(processor === 'no-aes' ? [WITHOUT_AES] : []), 'robonet'];
+const RUN_MS_MAX = 3_600_000;
+
+/** The service starts an agent with a clean environment, so this one runs in the foreground. */
+async function startWithoutAes(host: Host): Promise<void> {
+  const malloc = Object.entries(MALLOC_ENVIRONMENT).map(([name, value]) => `${name}=${value}`);
+  await host.start(['env', ...malloc, WITHOUT_AES, 'robonet', 'agent'], { timeoutMs: RUN_MS_MAX });
+  await waitFor(`the agent of ${host.name} answers`, { withinMs: 30_000 }, () => statusOf(host));
+}
+
 dropFromPageCache(robonetProgram());
 const lab = await Lab.up((text) => void process.stderr.write(`${text}\n`));
 try {
@@ -23,8 +34,9 @@ try {
   ]);
   await board.check(['sh', '-c', `head -c ${megabytes}000000 /dev/urandom > ${SOURCE}`]);
   const [digest = ''] = (await board.check(['cksum', SOURCE])).split(' ');
-  await laptop.check([...robonet, 'init', 'bench']);
-  await board.check([...robonet, 'join', '--token-file', '-', '--wait', '30'], { stdin: await invite(laptop) });
+  if (processor === 'no-aes') await Promise.all([laptop, board].map(startWithoutAes));
+  await found(laptop, { name: 'bench' });
+  await adopt(laptop, [board]);
   await waitForMembers(laptop, ['laptop', 'board']);
   const commands = {
     robonet: ['robonet', 'file', 'get', `board:${SOURCE}`, TARGET],
