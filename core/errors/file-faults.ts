@@ -30,7 +30,7 @@ export const fileFaults = {
   'RN-FILE-004': {
     title: 'a local file cannot be read or written',
     why: "The message names the file and the operating system's error.",
-    effect: 'Nothing was sent, and no file was changed.',
+    effect: 'No file was changed.',
     changedNothing: true,
     next: 'Check the path, its permissions and the free space.',
     retry: 'never',

@@ -52,3 +52,8 @@ export function statIfExists(path: string): Promise<Stats | undefined> {
 export async function namesIn(folder: string): Promise<string[]> {
   return (await readdir(bytesOf(folder), 'buffer')).map(encodePath).sort();
 }
+
+/** FAT has no modes, and a file may belong to another user. */
+export function ignoreUnsupported(error: NodeJS.ErrnoException): void {
+  if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(error.code ?? '')) throw error;
+}

@@ -14,6 +14,7 @@ const reasons: ReadonlyMap<string, string> = new Map([
   ['EACCES', 'this user may not read it'],
   ['EPERM', 'this user may not read it'],
   ['ELOOP', 'its symbolic links form a loop'],
+  ['ENOSPC', 'its disk is full'],
   ['ENAMETOOLONG', 'the name is too long'],
 ]);
 

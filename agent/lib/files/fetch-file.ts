@@ -1,27 +1,23 @@
 import { createHash } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { freeBuffer } from '#core/node/free-buffer.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { progress, unusable } from './command-support.ts';
+import { progress } from './command-support.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
+import { writeLocalFile } from './local-file.ts';
 import { Retry } from './retry.ts';
-
-/** The disk works during the download, so that the final sync is short. */
-const SYNC_BYTES = 32 * 1024 * 1024;
 
 export interface Copy {
   readonly node: string;
   readonly path: string;
   /** `-` is standard output. */
   readonly to: string;
-  /** Only its execute bits are kept. */
+  /** A new file gets its execute bits. */
   readonly mode?: number;
 }
 
@@ -60,41 +56,26 @@ export async function save(
       throw new Fault('RN-FILE-003', `${node} sent ${String(received)} bytes of ${path} instead of ${String(size)}`);
   };
   if (to === '-') {
+    let hasWritten = false;
     await download((chunk) => {
+      hasWritten = true;
       output.passOn('stdout', chunk);
       return output.drained(signal);
+    }).catch((error: unknown) => {
+      const isCutOff = hasWritten && isFault(error, 'RN-FILE-003');
+      throw isCutOff ? new Fault('RN-FILE-003', error.message, { effect: 'The output is incomplete.' }) : error;
     });
     return { to, size };
   }
-  const part = `${to}.part-${String(process.pid)}`;
-  const file = await open(part, 'wx', 0o600).catch(unusable);
-  try {
-    // The link authenticates every byte, so the digest is only needed for the JSON document.
-    const hash = output.json ? createHash('sha256') : null;
-    let unsyncedBytes = 0;
-    let syncing: Promise<void> = Promise.resolve();
-    await download((chunk) => {
+  // The link authenticates every byte, so the digest is only needed for the JSON document.
+  const hash = output.json ? createHash('sha256') : null;
+  await writeLocalFile({ path: to, mode, signal }, (write) =>
+    download((chunk) => {
       hash?.update(chunk);
-      try {
-        writeFileSync(file.fd, chunk);
-      } catch (error) {
-        unusable(error);
-      }
-      unsyncedBytes += chunk.length;
+      write(chunk);
       freeBuffer(chunk);
-      if (unsyncedBytes < SYNC_BYTES) return;
-      unsyncedBytes = 0;
-      syncing = syncing.then(() => file.datasync());
-      syncing.catch(() => undefined); // reported below
-    });
-    await syncing.catch(unusable);
-    await file.chmod((0o666 | (mode & 0o111)) & ~process.umask());
-    await file.sync();
-    await rename(part, to).catch(unusable);
-    context.output.line(printable(`${to}: ${formatBytes(size)} from ${node}`));
-    return { to, size, digest: hash?.digest('hex') };
-  } finally {
-    await file.close();
-    await rm(part, { force: true });
-  }
+    }),
+  );
+  output.line(printable(`${to}: ${formatBytes(size)} from ${node}`));
+  return { to, size, digest: hash?.digest('hex') };
 }

@@ -6,8 +6,8 @@ import { buffer } from 'node:stream/consumers';
 import type { AgentClient } from '#agent/api/client.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { tryLock } from '#core/node/process-lock.ts';
-import { bytesOf, statIfExists } from '#core/node/local-path.ts';
+import { waitForLock } from '#core/node/process-lock.ts';
+import { bytesOf, ignoreUnsupported, statIfExists } from '#core/node/local-path.ts';
 import type { ContentCheck } from './content-check.ts';
 import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { errors } from '#agent/lib/objects/errors.ts';
@@ -21,7 +21,6 @@ const FILE_MODE_BITS = 0o777;
 const FOLDER_MODE_BITS = 0o3777;
 const LINK_BYTES_MAX = 4_095;
 const FILE_NAME_BYTES_MAX = 255;
-const LOCK_RETRY_MS = 50;
 const CLOCK_SKEW_MS = 60_000;
 
 /** Refuses a name that would lead outside the target folder. */
@@ -150,12 +149,7 @@ interface Download {
 /** Waits while another command downloads the same version into that folder, because both would use one partial file. */
 export async function download(object: ObjectInfo, path: string, options: Download): Promise<void> {
   const { dev, ino } = await stat(bytesOf(dirname(path)), { bigint: true });
-  const lockName = `download-${dev}-${ino}-${object.version}`;
-  let release = await tryLock(lockName);
-  while (release === undefined) {
-    await systemClock.sleep(LOCK_RETRY_MS, { signal: options.signal });
-    release = await tryLock(lockName);
-  }
+  const release = await waitForLock(`download-${dev}-${ino}-${object.version}`, options.signal);
   await downloadLocked(object, path, options).finally(release);
 }
 
@@ -244,9 +238,4 @@ async function moveIntoPlace(partial: Buffer, path: string, beforeReplacing: () 
 /** Node takes a negative number for the present, and a Date has only milliseconds. */
 function timeOf(ms: number): string {
   return (ms / 1_000).toFixed(6);
-}
-
-/** FAT has no modes, and a folder may belong to another user. */
-export function ignoreUnsupported(error: NodeJS.ErrnoException): void {
-  if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(error.code ?? '')) throw error;
 }

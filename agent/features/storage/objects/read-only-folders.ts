@@ -1,7 +1,6 @@
 /** Makes the read-only folders of a download writable for as long as it changes them. */
 import { chmod, stat } from 'node:fs/promises';
-import { bytesOf } from '#core/node/local-path.ts';
-import { ignoreUnsupported } from './download.ts';
+import { bytesOf, ignoreUnsupported } from '#core/node/local-path.ts';
 
 const OWNER_WRITES = 0o200;
 

@@ -19,7 +19,7 @@ const get: VerbSpec = {
   exits: [
     agentSilent,
     [EXIT.partlyFailed, 'some files were skipped'],
-    [EXIT.badInput, 'no such file, or it is not world-readable'],
+    [EXIT.badInput, 'no such file, it is not world-readable, or the copy cannot be written'],
     [EXIT.tryAgain, 'the file changed during the copy, or its node went offline'],
   ],
   run: async (invocation, context) => (await import('./get-command.ts')).getFile(invocation, context),

@@ -272,7 +272,7 @@ describe('robonet file', () => {
       err: expect.stringContaining('RN-FILE-001'),
     });
     expect(readFileSync(to).equals(large)).toBe(true);
-    expect(readdirSync(folder).filter((name) => name.includes('.part-'))).toEqual([]);
+    expect(readdirSync(folder).filter((name) => name.endsWith('.part'))).toEqual([]);
     for (const words of [['/etc/hostname'], ['attic:etc/hostname']])
       expect((await agent.robonet(['file', 'get', ...words])).code).toBe(64);
   });

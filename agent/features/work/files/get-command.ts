@@ -1,5 +1,5 @@
 /** `robonet file get`: writes each file whole or not at all. */
-import { mkdir, stat } from 'node:fs/promises';
+import { lstat, mkdir, realpath, stat } from 'node:fs/promises';
 import { join, posix, sep } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -12,6 +12,7 @@ import { printable } from '#core/terminal/table.ts';
 import { type Copy, type Saved, fetchFile, save } from '#agent/lib/files/fetch-file.ts';
 import { placeOf, unusable } from '#agent/lib/files/command-support.ts';
 import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
+import { notRegular } from '#agent/lib/files/local-file.ts';
 import { type Entry, matches } from './listing.ts';
 import { Retry } from '#agent/lib/files/retry.ts';
 
@@ -103,8 +104,12 @@ async function targets(typed: string, entries: readonly Entry[]): Promise<(entry
   const hasFolder = entries.some(({ kind }) => kind === 'folder');
   if (typed === '-' && hasFolder) throw new Fault('RN-CLI-001', 'a folder cannot be written to standard output');
   if (typed === '-') return () => typed;
-  if ((await stat(typed).catch(() => null))?.isDirectory() === true) return ({ name }) => join(typed, name);
+  const found = await stat(typed).catch(() => null);
+  if (found?.isDirectory() === true) return ({ name }) => join(typed, name);
   if (entries.filter(({ name }) => !name.includes('/')).length > 1 || (typed.endsWith('/') && !hasFolder))
     throw new Fault('RN-FILE-004', `${typed} is not a folder`, { next: 'Create it first.' });
-  return ({ name }) => [typed, ...name.split('/').slice(1)].join(sep);
+  if (found !== null && !found.isFile()) throw notRegular(typed);
+  const isLink = found !== null && (await lstat(typed)).isSymbolicLink();
+  const target = isLink ? await realpath(typed) : typed;
+  return ({ name }) => [target, ...name.split('/').slice(1)].join(sep);
 }

@@ -1,7 +1,20 @@
+import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
-import { appendFileSync, chmodSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  chownSync,
+  linkSync,
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { writeLocalFile } from '#agent/lib/files/local-file.ts';
 import { startAgents } from '#test/kit/agents.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -46,7 +59,7 @@ describe.each([
     });
     expect(await attic.robonet(['file', 'get', `shed:${path}-missing`, to])).toMatchObject({ code: 65 });
     expect(sha256(readFileSync(to))).toBe(digest);
-    expect(readdirSync(mesh.folder).filter((name) => name.includes('.part-'))).toEqual([]);
+    expect(readdirSync(mesh.folder).filter((name) => name.endsWith('.part'))).toEqual([]);
   });
 
   it('a download fails if the file changes', async () => {
@@ -68,5 +81,64 @@ describe.each([
       join(shed.directory, 'state/arrivals', `${file.digest}-${attic.node.status().self.aid}`),
     );
     expect(stored.equals(data.subarray(0, file.size))).toBe(true);
+  });
+});
+
+describe('the target of get', () => {
+  let folder;
+  const get = (to) => attic.robonet(['file', 'get', `shed:${path}`, to]);
+  beforeEach(() => {
+    folder = mkdtempSync(join(mesh.folder, 'target-'));
+    writeFileSync(path, 'new', { mode: 0o644 });
+  });
+
+  it('keeps its mode and owner, and may have the longest name', async () => {
+    const to = join(folder, 'n'.repeat(255));
+    const owner = process.getuid() === 0 ? 1_234 : process.getuid();
+    writeFileSync(to, 'old', { mode: 0o600 });
+    chownSync(to, owner, process.getgid());
+    expect(await get(to)).toMatchObject({ code: 0 });
+    expect([readFileSync(to, 'utf8'), lstatSync(to).mode & 0o777, lstatSync(to).uid]).toEqual(['new', 0o600, owner]);
+  });
+
+  it('is refused if it is a pipe, also inside a folder or behind a link', async () => {
+    const [pipe, link] = [join(folder, 'source'), join(folder, 'link')];
+    execFileSync('mkfifo', [pipe]);
+    symlinkSync(pipe, link);
+    for (const to of [pipe, folder, link])
+      expect(await get(to)).toMatchObject({ code: 65, err: expect.stringContaining('is not a regular file') });
+    expect([lstatSync(pipe).isFIFO(), lstatSync(link).isSymbolicLink()]).toEqual([true, true]);
+  });
+
+  it('is behind a link only if the link was typed', async () => {
+    const [file, link] = [join(folder, 'file'), join(folder, 'source')];
+    writeFileSync(file, 'old');
+    symlinkSync(file, link);
+    expect(await get(link)).toMatchObject({ code: 0 });
+    expect([readFileSync(file, 'utf8'), lstatSync(link).isSymbolicLink()]).toEqual(['new', true]);
+    writeFileSync(file, 'old');
+    expect(await get(folder)).toMatchObject({ code: 0 });
+    expect([readFileSync(file, 'utf8'), readFileSync(link, 'utf8')]).toEqual(['old', 'new']);
+  });
+
+  it('has no partial file left after a killed attempt and a good one', async () => {
+    const to = join(folder, 'got');
+    const kept = join(mesh.folder, 'kept');
+    let partial;
+    await writeLocalFile({ path: to, mode: 0, signal: new AbortController().signal }, async () => {
+      partial = join(folder, readdirSync(folder)[0]);
+      linkSync(partial, kept);
+    });
+    linkSync(kept, partial);
+    expect(await get(to)).toMatchObject({ code: 0 });
+    expect(readdirSync(folder)).toEqual(['got']);
+  });
+
+  it('is whole after two downloads at once', async () => {
+    const to = join(folder, 'got');
+    data = randomBytes(6_000_000);
+    writeFileSync(path, data);
+    expect(await Promise.all([get(to), get(to)])).toMatchObject([{ code: 0 }, { code: 0 }]);
+    expect(sha256(readFileSync(to))).toBe(sha256(data));
   });
 });
