@@ -277,6 +277,7 @@ export class World {
       approvedLists: () => this.approvedLists,
       operatorOf: () => undefined,
       loop: (_, round) => round().catch(onError),
+      isRefused: () => false,
       randomHex: (bytes) => Buffer.from(Array.from({ length: bytes }, () => this.below(256))).toString('hex'),
       notify: (code) => this.#count(code),
       onError,

@@ -75,6 +75,7 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
       const timer = clock.after(ms, () => signal.aborted || callback()).unref();
       return () => clearTimeout(timer);
     },
+    isRefused: () => members.isRefused(),
     randomHex: (bytes) => {
       if (random.length < bytes) random = randomBytes(4_096);
       const hex = random.toString('hex', 0, bytes);

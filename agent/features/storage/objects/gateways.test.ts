@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
-test('a gateway writes and reads large objects side by side, and keeps no chunk', async () => {
+test('a gateway writes and reads large objects side by side, keeps no chunk, and is told of its quarantine', async () => {
   const mesh = await startAgents(['a', 'b', 'c', 'd']);
   onTestFinished(() => mesh.stop());
   const [first] = mesh.agents;
@@ -25,4 +25,13 @@ test('a gateway writes and reads large objects side by side, and keeps no chunk'
   }
   const chunksOn = (agent) => globSync('*/chunks/*', { cwd: agent.platform('objects').directory }).length;
   await eventually(() => expect(mesh.agents.map(chunksOn).sort((a, b) => a - b)).toEqual([0, 24, 24, 24]));
+
+  const gateway = mesh.agents.find((agent) => chunksOn(agent) === 0);
+  const quarantine = new Map([[gateway.node.status().self.aid, 'quarantine']]);
+  for (const { node } of mesh.agents.filter((agent) => agent !== gateway)) node.restrict(quarantine);
+  for (const words of [['get', '0', '-'], ['status']])
+    expect(await gateway.robonet(['store', ...words])).toMatchObject({
+      code: 77,
+      err: expect.stringContaining('robonet sentinel release'),
+    });
 });

@@ -280,6 +280,10 @@ export function start(platform: Platform): Service<'objects'> {
         if (node === undefined) return emptyStatus(Math.min(config.read(settings).copies, members.list().length));
         const refreshed = Promise.all([node.replicator.pullAll(), lifecycle.engine?.node.rebuild()]);
         await Promise.race([refreshed, systemClock.sleep(REPORTS_MS, { ref: false })]);
+        const denial = node.cluster.denial();
+        // Every other node would be listed as offline, and its data as unreadable.
+        if (denial !== undefined && node.cluster.reachable().every(({ id }) => id === node.env.self))
+          throw new Fault('RN-MESH-030', denial);
         lifecycle.engine?.node.report();
         return fullStatusOf(node);
       },

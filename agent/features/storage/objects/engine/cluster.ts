@@ -126,10 +126,17 @@ export class Cluster {
     return acceptRisk ? 1 : Math.min(COPIES_MIN, this.copiesWanted());
   }
 
+  /** Why the nodes that look unreachable refuse this node, if they do. */
+  denial(): string | undefined {
+    if (this.#env.isRefused()) return 'the mesh refuses this node; `robonet status` has the cause';
+    const [denial] = this.unreachable().flatMap(({ id, isUp }) => (isUp ? (this.peer(id).denial ?? []) : []));
+    return denial;
+  }
+
   /** Names each node that could not take a write. */
   tooFew(able: readonly string[], needed: number, effect?: string): Fault {
     const missing = this.#env.members().filter(({ id, isGateway }) => !isGateway && !able.includes(id));
-    const [denial] = missing.flatMap(({ id, isUp }) => (isUp ? (this.peer(id).denial ?? []) : []));
+    const denial = this.denial();
     if (denial !== undefined) return new Fault('RN-MESH-030', denial, effect === undefined ? {} : { effect });
     const reasons = missing.map(({ id, name, isDraining }) => {
       const { absentSince, report } = this.peer(id);

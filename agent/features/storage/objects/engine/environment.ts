@@ -80,6 +80,8 @@ export interface Environment {
   operatorOf(node: string, proof: string, at: number): string | undefined;
   /** Returns the function that cancels the timer. */
   after(ms: number, callback: () => void): () => void;
+  /** Whether the mesh refuses this node, as after a ban. */
+  isRefused(): boolean;
   randomHex(bytes: number): string;
   notify(code: 'OBJECT_CONFLICT' | 'OBJECT_DAMAGED', text: string): void;
   /** Runs one round of background work, and reports it if it keeps failing. Never rejects. */

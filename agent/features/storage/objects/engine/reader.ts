@@ -98,6 +98,8 @@ export class Reader {
 
   unavailable(name: string): Fault {
     const { env, cluster } = this.#context;
+    const denial = cluster.denial();
+    if (denial !== undefined) return new Fault('RN-MESH-030', denial);
     const offline = env.members().filter(({ id }) => cluster.peer(id).absentSince !== null);
     const hint = offline.length === 0 ? '' : `; unreachable: ${offline.map((node) => node.name).join(', ')}`;
     return new Fault(errors['RN-OBJECT-003'], `a part of "${name}" has no intact copy on the reachable nodes${hint}`);
