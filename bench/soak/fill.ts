@@ -6,12 +6,11 @@ import type { Host } from '#test/lan/lab/host/host.ts';
 import { robonet } from '#test/lan/mishaps/mesh.ts';
 
 const VALUE_BYTES = 16_000;
+const ROUNDS_PER_COMPACTION = 25;
 
 /** The store's watch history and log, and each node's task results. */
 export async function fillHistories(laptop: Host, hosts: readonly Host[]): Promise<void> {
-  const bytes = 2 * Math.max(STORE_LIMITS.historyBytesMax, STORE_LIMITS.checkpointBytes);
-  for (let written = 0; written < bytes; written += VALUE_BYTES)
-    await robonet(laptop, ['kv', 'put', 'filler', randomBytes(VALUE_BYTES / 2).toString('hex')]);
+  await writeToStore(laptop, 2 * Math.max(STORE_LIMITS.historyBytesMax, STORE_LIMITS.checkpointBytes));
   // A result is kept by the node that ran the task and by the one that submitted it.
   await Promise.all(
     hosts.map(async (host, index) => {
@@ -20,4 +19,14 @@ export async function fillHistories(laptop: Host, hosts: readonly Host[]): Promi
         await robonet(host, `run --no-input --on ${name} -- echo filler`);
     }),
   );
+}
+
+/** Call it in each round. The log grows until it is compacted, so only several compactions show whether it is level. */
+export function advanceLog(host: Host): Promise<void> {
+  return writeToStore(host, STORE_LIMITS.checkpointBytes / ROUNDS_PER_COMPACTION);
+}
+
+async function writeToStore(host: Host, bytes: number): Promise<void> {
+  for (let written = 0; written < bytes; written += VALUE_BYTES)
+    await robonet(host, ['kv', 'put', 'filler', randomBytes(VALUE_BYTES / 2).toString('hex')]);
 }

@@ -10,7 +10,7 @@ import { FEATURE_USES } from '#test/lan/mishaps/features.ts';
 import { attempt, formMesh, mishapHosts, robonet, STATE, USB_DISK } from '#test/lan/mishaps/mesh.ts';
 import { agentPid } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
-import { fillHistories } from './fill.ts';
+import { advanceLog, fillHistories } from './fill.ts';
 import type { Sample, Soak } from './run.ts';
 
 const ROUND_MS = 5_000;
@@ -61,7 +61,7 @@ try {
         failures.push(`${name}: ${messageOf(error)}`),
       ),
     );
-    await Promise.all([...uses, sleep(ROUND_MS)]);
+    await Promise.all([...uses, advanceLog(host), sleep(ROUND_MS)]);
     samples.push(...(await Promise.all(lab.hosts.map(sampleOf))));
     const sizes = samples
       .slice(-lab.hosts.length)
