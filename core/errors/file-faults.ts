@@ -23,7 +23,7 @@ export const fileFaults = {
     title: 'the file transfer failed',
     why: 'The file changed while it was being read, or the connection to the node was down for too long.',
     effect: 'The destination is unchanged.',
-    next: 'Try again. Data that already reached a node is not sent twice.',
+    next: 'Try again. `file put` continues where it stopped.',
     retry: 'later',
     exit: EXIT.tryAgain,
   },

@@ -50,7 +50,7 @@ export const errors = defineErrors({
     title: 'a local file cannot be used',
     why: 'The command reads and writes files as the user who runs it.',
     effect: 'That file was not transferred. Files that were finished before are complete.',
-    next: 'Check the path, its permissions and the free space, then run the command again to resume.',
+    next: 'Check the path, its permissions and the free space, then run the command again. A download resumes from a hidden .part file beside its target.',
     retry: 'never',
     exit: EXIT.failed,
   },

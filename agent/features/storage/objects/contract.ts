@@ -175,7 +175,7 @@ const bytes = z
   .refine((text) => parseBytes(text).kind === 'value', { error: 'expected a size such as 500M or 20G' });
 export const settings = z.object({
   copies: z.int().min(1).max(9).default(3).describe('nodes that hold each chunk'),
-  nodes: z.int().min(3).max(256).default(16).describe('nodes that keep data; the other members are gateways'),
+  nodes: z.int().min(3).max(256).default(16).describe('3 to 256 nodes that keep data; the other members are gateways'),
   grace: duration.default('30s').describe('how long a node may be absent before its chunks are copied elsewhere'),
   keep: duration.default('30d').describe('how long replaced and deleted versions can be restored'),
   purge_grace: duration

@@ -227,15 +227,20 @@ test("what an operator stored through a node is not that node's own", async () =
   unsubscribe();
 });
 
-test('a quarantined writer is told so', async () => {
+test('a quarantined node is told so when it writes or reads', async () => {
   const restrict = (entries) => [a, b].forEach(({ node }) => node.restrict(new Map(entries)));
   await put(c, 'before', 'x');
   restrict([[c.node.status().self.aid, 'quarantine']]);
   const errors = [];
   for (const content of ['x', 'x', photo]) errors.push(await put(c, 'refused', content).catch((error) => error));
+  // It would otherwise answer from an index that misses the others' changes.
+  const own = await c.platform('s3').use('objects');
+  errors.push(await c.client.call('objects.stat', { name: 'before' }).catch((error) => error));
+  errors.push(await own.open({ name: 'S3', via: 's3' }).catch((error) => error));
+  expect((await own.open()).stat('before')).toMatchObject({ size: 1 });
   restrict([]);
   expect(errors).toMatchObject(
-    Array(3).fill({ code: 'RN-MESH-030', message: expect.stringContaining('robonet sentinel release c') }),
+    Array(5).fill({ code: 'RN-MESH-030', message: expect.stringContaining('robonet sentinel release c') }),
   );
   await eventually(() => put(c, 'after', 'x'));
 });

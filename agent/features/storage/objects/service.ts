@@ -85,6 +85,7 @@ export function start(platform: Platform): Service<'objects'> {
     new ObjectStore(await lifecycle.openForWriting(), principal && authorOf(principal));
   const ifCreated = async (principal?: Principal): Promise<ObjectStore | undefined> => {
     const node = await lifecycle.open();
+    node?.cluster.checkAdmitted();
     return node === undefined ? undefined : new ObjectStore(node, principal && authorOf(principal));
   };
   const containing = async (name: string, principal?: Principal): Promise<ObjectStore> =>
@@ -125,7 +126,12 @@ export function start(platform: Platform): Service<'objects'> {
 
   return {
     provides: {
-      open: async (author) => new ObjectStore(await lifecycle.openForWriting(), author),
+      open: async (author) => {
+        const node = await lifecycle.openForWriting();
+        // The agent's own reads go on, so that a quarantined node can restart its apps from their images.
+        if (author !== undefined) node.cluster.checkAdmitted();
+        return new ObjectStore(node, author);
+      },
       openIfCreated: () => ifCreated(),
       deriveSecret: async (purpose, id) => {
         const { keys } = await lifecycle.openForWriting();
@@ -280,10 +286,7 @@ export function start(platform: Platform): Service<'objects'> {
         if (node === undefined) return emptyStatus(Math.min(config.read(settings).copies, members.list().length));
         const refreshed = Promise.all([node.replicator.pullAll(), lifecycle.engine?.node.rebuild()]);
         await Promise.race([refreshed, systemClock.sleep(REPORTS_MS, { ref: false })]);
-        const denial = node.cluster.denial();
-        // Every other node would be listed as offline, and its data as unreadable.
-        if (denial !== undefined && node.cluster.reachable().every(({ id }) => id === node.env.self))
-          throw new Fault('RN-MESH-030', denial);
+        node.cluster.checkAdmitted();
         lifecycle.engine?.node.report();
         return fullStatusOf(node);
       },

@@ -84,6 +84,15 @@ describe.each([
   });
 });
 
+it('get on a node that the mesh refuses names that cause', async () => {
+  const status = { ...attic.node.status(), state: 'refused', stateReason: 'it is banned' };
+  vi.spyOn(attic.node, 'status').mockReturnValue(status);
+  expect(await attic.robonet(['file', 'get', `shed:${path}`, '-'])).toMatchObject({
+    code: 77,
+    err: expect.stringContaining('it is banned'),
+  });
+});
+
 describe('the target of get', () => {
   let folder;
   const get = (to) => attic.robonet(['file', 'get', `shed:${path}`, to]);
@@ -102,7 +111,8 @@ describe('the target of get', () => {
   });
 
   it('is refused if it is a pipe, also inside a folder or behind a link', async () => {
-    const [pipe, link] = [join(folder, 'source'), join(folder, 'link')];
+    const pipe = join(folder, 'source');
+    const link = join(folder, 'link');
     execFileSync('mkfifo', [pipe]);
     symlinkSync(pipe, link);
     for (const to of [pipe, folder, link])
@@ -111,7 +121,8 @@ describe('the target of get', () => {
   });
 
   it('is behind a link only if the link was typed', async () => {
-    const [file, link] = [join(folder, 'file'), join(folder, 'source')];
+    const file = join(folder, 'file');
+    const link = join(folder, 'source');
     writeFileSync(file, 'old');
     symlinkSync(file, link);
     expect(await get(link)).toMatchObject({ code: 0 });

@@ -93,6 +93,7 @@ export class Transfers {
   }
 
   async stat(node: string, file: string): Promise<{ readonly size: number; readonly version: string }> {
+    this.#checkAdmitted();
     const { size, version } = await this.#ask(
       findMember(membersOf(this.#mesh.status()), node),
       'file.read',
@@ -118,9 +119,16 @@ export class Transfers {
         }
         return;
       } catch (error) {
+        this.#checkAdmitted();
         await retry.after(error, signal);
       }
     }
+  }
+
+  /** A banned node has no links, and waiting for one would not help. */
+  #checkAdmitted(): void {
+    const { state, stateReason } = this.#mesh.status();
+    if (state === 'refused') throw new Fault('RN-MESH-030', `the mesh refuses this node: ${stateReason}`);
   }
 
   async *#downloadByCalls(node: string, range: FileRange): AsyncGenerator<Uint8Array> {

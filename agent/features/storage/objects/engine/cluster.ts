@@ -133,6 +133,13 @@ export class Cluster {
     return denial;
   }
 
+  /** Throws if all other nodes refuse this one. It then misses their changes, and would list them as offline. */
+  checkAdmitted(): void {
+    const denial = this.denial();
+    const isAlone = (): boolean => this.reachable().every(({ id }) => id === this.#env.self);
+    if (denial !== undefined && isAlone()) throw new Fault('RN-MESH-030', denial);
+  }
+
   /** Names each node that could not take a write. */
   tooFew(able: readonly string[], needed: number, effect?: string): Fault {
     const missing = this.#env.members().filter(({ id, isGateway }) => !isGateway && !able.includes(id));
