@@ -203,7 +203,7 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   await page.getByRole('link', { name: '0 of 1' }).click();
   await page.getByRole('row', { name: /clock.*0 of 0/ }).waitFor();
   await visit('services/clock');
-  await click('Start');
+  await click(/^Start$/);
   await click('Start', page.getByRole('dialog'));
   await isSettled({ replicas: 1 });
   await click('Stop');
