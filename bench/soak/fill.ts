@@ -26,7 +26,8 @@ export function advanceLog(host: Host): Promise<void> {
   return writeToStore(host, STORE_LIMITS.checkpointBytes / ROUNDS_PER_COMPACTION);
 }
 
+/** The key expires, because the undo log would otherwise keep its earlier values, up to 10 MiB for each writer. */
 async function writeToStore(host: Host, bytes: number): Promise<void> {
   for (let written = 0; written < bytes; written += VALUE_BYTES)
-    await robonet(host, ['kv', 'put', 'filler', randomBytes(VALUE_BYTES / 2).toString('hex')]);
+    await robonet(host, ['kv', 'put', 'filler', randomBytes(VALUE_BYTES / 2).toString('hex'), '--ttl', '1m']);
 }
