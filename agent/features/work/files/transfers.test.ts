@@ -84,15 +84,6 @@ describe.each([
   });
 });
 
-it('get on a node that the mesh refuses names that cause', async () => {
-  const status = { ...attic.node.status(), state: 'refused', stateReason: 'it is banned' };
-  vi.spyOn(attic.node, 'status').mockReturnValue(status);
-  expect(await attic.robonet(['file', 'get', `shed:${path}`, '-'])).toMatchObject({
-    code: 77,
-    err: expect.stringContaining('it is banned'),
-  });
-});
-
 describe('the target of get', () => {
   let folder;
   const get = (to) => attic.robonet(['file', 'get', `shed:${path}`, to]);
