@@ -20,7 +20,7 @@ export class Problems {
   /** Since when each service's holder has been unreachable. */
   readonly #offlineSince = new Map<string, number>();
 
-  /** For each service whose holder is in trouble, the name of the standby with the newest usable copy. */
+  /** For each service whose holder is in trouble, the name of the standby with the newest usable copy. A service has no entry until its copies were compared. */
   readonly #newest = new Map<string, string | undefined>();
 
   constructor(parts: Parts, local: LocalVolumes) {
@@ -32,7 +32,11 @@ export class Problems {
     const parts = this.#parts;
     for (const { set, holder } of this.#local.all()) {
       const isInTrouble = !isOnline(parts, set.record.holder) || holder?.failure !== undefined || set.damage.length > 0;
-      const [copy] = isInTrouble ? await usableCopies(parts, set.service, set.record) : [];
+      if (!isInTrouble) {
+        this.#newest.delete(set.service);
+        continue;
+      }
+      const [copy] = await usableCopies(parts, set.service, set.record);
       this.#newest.set(set.service, copy && nameOf(parts, copy.node));
     }
   }
@@ -218,6 +222,8 @@ export class Problems {
       };
       const disk = 'If this recurs, replace the disk.';
       if (holder === undefined) return [{ ...base, severity: 'warning', next: `The holder sends a new copy. ${disk}` }];
+      // Before the comparison, the advice would be to restore or delete files of which a standby has an intact copy.
+      if (!this.#newest.has(service)) return [];
       const standby = canMove(record) ? this.#newest.get(service) : undefined;
       const cure =
         standby === undefined

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { Problems } from './problems.ts';
+
+/** This node, `a`, holds the volume of `db`, and `b` is its standby. */
+function setUp(reportOfStandby) {
+  const nodes = ['a', 'b'].map((aid) => ({ aid, name: aid, capabilities: { skills: [REPLICATION_SKILL] } }));
+  const parts = {
+    platform: { members: { list: () => nodes, online: () => nodes }, rpc: { call: async () => reportOfStandby } },
+    sets: { local: { list: () => ({ entries: [] }) } },
+    pool: {},
+    demandOf: () => ({ candidates: ['a', 'b'] }),
+  };
+  const set = {
+    service: 'db',
+    record: { holder: 'a', standbys: ['b'], volumes: { data: 'replicated' } },
+    currentPath: '/pool/db',
+    damage: [],
+    guard: { supersededBy: () => undefined, awaited: () => [] },
+    lease: {},
+  };
+  const holder = { replicator: { statusOf: () => undefined } };
+  return { set, problems: new Problems(parts, { all: () => [{ set, holder }] }) };
+}
+
+test.each([
+  ['an intact', { snapshots: ['1-1-10'] }, 'robonet volume move db --to b'],
+  ['a damaged', { snapshots: ['1-1-10'], damage: '"data/x" cannot be read' }, 'Restore a backup'],
+])('advice on a damaged holder waits for the report of %s standby', async (_state, report, advice) => {
+  const { set, problems } = setUp(report);
+  await problems.compareCopies();
+  set.damage = ['data/notes'];
+  expect(problems.list()).toEqual([]);
+  await problems.compareCopies();
+  expect(problems.list()).toMatchObject([{ code: 'VOLUME_DAMAGED', next: expect.stringContaining(advice) }]);
+});
