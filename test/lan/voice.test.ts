@@ -15,7 +15,7 @@ import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
-import { ask, furnish, VoiceTerminal } from './stage/voice.ts';
+import { ask, furnish, utterance, VoiceTerminal } from './stage/voice.ts';
 
 // The laptop has the admin's key. The kitchen is only a microphone and a speaker. The office and the shed have engines and no sound card.
 const NAMES = ['laptop', 'kitchen', 'office', 'shed'];
@@ -117,7 +117,10 @@ test('VOIC-04 rebooting all nodes needs the challenge, and then the quorum', asy
   expect((await reboot()).answer).toMatch(/^Reboot: 4 nodes, (\w+(, | and )){3}\w+\. To confirm, say: \w+ \w+\.$/);
   expect(await askAt('kitchen', 'no')).toMatchObject({ code: 77, answer: 'Cancelled. Nothing was changed.' });
   await reboot();
-  expect(await askAt('kitchen', 'what a lovely day')).toMatchObject({ code: 77 });
+  // The talk can sound like one of the random challenge words. That counts as a stammer, and the words are asked for again.
+  await expect
+    .poll(() => askAt('kitchen', 'what a lovely day'), { timeout: 60_000 })
+    .toMatchObject({ code: 77, challenge: [] });
   const late = await reboot(['--user', 'brief']);
   await delay(3_100);
   await askAt('kitchen', late.challenge.join(' '), ['--user', 'brief']);
@@ -154,6 +157,7 @@ test('VOIC-05 doubtful speech gets one question, and unclear speech changes noth
 
 // Not shown: a real loudspeaker and room. The echo is the played sound at 15 %, without reverberation.
 test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by its own echo', async () => {
+  const speech = Object.fromEntries(['speak slower', 'repeat', 'stop'].map((words) => [words, utterance(words)]));
   const terminal = await start('laptop', 'listen', '--user', 'ana');
   await delay(500);
   await terminal.say('okay robo net, what can I say');
@@ -162,7 +166,7 @@ test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by
   await terminal.sees('silent');
   await delay(500);
   expect(terminal.lines.flatMap(({ transcript }) => transcript ?? [])).toEqual(['what can i say']);
-  await terminal.say('repeat');
+  await terminal.say(speech.repeat);
   for (const [words, answer] of [
     ['speak slower', /^I now speak at 80 percent\. Say status/],
     ['repeat', /^Say status/],
@@ -171,7 +175,7 @@ test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by
     await terminal.sees('speaking');
     await delay(700);
     const startedAt = performance.now();
-    await terminal.say(words);
+    await terminal.say(speech[words]);
     const { at } = await terminal.sees('silent');
     record({
       useCase: 'VOIC-07',

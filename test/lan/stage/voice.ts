@@ -30,6 +30,11 @@ export async function ask(
   return { code, ...(JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as Line) };
 }
 
+/** The words without the half second before and after them. Synthesis blocks this process, and the room with it, for seconds on a busy machine. */
+export function utterance(text: string, manner: Manner = {}): Int16Array {
+  return speak(text, { voice: VOICE, snr: 60, ...manner }).subarray(8_000, -8_000);
+}
+
 export async function furnish(host: Host): Promise<Room> {
   await host.writeFile('/etc/asound.conf', alsaConfiguration('/srv'));
   return new Room(host.path('/srv'));
@@ -79,11 +84,10 @@ export class VoiceTerminal {
     return value;
   }
 
-  /** Returns the time at which the speech ended. */
-  async say(text: string, manner: Manner = {}, afterMs = 0): Promise<number> {
+  /** Returns the time at which the speech ended. Speech that must begin at a certain moment comes from `utterance`. */
+  async say(speech: string | Int16Array, manner: Manner = {}, afterMs = 0): Promise<number> {
     if (afterMs > 0) await this.#room?.say(silence(afterMs));
-    // Without the half second before and after the words.
-    await this.#room?.say(speak(text, { voice: VOICE, snr: 60, ...manner }).subarray(8_000, -8_000));
+    await this.#room?.say(typeof speech === 'string' ? utterance(speech, manner) : speech);
     return performance.now();
   }
 
