@@ -2,11 +2,13 @@
  * Brings a lab's hosts into the states the use cases begin with: a founded mesh, members, a foreign mesh. Everything is
  * done with the programs' own commands, as a person would.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { describeResult } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
 import { type Waited, waitFor } from '../lab/wait-for.ts';
-import { nodesOf, robonetOk, statusOf } from './documents.ts';
+import { type ErrorDocument, nodesOf, robonet, robonetOk, statusOf } from './documents.ts';
 
 /** How the mesh is founded. */
 export interface FoundingOptions {
@@ -18,6 +20,7 @@ export interface FoundingOptions {
 
 const SEEN_WITHIN_MS = 90_000;
 const APPROVED_WITHIN_MS = 60_000;
+const REQUESTS_EVERY_MS = 300;
 
 /** Founds a mesh on a host that has `robonet`. */
 export async function found(host: Host, options: FoundingOptions = {}): Promise<void> {
@@ -132,6 +135,13 @@ export async function agentPid(host: Host): Promise<number | undefined> {
   return (await host.processes()).find((process) => process.command.endsWith('robonet agent'))?.pid;
 }
 
+/** Other voters can complete the quorum between the listing of a request and this approval. */
+async function approveUnlessDecided(voter: Host, id: string): Promise<void> {
+  const { document, result } = await robonet<{ readonly error?: ErrorDocument }>(voter, ['approve', id.slice(0, 8)]);
+  const wasApproved = document.error?.message.includes('is no longer open: it was approved') === true;
+  if (result.code !== 0 && !wasApproved) throw new Error(`on ${voter.name}: ${describeResult(result)}`);
+}
+
 /** What a person orders at `owner`, and others approve at the nodes that the mesh has given votes to by then, if any. */
 export async function withApproval(owner: Host, words: readonly string[], others: readonly Host[]): Promise<void> {
   await waitFor(
@@ -145,8 +155,9 @@ export async function withApproval(owner: Host, words: readonly string[], others
       for (const other of others) {
         const { approvals } = await robonetOk<{ readonly approvals: readonly CommandView[] }>(other, ['requests']);
         const open = approvals.find(({ phase, asksHere }) => phase === 'open' && asksHere !== null);
-        if (open !== undefined) await robonetOk(other, ['approve', open.id.slice(0, 8)]);
+        if (open !== undefined) await approveUnlessDecided(other, open.id);
       }
+      await delay(REQUESTS_EVERY_MS);
     }
   };
   const approving = approveAll();
