@@ -1,8 +1,8 @@
 /** Earlier releases: their executables, built from git, and a mesh with data that the first one wrote. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { request } from 'node:http';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import type { Host } from '../lab/host/host.ts';
 import { robonetOk, statusOf } from './documents.ts';
@@ -25,16 +25,16 @@ export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 export function releasedProgram(name: 'robonet' | 'provision', release: Release = 'b7fa499'): string {
   const dist = join(ROOT, '.cache', `release-${release}`);
   if (!existsSync(dist)) {
-    const source = `${dist}-source`;
-    rmSync(source, { recursive: true, force: true });
-    mkdirSync(source, { recursive: true });
+    // Two test files may build the same release at once.
+    mkdirSync(dirname(dist), { recursive: true });
+    const source = mkdtempSync(`${dist}-source-`);
     execFileSync('git', ['archive', '--output', join(source, 'source.tar'), release], { cwd: ROOT });
     execFileSync('tar', ['-xf', 'source.tar'], { cwd: source });
     symlinkSync(join(ROOT, 'node_modules'), join(source, 'node_modules'));
     execFileSync(process.execPath, ['scripts/build.ts', '--only', `agent-${process.arch},provision-${process.arch}`], {
       cwd: source,
     });
-    renameSync(join(source, 'dist'), dist);
+    if (!existsSync(dist)) renameSync(join(source, 'dist'), dist);
     rmSync(source, { recursive: true });
   }
   return join(dist, `${name}-linux-${process.arch}`);
