@@ -14,6 +14,13 @@ const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist', 'images');
 const kinds = ['arm64', 'bios', 'uefi', 'container', 'debian', 'apps'] as const;
 
+const USAGE = `usage: npm run test:images [-- --only KIND[,KIND…]]
+
+Builds the images and the container, and starts them in emulators on the virtual LAN.
+kinds: ${kinds.join(', ')}
+Example: npm run test:images -- --only bios,container
+`;
+
 async function run(what: string, program: string, words: readonly string[]): Promise<void> {
   const startedAt = performance.now();
   process.stdout.write(`\n== ${what}\n`);
@@ -42,7 +49,8 @@ async function tellKernelOfEmulators(): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({ options: { only: { type: 'string' } } });
+  const { values } = parseArgs({ options: { only: { type: 'string' }, help: { type: 'boolean', short: 'h' } } });
+  if (values.help === true) return void process.stdout.write(USAGE);
   const chosen = kinds.filter((kind) => values.only === undefined || values.only.split(',').includes(kind));
   if (chosen.length === 0) throw new Error(`--only takes some of ${kinds.join(', ')}`);
   if (process.arch === 'x64') await tellKernelOfEmulators();
