@@ -18,13 +18,19 @@ const alone = [
 const journeys = 'test/lan/journeys/*.test.ts';
 const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
 
-const SLOW = /\/test\/(?:sim\/)?[^/]+$|\/mishaps\b|\/journeys\/(?:installation|provisioning|workloads)/;
+const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
+
+const SLOW = [
+  /\/test\/(?:sim\/)?[^/]+$|\.long\.test\.ts$/,
+  /\/journeys\/(?:installation|provisioning|workloads)/,
+  /\/lan\/(?:mishaps|docker-parity|interrupted-containers|two-nodes|growing|household-apps|upgrade-apps|volume|phone)/,
+];
 
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId, project }: TestSpecification): number =>
-      2 * project.config.sequence.groupOrder + Number(!SLOW.test(moduleId));
+      2 * project.config.sequence.groupOrder + Number(!SLOW.some((slow) => slow.test(moduleId)));
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
@@ -67,12 +73,18 @@ export default defineConfig({
           name: 'lan',
           include: ['test/lan/**/*.test.ts'],
           exclude: [...alone, journeys],
-          maxWorkers: 2,
+          maxWorkers: lansAtOnce,
           sequence: { groupOrder: 1 },
         },
       },
       {
-        test: { ...lan, name: 'lan-journeys', include: [journeys], maxWorkers: 2, sequence: { groupOrder: 1 } },
+        test: {
+          ...lan,
+          name: 'lan-journeys',
+          include: [journeys],
+          maxWorkers: lansAtOnce,
+          sequence: { groupOrder: 1 },
+        },
       },
       {
         test: {

@@ -15,13 +15,19 @@ const LONG_STAGES: readonly string[] = ['fuzz', 'debian-12'];
 const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath];
 /** New inputs for every target, from a seed of the commit's own: another commit tries others, a repeated run the same ones. What they find is printed with its bytes. */
 const FUZZ_SECONDS = 25;
+/** The use cases mostly wait for agents' timers: one LAN keeps about half a processor busy. */
+const LANS_AT_ONCE = 4;
+/** The journeys that depend on the system's own programs: systemd, sshd, sudo, Podman and btrfs. */
+const SYSTEM_JOURNEYS = ['installation', 'provisioning', 'workloads', 'plugins', 'app-failover'].map(
+  (name) => `test/lan/journeys/${name}.test.ts`,
+);
 type StageName = (typeof stageNames)[number];
 
 const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
 
 stages: ${stageNames.join(', ')}
   npm test                         checks, unit tests, build, executables, one LAN journey per domain
-  npm run test:all                 also *.long.test.ts, fuzzing, every LAN use case, and the journeys on Debian 12
+  npm run test:all                 also *.long.test.ts, fuzzing, every LAN use case, and some journeys on Debian 12
   npm test -- --only check,unit    the stages that need neither root nor a build
 `;
 
@@ -53,12 +59,20 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
   build: async () => one('build', (await run([join(root, 'scripts', 'build.ts')])) === 0),
   bin: async (all) => await vitest('bin', all),
   lan: async (all) => {
+    if (!all) return await vitest('lan-journeys', false, LAB_SHELL);
     // The virtual LAN has no package mirror.
-    if (all) s3Server();
-    if (all) condaProgram(LLAMA_CPP, 'llama-server');
-    return await vitest(all ? 'lan*' : 'lan-journeys', all, LAB_SHELL);
+    s3Server();
+    condaProgram(LLAMA_CPP, 'llama-server');
+    return await vitest('lan*', true, LAB_SHELL, { ROBONET_LANS: String(LANS_AT_ONCE) });
   },
-  'debian-12': async () => await vitest('lan-journeys', false, LAB_SHELL, { ROBONET_LAB_SUITE: 'bookworm' }),
+  'debian-12': async () =>
+    await vitest(
+      'lan-journeys',
+      false,
+      LAB_SHELL,
+      { ROBONET_LAB_SUITE: 'bookworm', ROBONET_LANS: String(LANS_AT_ONCE) },
+      SYSTEM_JOURNEYS,
+    ),
 };
 
 /** The first digits of the commit; where there is no repository, one fixed seed. */
@@ -72,13 +86,15 @@ async function vitest(
   all: boolean,
   launcher: readonly string[] = [],
   env: NodeJS.ProcessEnv = {},
+  files: readonly string[] = [],
 ): Promise<StageResult> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-test-'));
   const report = join(folder, 'report.json');
   try {
     const runner = join(root, 'node_modules', 'vitest', 'vitest.mjs');
     const words = ['run', '--project', project, '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
-    const code = await run([...launcher, runner, ...words, ...(all ? [] : ['--exclude', '**/*.long.test.ts'])], env);
+    const excluded = all ? [] : ['--exclude', '**/*.long.test.ts'];
+    const code = await run([...launcher, runner, ...words, ...files, ...excluded], env);
     const document = await readReport(report);
     return { tally: tallyOfReport(document, code), failures: failuresOfReport(document) };
   } finally {

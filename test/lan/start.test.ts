@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { forwardPage } from '#scripts/start/forward-page.ts';
 import { startCommand } from './lab/command.ts';
+import { keys } from './lab/terminal.ts';
 import { waitFor } from './lab/wait-for.ts';
 
 const SCRIPTS = join(import.meta.dirname, '../../scripts');
@@ -17,7 +18,7 @@ const DEMONSTRATION = [
 ];
 
 test(
-  'START at a terminal the screens are live, the shell of --keep is on the laptop, and leaving it ends the rest',
+  'START at a terminal the screens are live, --choose takes one Pi, the shell of --keep is on the laptop, and leaving it ends the rest',
   { timeout: 600_000 },
   async () => {
     const page = await forwardPage();
@@ -29,7 +30,7 @@ test(
         '-f',
         '-e',
         '-c',
-        `stty cols 140 rows 50; exec ${DEMONSTRATION.join(' ')} --keep ${page.flags.join(' ')}`,
+        `stty cols 140 rows 50; exec ${DEMONSTRATION.join(' ')} --choose --keep ${page.flags.join(' ')}`,
         '/dev/null',
       ],
       {
@@ -38,13 +39,23 @@ test(
       },
     );
     const text = (): string => stripVTControlCharacters(shell.stdout());
+    await waitFor('the question is there', { withinMs: 100_000, evidence: text }, () =>
+      /Which machines should join[^]*◻/.test(text()),
+    );
+    shell.child.stdin?.write(keys.space);
+    const { value: chosen } = await waitFor(
+      'a Pi is marked',
+      { withinMs: 20_000, evidence: text },
+      () => /◼\s+(pi-\w+)/.exec(text())?.[1],
+    );
+    shell.child.stdin?.write(keys.enter);
     await waitFor('the progress of an upload is drawn', { withinMs: 100_000, everyMs: 20, evidence: text }, () =>
       /sending .*MiB of .*MiB/.test(text()),
     );
     await waitFor('the shell is there', { withinMs: 480_000, evidence: text }, () =>
       text().includes('admin@laptop:~$'),
     );
-    shell.child.stdin?.write('robonet nodes --json | grep -o pi-shed; echo "on $(hostname)"\r');
+    shell.child.stdin?.write('echo "on $(hostname)"\r');
     await waitFor('the shell answers', { withinMs: 20_000, evidence: text }, () => /on laptop\r?\n/.test(text()));
     const [, origin, token] = /(http:\S+)\/#token=(\S+)/.exec(text())!;
     const overview = await fetch(`${origin}/api/page`, {
@@ -52,7 +63,7 @@ test(
       headers: { authorization: `Bearer ${token}` },
       body: '{"panel":"nodes"}',
     });
-    expect(await overview.text()).toContain('pi-shed');
+    expect(await overview.text()).toContain(chosen);
     shell.child.stdin?.write('exit\r');
     expect((await shell.ended).code).toBe(0);
   },

@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 /** How to wait. */
 export interface WaitOptions {
   readonly withinMs: number;
+  /** By default the pause is a tenth of the time waited so far, between 0.1 and 1 s, because most polls start a program. */
   readonly everyMs?: number;
   /** Called once on failure; its text is appended to the message. */
   readonly evidence?: () => Promise<string> | string;
@@ -18,7 +19,8 @@ export interface Waited<T> {
   readonly elapsedMs: number;
 }
 
-const EVERY_MS_DEFAULT = 100;
+const SHORTEST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 1_000;
 
 /**
  * Polls until `look` returns something other than `undefined` or `false`. Errors thrown by `look` count as "not yet"; the
@@ -44,6 +46,7 @@ export async function waitFor<T>(
       const evidence = options.evidence === undefined ? '' : `\n${await options.evidence()}`;
       throw new Error(`${what}: not true within ${options.withinMs} ms; last: ${last}${evidence}`);
     }
-    await delay(options.everyMs ?? EVERY_MS_DEFAULT);
+    const growingPauseMs = Math.min(Math.max(elapsedMs / 10, SHORTEST_PAUSE_MS), LONGEST_PAUSE_MS);
+    await delay(options.everyMs ?? growingPauseMs);
   }
 }

@@ -1,13 +1,14 @@
 /** One round of the mishap suite: two mishaps, the owner's look at `status`, the cure, and the proof that nothing was lost. */
 import { expect } from 'vitest';
 import { createClient } from '#agent/api/client.ts';
-import { type Rng, createRng } from '#core/random/random.ts';
+import type { Rng } from '#core/random/random.ts';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';
 import type { Problem } from '../stage/documents.ts';
-import { MISHAPS, type Mishap, type Occurrence, pick } from './catalogue.ts';
+import { type Mishap, type Occurrence, pick } from './catalogue.ts';
 import { FEATURE_USES, SECRET } from './features.ts';
 import { type Mesh, attempt } from './mesh.ts';
+import { drawMishaps, rngOf } from './seeds.ts';
 
 const NOTICED_WITHIN_MS = 100_000;
 const CURED_WITHIN_MS = 180_000;
@@ -45,7 +46,7 @@ export class MishapRounds {
   }
 
   async run(seed: number): Promise<void> {
-    const rng = createRng(`mishaps/${seed}`);
+    const rng = rngOf(seed);
     const occurrences = await this.#strike(rng, seed);
     const victims = [...new Set(occurrences.map(({ victim }) => victim))];
     await this.#expectExplained(occurrences, pick(rng, [this.#mesh.laptop, ...victims.filter(({ isOn }) => isOn)]));
@@ -75,14 +76,9 @@ export class MishapRounds {
           : mishap.takes === undefined
             ? 2
             : 3;
-    const first = pick(rng, MISHAPS);
-    const second = pick(
-      rng,
-      MISHAPS.filter((mishap) => mishap !== first),
-    );
     const occurrences: Occurrence[] = [];
     let earlier: Mishap | undefined;
-    for (const mishap of [first, second].sort((a, b) => order(a) - order(b))) {
+    for (const mishap of drawMishaps(rng).toSorted((a, b) => order(a) - order(b))) {
       const previous = occurrences[0]?.victim;
       const others = this.#mesh.pis.filter((pi) => pi !== previous);
       const candidates =
