@@ -222,6 +222,7 @@ export class Machine {
 
   async remove(): Promise<void> {
     await this.powerCut();
+    await runChecked(['ip', 'link', 'delete', this.#port]);
     await rm(this.#folder, { recursive: true, force: true });
   }
 
