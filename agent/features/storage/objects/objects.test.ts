@@ -46,6 +46,11 @@ const storeFolder = (agent) => {
 };
 const chunkFiles = (agent) =>
   readdirSync(join(storeFolder(agent), 'chunks')).map((name) => join(storeFolder(agent), 'chunks', name));
+/** Lists the chunks that arrive from now on. Older ones may belong to an earlier test, and be collected at any moment. */
+const newChunksOf = (agent) => {
+  const earlier = chunkFiles(agent);
+  return () => chunkFiles(agent).filter((name) => !earlier.includes(name));
+};
 
 test('reading an unused store creates nothing, and a watch waits for the first write', async () => {
   expect((await store(b, 'ls')).err).toContain('the store is empty');
@@ -117,15 +122,15 @@ test('bad input names its cause', async () => {
 
 test('an upload that is cut off leaves the old version, and its chunks are collected', async () => {
   await put(a, 'cut', 'old');
-  const before = chunkFiles(b).length;
+  const newChunks = newChunksOf(b);
   async function* body() {
     yield randomBytes(2 * MIB);
-    await eventually(() => expect(chunkFiles(b)).toHaveLength(before + 2));
+    await eventually(() => expect(newChunks()).toHaveLength(2));
     expect(String(await get(b, 'cut'))).toBe('old');
     throw new Error('cable pulled');
   }
   await expect(a.client.call('objects.put', { name: 'cut' }, { body: body() })).rejects.toThrow('cable pulled');
-  await eventually(() => expect(chunkFiles(b)).toHaveLength(before));
+  await eventually(() => expect(newChunks()).toEqual([]));
   expect(String(await get(c, 'cut'))).toBe('old');
 });
 
@@ -150,7 +155,7 @@ test('a download resumes in its partial file, and replaces wrong bytes there', a
 });
 
 test('versions are restored, and purging frees their chunks', async () => {
-  const before = chunkFiles(c).length;
+  const newChunks = newChunksOf(c);
   const first = randomBytes(5_000);
   const { version } = await put(a, 'doc', first);
   await put(b, 'doc', 'second');
@@ -162,19 +167,19 @@ test('versions are restored, and purging frees their chunks', async () => {
   expect(await get(b, 'doc')).toEqual(first);
   expect((await json(c, 'versions', 'doc')).objects.map(({ size }) => size)).toEqual([5_000, 6, 0, 6, 5_000]);
   expect((await json(c, 'conflicts')).objects).toEqual([]);
+  await eventually(() => expect(newChunks()).not.toEqual([]));
   await store(b, 'rm', '--purge', 'doc');
   expect((await store(a, 'versions', 'doc')).code).toBe(1);
-  await eventually(() => expect(chunkFiles(c)).toHaveLength(before));
+  await eventually(() => expect(newChunks()).toEqual([]));
   await store(a, 'rm', '-r', 'tree');
   expect((await json(b, 'restore', '-r', 'tree')).done).toHaveLength(4);
 });
 
 test('a scrub names the disk of a damaged copy, which is then replaced', async () => {
-  // An older chunk may belong to a purged version that b has yet to collect.
-  const earlier = chunkFiles(b);
+  const newChunks = newChunksOf(b);
   await put(b, 'scrubbed', randomBytes(5_000));
   const chunk = await eventually(() => {
-    const added = chunkFiles(b).filter((name) => !earlier.includes(name));
+    const added = newChunks();
     expect(added).toHaveLength(1);
     return added[0];
   });
