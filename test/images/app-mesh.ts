@@ -83,6 +83,8 @@ export class AppMesh {
     await this.sh(`robonet config set images.insecure ${registry.address} --yes; robonet app up feeds --yes`);
     await this.eventually(onAttic('true'));
     await this.eventually(`provision ${ATTIC} --configure-host --accept-new --yes`);
+    // provision prints this next step if the emulated machine answers too late to get the app's passwords.
+    await this.eventually('robonet node prepare attic --apps-only --yes');
     await this.moveToAttic();
   }
 
