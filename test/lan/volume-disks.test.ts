@@ -151,6 +151,7 @@ test('a damaged copy is found once a read fails, and is replaced after the print
   );
   await reported(`${holder}: its copy of db.s volumes is damaged: .data/marked`);
   expect(await sh('robonet volume list')).toContain('damaged');
+  await reported(`robonet volume move db --to ${standby}`);
   await sh(`$({ robonet status || true; } | grep -o 'robonet volume move db --to ${standby}')`);
   await replicated(holder, 'dd if=marked iflag=nocache count=0; grep -c damage-here marked');
   await eventually('! { robonet status; robonet volume list; } | grep damaged');

@@ -26,11 +26,11 @@ function setUp(reportOfStandby) {
 test.each([
   ['an intact', { snapshots: ['1-1-10'] }, 'robonet volume move db --to b'],
   ['a damaged', { snapshots: ['1-1-10'], damage: '"data/x" cannot be read' }, 'Restore a backup'],
-])('advice on a damaged holder waits for the report of %s standby', async (_state, report, advice) => {
+])('damage is reported at once, and its cure waits for %s standby', async (_state, report, advice) => {
   const { set, problems } = setUp(report);
   await problems.compareCopies();
   set.damage = ['data/notes'];
-  expect(problems.list()).toEqual([]);
+  expect(problems.list()).toMatchObject([{ severity: 'critical', next: expect.stringContaining('volume show db') }]);
   await problems.compareCopies();
   expect(problems.list()).toMatchObject([{ code: 'VOLUME_DAMAGED', next: expect.stringContaining(advice) }]);
 });

@@ -222,8 +222,9 @@ export class Problems {
       };
       const disk = 'If this recurs, replace the disk.';
       if (holder === undefined) return [{ ...base, severity: 'warning', next: `The holder sends a new copy. ${disk}` }];
-      // Before the comparison, the advice would be to restore or delete files of which a standby has an intact copy.
-      if (!this.#newest.has(service)) return [];
+      // Until the comparison, it is unknown whether a standby has the files intact.
+      if (!this.#newest.has(service))
+        return [{ ...base, severity: 'critical', next: `See its copies with \`robonet volume show ${service}\`.` }];
       const standby = canMove(record) ? this.#newest.get(service) : undefined;
       const cure =
         standby === undefined
