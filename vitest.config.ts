@@ -1,12 +1,12 @@
 /**
  * `unit` is beside the sources, `bin` tests the built executables, and `images` boots whole images. The `lan*` projects run inside
- * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, `lan` holds the use cases, and `lan-alone` those that need both processors.
+ * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, `lan` holds the use cases, and `lan-quiet` those that need an unloaded machine.
  */
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const alone = [
+const quiet = [
   'first-minute',
   'hostile-load',
   'lab/lab',
@@ -24,6 +24,7 @@ const SLOW = [
   /\/test\/(?:sim\/)?[^/]+$|\.long\.test\.ts$/,
   /\/journeys\/(?:installation|provisioning|workloads)/,
   /\/lan\/(?:mishaps|docker-parity|interrupted-containers|two-nodes|growing|household-apps|upgrade-apps|volume|phone)/,
+  /\/lan\/(?:whole-restore|updates|feature-upgrade|voice|workflows|first-minute|hostile-load|bulk-provisioning)/,
 ];
 
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
@@ -72,7 +73,7 @@ export default defineConfig({
           ...lan,
           name: 'lan',
           include: ['test/lan/**/*.test.ts'],
-          exclude: [...alone, journeys],
+          exclude: [...quiet, journeys],
           maxWorkers: lansAtOnce,
           sequence: { groupOrder: 1 },
         },
@@ -96,7 +97,7 @@ export default defineConfig({
         },
       },
       {
-        test: { ...lan, name: 'lan-alone', include: alone, fileParallelism: false, sequence: { groupOrder: 2 } },
+        test: { ...lan, name: 'lan-quiet', include: quiet, maxWorkers: 2, sequence: { groupOrder: 2 } },
       },
     ],
   },
