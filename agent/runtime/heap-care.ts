@@ -2,10 +2,9 @@
  * Returns memory to the system after the start and after heavy work. V8 collects its old space when that fills up. The heap of an idle
  * agent never does, so garbage would stay resident for days.
  */
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { settleEngine } from '#agent/runtime/engine-settings.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { garbageCollector } from '#core/node/garbage-collector.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 const MIB = 1024 * 1024;
@@ -71,10 +70,7 @@ export class HeapCare {
 
 /** Everything, in the one flavour that also gives the emptied pages back: others keep them in V8's own pool. */
 export function collectAll(): void {
-  // A context made after the flag is set has the collector; with the flag on from the start, every start takes 10 ms longer.
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as NodeJS.GCFunction;
-  collect({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+  garbageCollector()({ type: 'major', execution: 'sync', flavor: 'last-resort' });
 }
 
 function reader(): () => HeapReading {

@@ -17,3 +17,7 @@ export function collectBuffersEarly(): void {
   if (!isSet) for (const flag of [BUFFER_COLLECTION_FLAG, HEAP_HEADROOM_FLAG]) setFlagsFromString(flag);
   isSet = true;
 }
+
+export function hasMovedBulkData(): boolean {
+  return isSet;
+}

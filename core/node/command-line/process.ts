@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync } from 'node:fs';
 import { Fault } from '#core/errors/fault.ts';
+import { preventExitDeadlock } from '#core/node/command-line/exit-deadlock.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
 import { reportError } from '#core/node/command-line/report.ts';
@@ -19,6 +20,7 @@ export function processArguments(): readonly string[] {
 /** Run the program on this process and end it with the program's exit code. */
 export async function runProcess(spec: ProgramSpec): Promise<void> {
   repairStandardStreams();
+  preventExitDeadlock();
   const ending = new AbortController();
   failInputOnInterrupt(ending.signal);
   const io: ProgramIo = {
