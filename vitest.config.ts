@@ -1,11 +1,12 @@
 /**
  * `unit` is beside the sources, `bin` tests the built executables, and `images` boots whole images. The `lan*` projects run inside
- * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, `lan` holds the use cases, and `lan-quiet` those that need an unloaded machine.
+ * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, and the others hold the use cases.
  */
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
+/** These need an unloaded machine. */
 const quiet = [
   'first-minute',
   'hostile-load',
@@ -15,6 +16,26 @@ const quiet = [
   'bulk-provisioning',
   'start',
 ].map((name) => `test/lan/${name}.test.ts`);
+/** Each of these runs apps on several hosts, and keeps almost a whole processor busy. The longest come first. */
+const heavy = [
+  'whole-restore',
+  'upgrade-apps',
+  'mishaps/mishaps',
+  'updates',
+  'docker-parity/docker-parity',
+  'household-apps',
+  'growing',
+  'two-nodes',
+  'interrupted-containers',
+  'phone',
+  'feature-upgrade',
+  'volumes',
+  'volume-disks',
+  'undo',
+  'home-apps',
+  'containers',
+  'app-example',
+].map((name) => `test/lan/${name}.test.ts`);
 const journeys = 'test/lan/journeys/*.test.ts';
 const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
 
@@ -23,8 +44,7 @@ const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 const SLOW = [
   /\/test\/(?:sim\/)?[^/]+$|\.long\.test\.ts$/,
   /\/journeys\/(?:installation|provisioning|workloads)/,
-  /\/lan\/(?:mishaps|docker-parity|interrupted-containers|two-nodes|growing|household-apps|upgrade-apps|volume|phone)/,
-  /\/lan\/(?:whole-restore|updates|feature-upgrade|voice|workflows|first-minute|hostile-load|bulk-provisioning)/,
+  /\/lan\/(?:voice|workflows|storage|services|vpn|npm-upgrade|first-minute|hostile-load|bulk-provisioning)/,
 ];
 
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
@@ -32,7 +52,8 @@ class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId, project }: TestSpecification): number =>
       2 * project.config.sequence.groupOrder + Number(!SLOW.some((slow) => slow.test(moduleId)));
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+    const place = ({ moduleId }: TestSpecification): number => heavy.findIndex((path) => moduleId.endsWith(path));
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b) || place(a) - place(b));
   }
 }
 
@@ -63,7 +84,8 @@ export default defineConfig({
           name: 'bin',
           include: ['test/bin/**/*.test.ts'],
           globalSetup: ['test/bin/global-setup.ts'],
-          fileParallelism: false,
+          maxWorkers: 2,
+          sequence: { groupOrder: 5 },
           testTimeout: 120_000,
           hookTimeout: 300_000,
         },
@@ -73,7 +95,7 @@ export default defineConfig({
           ...lan,
           name: 'lan',
           include: ['test/lan/**/*.test.ts'],
-          exclude: [...quiet, journeys],
+          exclude: [...quiet, ...heavy, journeys],
           maxWorkers: lansAtOnce,
           sequence: { groupOrder: 1 },
         },
@@ -90,14 +112,24 @@ export default defineConfig({
       {
         test: {
           ...lan,
-          name: 'images',
-          include: ['test/images/**/*.test.ts'],
-          fileParallelism: false,
-          sequence: { groupOrder: 3 },
+          name: 'lan-heavy',
+          include: heavy,
+          // Their agents and health checks use processor time also while a test waits, so more LANs at once would take longer.
+          maxWorkers: Math.min(lansAtOnce, availableParallelism() + 1),
+          sequence: { groupOrder: 2 },
         },
       },
       {
-        test: { ...lan, name: 'lan-quiet', include: quiet, maxWorkers: 2, sequence: { groupOrder: 2 } },
+        test: {
+          ...lan,
+          name: 'images',
+          include: ['test/images/**/*.test.ts'],
+          fileParallelism: false,
+          sequence: { groupOrder: 4 },
+        },
+      },
+      {
+        test: { ...lan, name: 'lan-quiet', include: quiet, maxWorkers: 2, sequence: { groupOrder: 3 } },
       },
     ],
   },

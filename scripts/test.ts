@@ -17,17 +17,19 @@ const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath
 const FUZZ_SECONDS = 25;
 /** The use cases mostly wait for agents' timers: one LAN keeps about half a processor busy. */
 const LANS_AT_ONCE = 4;
-/** The journeys that depend on the system's own programs: systemd, sshd, sudo, Podman and btrfs. */
+/** These depend on systemd, sshd, sudo, Podman and btrfs. `npm test` runs them on Debian 13, and `test:all` on Debian 12. */
 const SYSTEM_JOURNEYS = ['installation', 'provisioning', 'workloads', 'plugins', 'app-failover'].map(
   (name) => `test/lan/journeys/${name}.test.ts`,
 );
+/** Each test file and each fuzz target would compile the same sources again. */
+const COMPILE_CACHE = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compile') };
 type StageName = (typeof stageNames)[number];
 
 const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
 
 stages: ${stageNames.join(', ')}
   npm test                         checks, unit tests, build, executables, one LAN journey per domain
-  npm run test:all                 also *.long.test.ts, fuzzing, every LAN use case, and some journeys on Debian 12
+  npm run test:all                 also *.long.test.ts, fuzzing, every LAN use case, with five journeys on Debian 12 instead of 13
   npm test -- --only check,unit    the stages that need neither root nor a build
 `;
 
@@ -49,13 +51,11 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     );
     return { tally: sumOf(results.map(({ tally }) => tally)), failures: results.flatMap(({ failures }) => failures) };
   },
-  // Each test file has a process of its own, which would compile vitest and the libraries again.
-  unit: async (all) => await vitest('unit', all, [], { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compile') }),
-  fuzz: async () =>
-    one(
-      'fuzz',
-      (await run([join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()])) === 0,
-    ),
+  unit: async (all) => await vitest('unit', all, [], COMPILE_CACHE),
+  fuzz: async () => {
+    const words = [join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()];
+    return one('fuzz', (await run(words, COMPILE_CACHE)) === 0);
+  },
   build: async () => one('build', (await run([join(root, 'scripts', 'build.ts')])) === 0),
   bin: async (all) => await vitest('bin', all),
   lan: async (all) => {
@@ -63,7 +63,8 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     // The virtual LAN has no package mirror.
     s3Server();
     condaProgram(LLAMA_CPP, 'llama-server');
-    return await vitest('lan*', true, LAB_SHELL, { ROBONET_LANS: String(LANS_AT_ONCE) });
+    const withoutSystemJourneys = SYSTEM_JOURNEYS.flatMap((file) => ['--exclude', file]);
+    return await vitest('lan*', true, LAB_SHELL, { ROBONET_LANS: String(LANS_AT_ONCE) }, withoutSystemJourneys);
   },
   'debian-12': async () =>
     await vitest(
@@ -86,7 +87,7 @@ async function vitest(
   all: boolean,
   launcher: readonly string[] = [],
   env: NodeJS.ProcessEnv = {},
-  files: readonly string[] = [],
+  filters: readonly string[] = [],
 ): Promise<StageResult> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-test-'));
   const report = join(folder, 'report.json');
@@ -94,7 +95,7 @@ async function vitest(
     const runner = join(root, 'node_modules', 'vitest', 'vitest.mjs');
     const words = ['run', '--project', project, '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
     const excluded = all ? [] : ['--exclude', '**/*.long.test.ts'];
-    const code = await run([...launcher, runner, ...words, ...files, ...excluded], env);
+    const code = await run([...launcher, runner, ...words, ...filters, ...excluded], env);
     const document = await readReport(report);
     return { tally: tallyOfReport(document, code), failures: failuresOfReport(document) };
   } finally {

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { root } from '#test/bin/executables.ts';
 import { followApiGuide, startOperatedAgent } from '#test/kit/api-guide.ts';
 
@@ -45,23 +45,27 @@ const tarball = () => {
 beforeAll(() => run(folder, 'git', 'clone', '--quiet', root, checkout));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('a tarball from npm pack installs commands that provision a host', { timeout: 900_000 }, async () => {
+test.concurrent('a tarball from npm pack installs commands that provision a host', { timeout: 900_000 }, async () => {
   const prefix = join(folder, 'global');
   await run(folder, 'npm', 'install', '--global', '--prefix', prefix, await tarball());
   expect(await provisionFrom(prefix, 'bin')).toMatch(/^attic +\S+ +online/m);
 });
 
-test('a project that installs the tarball runs the examples of the API guide', { timeout: 900_000 }, async () => {
-  const project = join(folder, 'program');
-  mkdirSync(project);
-  await run(project, 'npm', 'init', '--yes');
-  await run(project, 'npm', 'install', await tarball());
-  const agent = await startOperatedAgent();
-  onTestFinished(agent.remove);
-  await followApiGuide(project, agent);
-});
+test.concurrent(
+  'a project that installs the tarball runs the examples of the API guide',
+  { timeout: 900_000 },
+  async ({ onTestFinished }) => {
+    const project = join(folder, 'program');
+    mkdirSync(project);
+    await run(project, 'npm', 'init', '--yes');
+    await run(project, 'npm', 'install', await tarball());
+    const agent = await startOperatedAgent();
+    onTestFinished(agent.remove);
+    await followApiGuide(project, agent);
+  },
+);
 
-test('npm install from git installs commands that provision a host', { timeout: 900_000 }, async () => {
+test.concurrent('npm install from git installs commands that provision a host', { timeout: 900_000 }, async () => {
   const prefix = join(folder, 'project');
   mkdirSync(prefix);
   await run(prefix, 'npm', 'init', '--yes');

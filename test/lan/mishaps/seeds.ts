@@ -13,14 +13,15 @@ export function drawMishaps(rng: Rng): readonly Mishap[] {
   return [first, pick(rng, others)];
 }
 
-/** Counting from 1, each seed that draws a mishap that no earlier one has drawn. Together they apply the whole catalogue. */
+/** The fewest seeds that apply the whole catalogue: counting from 1, each that draws two new mishaps, or the last one. */
 export function coveringSeeds(): readonly number[] {
   const missing = new Set(MISHAPS);
   const seeds: number[] = [];
   for (let seed = 1; missing.size > 0; seed += 1) {
     const added = drawMishaps(rngOf(seed)).filter((mishap) => missing.has(mishap));
+    if (added.length < Math.min(2, missing.size)) continue;
     for (const mishap of added) missing.delete(mishap);
-    if (added.length > 0) seeds.push(seed);
+    seeds.push(seed);
   }
   return seeds;
 }
