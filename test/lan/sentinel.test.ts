@@ -42,7 +42,9 @@ async function addFaultyMember(founder: Host, name: string) {
   const host = await lan.lab.addHost({ name, programs: { robonet: robonetProgram() } });
   await sh(host, 'mkdir /tmp/faulty');
   const script = join(import.meta.dirname, 'stage/stranger/faulty-member.ts');
-  const { child } = host.startOnNetwork([process.execPath, script, host.path('/tmp/faulty'), name], {
+  // An agent kills all leftover tasks that it sees. Outside a PID namespace, those are the tasks of every LAN.
+  const isolated = ['env', '-C', host.path('/tmp/faulty'), 'unshare', '--pid', '--mount-proc', '--kill-child'];
+  const { child } = host.startOnNetwork([...isolated, process.execPath, script, '/proc/1/cwd', name], {
     keepInputOpen: true,
     timeoutMs: 400_000,
   });
@@ -52,7 +54,11 @@ async function addFaultyMember(founder: Host, name: string) {
     `echo ${await invite(founder)} | robonet ${FAULTY} join --token-file - --peer ${founder.address} --no-start --wait 60`,
   );
   await sh(founder, `robonet node verify ${name}`);
-  return { host, behave: (line: string) => void child.stdin!.write(`${line}\n`), end: () => void child.kill() };
+  return {
+    host,
+    behave: (line: string) => void child.stdin!.write(`${line}\n`),
+    end: () => void child.kill('SIGKILL'),
+  };
 }
 
 describe.concurrent('Sentinel', () => {
