@@ -70,6 +70,21 @@ test.each(['reboot', 'powerCut'])('a container keeps its own files through a %s'
   expect(await sh(inWeb('ls /own'))).toBe('/own');
 });
 
+test('a container keeps its own files if the agent stops it while systemd restarts it', async () => {
+  // The agent stops this unit first, so it waits there after it has decided to stop the unhealthy container.
+  const starter = 'robonet-container-pair._start.service';
+  await sh(`systemd-run --collect --unit=${starter} -p RemainAfterExit=yes -p 'ExecStop=-sleep 998' true`);
+  await sh(inWeb('touch /restarted /dev/shm/sick'));
+  await eventually('pgrep -f "^[/a-z]*sleep 998"');
+  await sh('cat >/run/step; podman kill robonet-pair.web', 'before podman.* start robonet-pair.web');
+  await eventually('rm /run/paused');
+  await sh('pkill -f "^[/a-z]*sleep 998"');
+  await eventually('grep restarting /run/robonet/containers/pair/waiting');
+  await sh('sleep 2; pkill -fx "sleep 999" || true');
+  await expectToRecover();
+  expect(await sh(inWeb('ls /restarted'))).toBe('/restarted');
+});
+
 test.each([
   ['after podman network create', STOP, KILL],
   ['after podman.* create --name', STOP, KILL],

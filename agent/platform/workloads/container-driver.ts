@@ -14,6 +14,7 @@ import { addSandboxChain, isNetworkDamaged, NETWORKS_FOLDER, serviceOfNetwork } 
 import { peerFiles } from './container-peers.ts';
 import { hostPortsOf, isKept, keepsVolumes, ONE_OFF_HOSTS, type Plan, planOf, portLabel } from './container-plan.ts';
 import {
+  awaitStarts,
   bindTo,
   containerUnit,
   hasEnded,
@@ -291,7 +292,9 @@ export class ContainerDriver
       names.includes(each.name) ? { ...each, fingerprint: undefined } : each,
     );
     folder.writePlan({ ...plan, containers });
-    await stopUnits(names.toReversed().map((name) => containerUnit(service, name)));
+    const units = names.toReversed().map((name) => containerUnit(service, name));
+    await awaitStarts(units);
+    await stopUnits(units);
     folder.remove(names.map((name) => `${name}.exit`));
   }
 

@@ -123,8 +123,9 @@ run)
   exec >/dev/null 2>${name}.error
   ${[...order.beforeStart, ...mounts.flatMap((mount) => mount.steps)].join('\n  ')}
   forget_secrets; store_secrets
-  rm -f ${name}.pid; : >${name}.hosts; touch ${name}.resolv
+  : >${name}.hosts; touch ${name}.resolv
   found=$(inspect '{{.ID}} {{.State.Status}} {{index .Config.Labels "robonet.settings"}}') || true
+  rm -f ${name}.pid
   case \${found#* } in
   'exited ${label}' | 'created ${label}') id=\${found%% *};;
   *) [ -z "$found" ] || remove; create ${quoted(own)};;

@@ -1,10 +1,14 @@
 /** The systemd units of a service with containers. */
+import { SECOND } from '#core/time/time.ts';
+import { systemClock } from '../time/clock.ts';
 import { run } from './systemd-driver.ts';
 
 /** The output of `systemctl show`. */
 export type Unit = Readonly<Partial<Record<string, string>>>;
 
 const UNIT_NOT_LOADED = 5;
+const START_MS_MAX = 30 * SECOND;
+const START_CHECK_MS = SECOND / 4;
 const PROPERTIES =
   'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
 
@@ -38,6 +42,16 @@ export async function showUnits(names: readonly string[]): Promise<readonly Unit
     .map((block) =>
       Object.fromEntries([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key = '', value]) => [key, value])),
     );
+}
+
+/** A container whose start is interrupted is removed, and its own files with it. A start that hangs is not awaited for ever. */
+export async function awaitStarts(names: readonly string[]): Promise<void> {
+  const deadline = systemClock.mono() + START_MS_MAX;
+  while (names.length > 0 && systemClock.mono() < deadline) {
+    const units = await showUnits(names);
+    if (!units.some(({ SubState }) => SubState === 'start')) return;
+    await systemClock.sleep(START_CHECK_MS);
+  }
 }
 
 export async function stopUnits(names: readonly string[]): Promise<void> {
