@@ -6,15 +6,15 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** These need an unloaded machine. */
+/** These need a lightly loaded machine. The longest come first. */
 const quiet = [
   'first-minute',
   'hostile-load',
-  'lab/lab',
+  'bulk-provisioning',
   'malformed-connections',
   'scanning',
-  'bulk-provisioning',
   'start',
+  'lab/lab',
 ].map((name) => `test/lan/${name}.test.ts`);
 /** Each of these runs apps on several hosts, and keeps almost a whole processor busy. The longest come first. */
 const heavy = [
@@ -34,17 +34,22 @@ const heavy = [
   'undo',
   'home-apps',
   'containers',
-  'app-example',
 ].map((name) => `test/lan/${name}.test.ts`);
+const ordered = [...heavy, ...quiet];
 const journeys = 'test/lan/journeys/*.test.ts';
 const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
 
 const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 
+/** Many unit tests wait for agents' timers, so one worker for each processor would leave it idle. */
+const unitWorkers = availableParallelism() + Number(process.env['ROBONET_EXTRA_WORKERS'] ?? 1);
+/** For the LANs that use processor time also while a test waits: more at once would take longer. */
+const busyLansAtOnce = Math.min(lansAtOnce, availableParallelism() + 1);
+
 const SLOW = [
   /\/test\/(?:sim\/)?[^/]+$|\.long\.test\.ts$/,
   /\/journeys\/(?:installation|provisioning|workloads)/,
-  /\/lan\/(?:voice|workflows|storage|services|vpn|npm-upgrade|first-minute|hostile-load|bulk-provisioning)/,
+  /\/lan\/(?:voice|workflows|storage|services|vpn|npm-upgrade)/,
 ];
 
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
@@ -52,7 +57,7 @@ class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId, project }: TestSpecification): number =>
       2 * project.config.sequence.groupOrder + Number(!SLOW.some((slow) => slow.test(moduleId)));
-    const place = ({ moduleId }: TestSpecification): number => heavy.findIndex((path) => moduleId.endsWith(path));
+    const place = ({ moduleId }: TestSpecification): number => ordered.findIndex((path) => moduleId.endsWith(path));
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b) || place(a) - place(b));
   }
 }
@@ -75,8 +80,7 @@ export default defineConfig({
           testTimeout: 180_000,
           hookTimeout: 180_000,
           expect: { poll: { timeout: 30_000 } },
-          // Many tests wait for agents' timers, so one worker for each processor would leave it idle.
-          maxWorkers: availableParallelism() + 1,
+          maxWorkers: unitWorkers,
         },
       },
       {
@@ -114,8 +118,7 @@ export default defineConfig({
           ...lan,
           name: 'lan-heavy',
           include: heavy,
-          // Their agents and health checks use processor time also while a test waits, so more LANs at once would take longer.
-          maxWorkers: Math.min(lansAtOnce, availableParallelism() + 1),
+          maxWorkers: busyLansAtOnce,
           sequence: { groupOrder: 2 },
         },
       },
@@ -129,7 +132,7 @@ export default defineConfig({
         },
       },
       {
-        test: { ...lan, name: 'lan-quiet', include: quiet, maxWorkers: 2, sequence: { groupOrder: 3 } },
+        test: { ...lan, name: 'lan-quiet', include: quiet, maxWorkers: busyLansAtOnce, sequence: { groupOrder: 3 } },
       },
     ],
   },

@@ -1,9 +1,10 @@
 /**
  * `npm run fuzz`: looks for inputs that break a promise of a target, guided by which code they reach. `--target NAME[,NAME]`
- * (all of them), `--seconds N` in all (20), `--seed S` (printed), `--save` (put what was learnt into the corpus), `--list`.
+ * (all of them), `--seconds N` summed over the targets (20), `--seed S` (printed), `--save` (put what was learnt into the corpus), `--list`.
  * Without `--save` nothing is written. Exit 1 when something was found, 64 for a wrong option.
  */
 import { randomBytes } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import { hex } from '#core/bytes/bytes.ts';
 import { type CorpusEntry, readCorpus, writeCorpus } from '#scripts/fuzz/corpus.ts';
 import type { FuzzReport } from '#scripts/fuzz/fuzzer.ts';
@@ -31,12 +32,17 @@ async function main(): Promise<number> {
   }
   process.stdout.write(`seed ${options.seed}\n`);
   let found = 0;
-  for (const name of options.targets) {
-    const report = await watchedFuzz(name, options.seed, (options.seconds * 1_000) / options.targets.length);
-    process.stdout.write(`${describe(report)}\n`);
-    if (report.finding !== null) found += 1;
-    if (options.save) save(report);
-  }
+  // The searches share one iterator, so each target is taken once.
+  const remaining = options.targets.values();
+  const search = async (): Promise<void> => {
+    for (const name of remaining) {
+      const report = await watchedFuzz(name, options.seed, (options.seconds * 1_000) / options.targets.length);
+      process.stdout.write(`${describe(report)}\n`);
+      if (report.finding !== null) found += 1;
+      if (options.save) save(report);
+    }
+  };
+  await Promise.all(Array.from({ length: availableParallelism() }, search));
   return found === 0 ? 0 : 1;
 }
 

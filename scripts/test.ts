@@ -17,19 +17,21 @@ const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath
 const FUZZ_SECONDS = 25;
 /** The use cases mostly wait for agents' timers: one LAN keeps about half a processor busy. */
 const LANS_AT_ONCE = 4;
-/** These depend on systemd, sshd, sudo, Podman and btrfs. `npm test` runs them on Debian 13, and `test:all` on Debian 12. */
+/** `npm test` runs every journey on Debian 13. `test:all` runs these on Debian 12: they depend on systemd, sshd, sudo, Podman and btrfs. */
 const SYSTEM_JOURNEYS = ['installation', 'provisioning', 'workloads', 'plugins', 'app-failover'].map(
   (name) => `test/lan/journeys/${name}.test.ts`,
 );
 /** Each test file and each fuzz target would compile the same sources again. */
 const COMPILE_CACHE = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compile') };
+/** The long unit tests wait more than the others. */
+const LONG_TEST_WORKERS = { ROBONET_EXTRA_WORKERS: '2' };
 type StageName = (typeof stageNames)[number];
 
 const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
 
 stages: ${stageNames.join(', ')}
   npm test                         checks, unit tests, build, executables, one LAN journey per domain
-  npm run test:all                 also *.long.test.ts, fuzzing, every LAN use case, with five journeys on Debian 12 instead of 13
+  npm run test:all                 also *.long.test.ts and fuzzing; the LAN use cases instead of the journeys; five journeys on Debian 12
   npm test -- --only check,unit    the stages that need neither root nor a build
 `;
 
@@ -51,7 +53,7 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     );
     return { tally: sumOf(results.map(({ tally }) => tally)), failures: results.flatMap(({ failures }) => failures) };
   },
-  unit: async (all) => await vitest('unit', all, [], COMPILE_CACHE),
+  unit: async (all) => await vitest('unit', all, [], { ...COMPILE_CACHE, ...(all ? LONG_TEST_WORKERS : {}) }),
   fuzz: async () => {
     const words = [join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()];
     return one('fuzz', (await run(words, COMPILE_CACHE)) === 0);
@@ -63,8 +65,8 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     // The virtual LAN has no package mirror.
     s3Server();
     condaProgram(LLAMA_CPP, 'llama-server');
-    const withoutSystemJourneys = SYSTEM_JOURNEYS.flatMap((file) => ['--exclude', file]);
-    return await vitest('lan*', true, LAB_SHELL, { ROBONET_LANS: String(LANS_AT_ONCE) }, withoutSystemJourneys);
+    const withoutJourneys = ['--exclude', 'test/lan/journeys/**'];
+    return await vitest('lan*', true, LAB_SHELL, { ROBONET_LANS: String(LANS_AT_ONCE) }, withoutJourneys);
   },
   'debian-12': async () =>
     await vitest(

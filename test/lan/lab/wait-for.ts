@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 /** How to wait. */
 export interface WaitOptions {
   readonly withinMs: number;
-  /** By default the pause is a tenth of the time waited so far, between 0.1 and 1 s, because most polls start a program. */
+  /** By default the pause is a tenth of the time waited so far, or as long as the last poll took, between 0.1 and 1 s. Most polls start a program. */
   readonly everyMs?: number;
   /** Called once on failure; its text is appended to the message. */
   readonly evidence?: () => Promise<string> | string;
@@ -34,6 +34,7 @@ export async function waitFor<T>(
   const startedAt = performance.now();
   let last = 'nothing was seen';
   for (;;) {
+    const lookedAt = performance.now();
     try {
       const value = await look();
       if (value !== undefined && value !== false)
@@ -46,7 +47,8 @@ export async function waitFor<T>(
       const evidence = options.evidence === undefined ? '' : `\n${await options.evidence()}`;
       throw new Error(`${what}: not true within ${options.withinMs} ms; last: ${last}${evidence}`);
     }
-    const growingPauseMs = Math.min(Math.max(elapsedMs / 10, SHORTEST_PAUSE_MS), LONGEST_PAUSE_MS);
+    const lookMs = performance.now() - lookedAt;
+    const growingPauseMs = Math.min(Math.max(elapsedMs / 10, lookMs, SHORTEST_PAUSE_MS), LONGEST_PAUSE_MS);
     await delay(options.everyMs ?? growingPauseMs);
   }
 }
