@@ -316,6 +316,7 @@ export function createLayers(node: NodeContext): Layers {
     adoption,
     joining,
     admission,
+    departures,
     topology,
   ];
   return {

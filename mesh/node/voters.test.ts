@@ -217,6 +217,18 @@ describe('a mesh of several voters', () => {
     expect(one!.events.find(({ code }) => code === 'LEFT_UNRECORDED')?.text).toContain('read-only: 1 of 3, need 2');
   });
 
+  test('a member that leaves during an election waits for the new leader', () => {
+    const world = new World(crypto);
+    const [leader, second, third, member] = meshOfNodes(world, 4, 3);
+    world.run(2_000);
+    world.kill(leader!);
+    world.run(100);
+    valueOf(member!, world.command(member!, { kind: 'leave' }), world);
+    world.run(2_000);
+    expect(member!.codes).not.toContain('LEFT_UNRECORDED');
+    for (const voter of [second!, third!]) expect(voter.codes).toContain('MEMBER_LEFT');
+  });
+
   test('C-33: comes up again when all were off, from what their disks have', () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 3, 3);

@@ -1,5 +1,6 @@
 /** Leaving, removing and banning members. An identity that has left is never admitted again. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
 import { decideClosing, decideRemoval } from '#mesh/admission/membership-changes.ts';
 import { nameKey } from '#mesh/admission/names.ts';
 import type { Member } from '#mesh/admission/registry.ts';
@@ -12,6 +13,7 @@ import type { IdentityConflicts } from '#mesh/node/history/identity-conflicts.ts
 import type { Presence } from '#mesh/node/links/presence.ts';
 import type { Rpc } from '#mesh/node/links/rpc.ts';
 import type { Proposals } from '#mesh/node/log/proposals.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
@@ -42,12 +44,20 @@ interface Hooks {
   readonly describe: (peer: Peer) => NodeView;
 }
 
+interface Postponed {
+  readonly id: number;
+  readonly retryAt: Millis;
+  readonly until: Millis;
+}
+
 export class Departures {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   /** The id of the `leave` command that awaits the voter's response. */
   #leaving: number | null = null;
+  /** The `leave` commands that wait for a link to the leader. */
+  #postponed: readonly Postponed[] = [];
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
     this.#node = node;
@@ -152,6 +162,25 @@ export class Departures {
     // A node that all members refuse cannot record its departure.
     if (this.#node.health.refused !== null) return this.#leftUnrecorded(id, 'its members refuse this node');
     if (votersLost) return this.#abandon(id, mesh);
+    this.#requestLeave(id, this.#node.now.mono + LIMITS.leaveWaitMsMax, mesh);
+  }
+
+  get wakeAt(): Millis {
+    return this.#postponed[0]?.retryAt ?? NEVER;
+  }
+
+  tick(): void {
+    if (this.#node.now.mono < this.wakeAt) return;
+    const due = this.#postponed;
+    this.#postponed = [];
+    for (const { id, until } of due) {
+      const { mesh } = this.#node;
+      if (mesh === null) this.#node.fx.reply({ id, kind: 'done', value: null });
+      else this.#requestLeave(id, until, mesh);
+    }
+  }
+
+  #requestLeave(id: number, until: Millis, mesh: MeshState): void {
     const others = mesh.registry.members.size - 1;
     if (mesh.log.isVoter(this.#node.self.text) && mesh.log.config.voters.length > 1)
       return this.#node.refuse(
@@ -172,7 +201,12 @@ export class Departures {
     const voter = this.#node.mesh?.log.leader ?? null;
     const session = voter === null ? null : (this.#node.peers.get(voter)?.session ?? null);
     if (session === null || session.state !== 'open') {
-      return this.#leftUnrecorded(id, 'its voter was not reachable');
+      // No leader is known during an election, nor on a new learner until its first heartbeat.
+      const { mono } = this.#node.now;
+      const expectsLeader = mono < until && this.#deps.proposals.hasQuorum(mesh);
+      if (!expectsLeader) return this.#leftUnrecorded(id, 'its voter was not reachable');
+      this.#postponed = [...this.#postponed, { id, until, retryAt: mono + LIMITS.forwardRetryMs }];
+      return;
     }
     this.#leaving = id;
     const wireId = this.#deps.rpc.table.open(id, session.peer?.text ?? '', this.#node.now.mono, 10_000);
@@ -189,7 +223,6 @@ export class Departures {
     this.#node.touched.add(session);
   }
 
-  /** No member can record the departure. The mesh shows this node as down until a user removes it. */
   /** Leaves a mesh that has permanently lost its quorum, and so cannot record the departure. */
   #abandon(id: number, mesh: MeshState): void {
     if (this.#deps.proposals.hasQuorum(mesh))

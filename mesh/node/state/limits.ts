@@ -73,6 +73,8 @@ export const SWARM_LIMITS = {
   commandsPerMinute: 30,
   /** Delay before a command is forwarded again when no leader was available. */
   forwardRetryMs: 200,
+  /** How long a leaving node waits for a link to the leader, while a quorum is reachable. */
+  leaveWaitMsMax: 10 * SECOND,
   /** Invitation keys in one message between voters; more use further messages. */
   secretsPerMessageMax: 32,
   /** How long a voter that lacks entries waits to catch up before it decides anything. */
