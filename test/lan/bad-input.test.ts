@@ -197,7 +197,10 @@ test('bad input: an expired, a used, a foreign, a revoked and a garbled token ea
   const garbled = await join('rnj1.this-is-no-token');
   expect(garbled.exit).toBe(65);
 
-  const ofAnother = await join(await invite(foreign));
+  const foreignToken = await invite(foreign);
+  // The invitation also names its own mesh, which would admit the machine if it answered first.
+  await foreign.check(['robonet', 'agent', 'stop']);
+  const ofAnother = await join(foreignToken);
   expect(ofAnother.message).toMatch(/mesh/i);
 
   await waitFor('the invitation has expired', { withinMs: 70_000 }, () => Date.now() > brief.expiresAt + 500);

@@ -8,7 +8,8 @@ import { decodeBoot } from '#mesh/hcth/boot-event.ts';
 import { packStatement, unpackStatement } from '#mesh/hcth/own-statements.ts';
 import { decodeStatement } from '#mesh/hcth/statement-log.ts';
 import { LEVEL_PERMISSIONS } from '#mesh/trust/permissions.ts';
-import type { EventRecord, NodeView } from '#mesh/node/state/views.ts';
+import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
+import type { EventRecord, NodeView, TrustView } from '#mesh/node/state/views.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { record } from '#test/lan/lab/report.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
@@ -91,6 +92,11 @@ async function seenByOwner(name: string): Promise<NodeView> {
   return node;
 }
 
+function scoreWithoutDebt({ lengthCredit, timeCreditMs }: TrustView): number {
+  const { lengthScale, timeScaleMs } = TRUST_PROFILES.lab;
+  return Math.sqrt((1 - Math.exp(-lengthCredit / lengthScale)) * (1 - Math.exp(-timeCreditMs / timeScaleMs)));
+}
+
 function edited(packed: Uint8Array): Uint8Array {
   const { body, sig } = unpackStatement(packed)!;
   return packStatement({ body: body.with(body.length - 1, body.at(-1)! ^ 1), sig });
@@ -155,10 +161,10 @@ test('SECU-03 an entry that was edited, dropped, moved or became unreadable is n
     expect(trust!.breaks, name).toMatchObject({ [meddling.class]: 1 });
     expect(trust!.debt - before.trust!.debt, name).toBeCloseTo(meddling.debt, 2);
     expect(trust!.standing, name).toBe(meddling.class === 'B3' ? 'frozen' : 'clear');
-    // What was earned meanwhile is less than two slots; who is frozen has earned nothing.
-    expect(trust!.score, name).toBeLessThanOrEqual(
-      before.trust!.score * Math.exp(-meddling.debt) + (meddling.class === 'B3' ? 0.001 : 0.05),
-    );
+    expect(trust!.score, name).toBeCloseTo(scoreWithoutDebt(trust!) * Math.exp(-meddling.debt), 2);
+    // A frozen node has earned nothing meanwhile.
+    if (meddling.class === 'B3')
+      expect(trust!.score, name).toBeLessThanOrEqual(before.trust!.score * Math.exp(-meddling.debt) + 0.001);
     if (meddling.class === 'B3') expect(told.value.data['level'], name).toBe(trust!.level);
     // Only the serious break suspends the rights from admission.
     if (meddling.class === 'B3') expect([...trust!.may], name).toEqual([...LEVEL_PERMISSIONS[trust!.level].actions]);
