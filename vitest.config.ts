@@ -41,11 +41,6 @@ const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, h
 
 const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 
-/** Many unit tests wait for agents' timers, so one worker for each processor would leave it idle. */
-const unitWorkers = availableParallelism() + Number(process.env['ROBONET_EXTRA_WORKERS'] ?? 1);
-/** For the LANs that use processor time also while a test waits: more at once would take longer. */
-const busyLansAtOnce = Math.min(lansAtOnce, availableParallelism() + 1);
-
 const SLOW = [
   /\/test\/(?:sim\/)?[^/]+$|\.long\.test\.ts$/,
   /\/journeys\/(?:installation|provisioning|workloads)/,
@@ -55,10 +50,12 @@ const SLOW = [
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId, project }: TestSpecification): number =>
-      2 * project.config.sequence.groupOrder + Number(!SLOW.some((slow) => slow.test(moduleId)));
-    const place = ({ moduleId }: TestSpecification): number => ordered.findIndex((path) => moduleId.endsWith(path));
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b) || place(a) - place(b));
+    const group = ({ project }: TestSpecification): number => project.config.sequence.groupOrder;
+    const place = ({ moduleId }: TestSpecification): number => {
+      const listed = ordered.findIndex((path) => moduleId.endsWith(path));
+      return listed >= 0 ? listed : ordered.length + Number(!SLOW.some((slow) => slow.test(moduleId)));
+    };
+    return (await super.sort(files)).sort((a, b) => group(a) - group(b) || place(a) - place(b));
   }
 }
 
@@ -80,7 +77,8 @@ export default defineConfig({
           testTimeout: 180_000,
           hookTimeout: 180_000,
           expect: { poll: { timeout: 30_000 } },
-          maxWorkers: unitWorkers,
+          // Many tests wait for agents' timers, so one worker for each processor would leave it idle.
+          maxWorkers: availableParallelism() + 1,
         },
       },
       {
@@ -89,7 +87,7 @@ export default defineConfig({
           include: ['test/bin/**/*.test.ts'],
           globalSetup: ['test/bin/global-setup.ts'],
           maxWorkers: 2,
-          sequence: { groupOrder: 5 },
+          sequence: { groupOrder: 4 },
           testTimeout: 120_000,
           hookTimeout: 300_000,
         },
@@ -99,7 +97,7 @@ export default defineConfig({
           ...lan,
           name: 'lan',
           include: ['test/lan/**/*.test.ts'],
-          exclude: [...quiet, ...heavy, journeys],
+          exclude: [...quiet, journeys],
           maxWorkers: lansAtOnce,
           sequence: { groupOrder: 1 },
         },
@@ -116,23 +114,14 @@ export default defineConfig({
       {
         test: {
           ...lan,
-          name: 'lan-heavy',
-          include: heavy,
-          maxWorkers: busyLansAtOnce,
-          sequence: { groupOrder: 2 },
-        },
-      },
-      {
-        test: {
-          ...lan,
           name: 'images',
           include: ['test/images/**/*.test.ts'],
           fileParallelism: false,
-          sequence: { groupOrder: 4 },
+          sequence: { groupOrder: 3 },
         },
       },
       {
-        test: { ...lan, name: 'lan-quiet', include: quiet, maxWorkers: busyLansAtOnce, sequence: { groupOrder: 3 } },
+        test: { ...lan, name: 'lan-quiet', include: quiet, maxWorkers: lansAtOnce, sequence: { groupOrder: 2 } },
       },
     ],
   },

@@ -15,16 +15,14 @@ const LONG_STAGES: readonly string[] = ['fuzz', 'debian-12'];
 const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath];
 /** New inputs for every target, from a seed of the commit's own: another commit tries others, a repeated run the same ones. What they find is printed with its bytes. */
 const FUZZ_SECONDS = 25;
-/** The use cases mostly wait for agents' timers: one LAN keeps about half a processor busy. */
-const LANS_AT_ONCE = 4;
+/** Three LANs keep two processors busy. With more, agents answer so late that their peers suspect them. */
+const LANS_AT_ONCE = 3;
 /** `npm test` runs every journey on Debian 13. `test:all` runs these on Debian 12: they depend on systemd, sshd, sudo, Podman and btrfs. */
 const SYSTEM_JOURNEYS = ['installation', 'provisioning', 'workloads', 'plugins', 'app-failover'].map(
   (name) => `test/lan/journeys/${name}.test.ts`,
 );
 /** Each test file and each fuzz target would compile the same sources again. */
 const COMPILE_CACHE = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compile') };
-/** The long unit tests wait more than the others. */
-const LONG_TEST_WORKERS = { ROBONET_EXTRA_WORKERS: '2' };
 type StageName = (typeof stageNames)[number];
 
 const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
@@ -53,7 +51,7 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     );
     return { tally: sumOf(results.map(({ tally }) => tally)), failures: results.flatMap(({ failures }) => failures) };
   },
-  unit: async (all) => await vitest('unit', all, [], { ...COMPILE_CACHE, ...(all ? LONG_TEST_WORKERS : {}) }),
+  unit: async (all) => await vitest('unit', all, [], COMPILE_CACHE),
   fuzz: async () => {
     const words = [join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()];
     return one('fuzz', (await run(words, COMPILE_CACHE)) === 0);
