@@ -94,7 +94,7 @@ async function seenByOwner(name: string): Promise<NodeView> {
 
 function scoreWithoutDebt({ lengthCredit, timeCreditMs }: TrustView): number {
   const { lengthScale, timeScaleMs } = TRUST_PROFILES.lab;
-  return Math.sqrt((1 - Math.exp(-lengthCredit / lengthScale)) * (1 - Math.exp(-timeCreditMs / timeScaleMs)));
+  return Math.sqrt((1 - Math.exp(-(lengthCredit / lengthScale))) * (1 - Math.exp(-(timeCreditMs / timeScaleMs))));
 }
 
 function edited(packed: Uint8Array): Uint8Array {
