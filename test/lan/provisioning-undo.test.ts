@@ -100,10 +100,10 @@ test('PHYS-06 the mesh saw an orderly departure, not a failure', async () => {
         about.some((event) => /LEFT|DEPART|REMOVED/.test(event.code)),
         `${observer} on ${name}: ${JSON.stringify(about)}`,
       ).toBe(true);
-      // On a busy machine a running agent can be suspected for a moment. It then answers, and is up again.
-      const liveness = about.map(({ code }) => code).filter((code) => /^MEMBER_(UP|SUSPECT|DOWN)$/.test(code));
-      expect(liveness, `${observer} on ${name}`).not.toContain('MEMBER_DOWN');
-      expect(liveness.at(-1), `${observer} on ${name}`).toBe('MEMBER_UP');
+      expect(
+        about.some((event) => /SUSPECT|DOWN/.test(event.code)),
+        `${observer} on ${name}: ${JSON.stringify(about)}`,
+      ).toBe(false);
     }
   }
   await expectHealthy([lan.host('laptop'), lan.host('bystander')]);
