@@ -62,6 +62,10 @@ function isAmong(members: readonly KnownMember[]): LoginOptions['accepts'] {
     );
 }
 
+function addressesOf(members: readonly KnownMember[]): Address[] {
+  return members.flatMap(({ address }) => parseAddress(address ?? '', MESH_PORT) ?? []);
+}
+
 async function reachAny({ name, meshId, members }: MeshContext, signer: Signer): Promise<Login> {
   const race = new AbortController();
   const { signal } = race;
@@ -82,8 +86,10 @@ async function reachAny({ name, meshId, members }: MeshContext, signer: Signer):
     Promise.any(addresses.map(attempt)).catch(() => undefined);
   const refusal = (): Fault | undefined =>
     [...failures.values()].filter((error) => isFault(error)).find(({ code }) => code !== 'RN-MESH-132');
-  const preferred = members.toSorted((a, b) => Number(a.mayStartWork === false) - Number(b.mayStartWork === false));
-  let reached = await firstOf(preferred.flatMap(({ address }) => parseAddress(address ?? '', MESH_PORT) ?? []));
+  const verified = members.filter(({ mayStartWork }) => mayStartWork !== false);
+  const unverified = members.filter(({ mayStartWork }) => mayStartWork === false);
+  // An unverified member refuses most commands, so it must not replace a verified one that is only slow.
+  let reached = (await firstOf(addressesOf(verified))) ?? (await firstOf(addressesOf(unverified)));
   const isOnLan = members.some(({ address }) => address !== null && !address.startsWith('127.'));
   if (reached === undefined && isOnLan && refusal() === undefined)
     reached = await firstOf((await discover(meshId)).filter((found) => !failures.has(addressText(found))));

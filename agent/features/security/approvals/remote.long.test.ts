@@ -1,8 +1,11 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { createClient } from '#agent/api/client.ts';
 import { remoteEndpoint } from '#agent/api/remote.ts';
@@ -12,6 +15,7 @@ import { startAgent } from '#agent/runtime/runtime.ts';
 import { encodeOperator } from '#mesh/approvals/operators.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { readContexts, updateContexts } from '#mesh/driver/operator/contexts.ts';
+import { OPERATOR_LIMITS } from '#mesh/driver/operator/limits.ts';
 import { eventually } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 
@@ -38,7 +42,7 @@ async function enroll(user, role) {
 }
 
 beforeAll(async () => {
-  for (const name of ['a', 'b', 'c', 'other'])
+  for (const name of ['a', 'b', 'c', 'other', 'invited'])
     agents.push(
       await startAgent({
         features,
@@ -191,6 +195,31 @@ test('a command about the member that answers goes to another one', async () => 
   expect(await ok(as('owner', ['sentinel', 'explain', 'c']))).toMatch(/Node +c\n/);
   await ok(connect('owner', agents[2]));
   expect(await ok(as('owner', ['node', 'bar', 'c', '--dry-run']))).toContain('Would ban c');
+});
+
+test('an unverified member answers when the verified one is down, not when it is slow', async () => {
+  const [founder, invited] = agents.slice(3);
+  const { token } = await founder.node.invite({ role: 'member', uses: 1, expiresInMs: 600_000, label: null });
+  await invited.node.join({ mode: 'token', token, peers: [addressOf(founder)] });
+  await eventually(() => expect(founder.node.status().nodes.map(({ liveness }) => liveness)).toEqual(['up', 'up']));
+  await ok(connect('owner', founder));
+  const slow = createServer((socket) => {
+    setTimeout(() => {
+      const member = createConnection(founder.node.port, '127.0.0.1');
+      pipeline(socket, member, socket, () => undefined);
+    }, 5 * OPERATOR_LIMITS.nextMemberMs);
+  });
+  onTestFinished(() => void slow.close());
+  await once(slow.listen(0, '127.0.0.1'), 'listening');
+  const workshop = readContexts(envOf('owner')).contexts.at(-1);
+  const members = [
+    { ...workshop.members[0], address: `127.0.0.1:${slow.address().port}` },
+    { ...workshop.members[1], address: addressOf(invited) },
+  ];
+  const answering = async () => (await remoteEndpoint({ ...workshop, members }, envOf('owner'))).member;
+  expect(await answering()).toBe('other');
+  slow.close();
+  expect(await answering()).toBe('invited');
 });
 
 test('another member answers when the last one used is down', async () => {
