@@ -1,6 +1,6 @@
 /** Moves a new member's next key into escrow. A failure here does not undo the membership. */
 import { isFault } from '#core/errors/fault.ts';
-import type { HostRun } from '#provisioner/execute/run.ts';
+import { type HostRun, warn } from '#provisioner/execute/run.ts';
 import { collectNextKey } from '#provisioner/escrow/collect.ts';
 
 /** Collects the key, or adds a warning that it is still on the device. */
@@ -14,9 +14,6 @@ export async function escrowNextKey(run: HostRun): Promise<void> {
     });
   } catch (error) {
     if (!isFault(error)) throw error;
-    run.warnings.push(
-      `its next key is still on the device: ${error.message}; run \`provision escrow pull ${run.label}\``,
-    );
-    run.report({ kind: 'warning', text: run.warnings.at(-1) ?? '' });
+    warn(run, `its next key is still on the device: ${error.message}; run \`provision escrow pull ${run.label}\``);
   }
 }

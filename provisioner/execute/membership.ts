@@ -3,7 +3,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { Fault } from '#core/errors/fault.ts';
 import { ensureOperatorKey, formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { confirmIntervalMs, confirmTimeoutMs, joinTimeoutMs, joinWaitSeconds } from '#provisioner/execute/limits.ts';
-import { lastWords, mustRun, runScript, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
+import { lastWords, mustRun, runScript, stagingOf, warn, type HostRun } from '#provisioner/execute/run.ts';
 import { depositScript, joinScript } from '#provisioner/execute/target-scripts.ts';
 import { agentCommand, manifestPath } from '#provisioner/target/paths.ts';
 import type { Manifest } from '#provisioner/target/manifest.ts';
@@ -101,7 +101,8 @@ export async function confirmMembership(run: HostRun): Promise<void> {
         // The fingerprint came over SSH, so it is this host's even if the token was intercepted.
         const refusal = await run.sponsor.verify(self.fingerprint, run.signal);
         if (refusal !== null)
-          run.warnings.push(
+          warn(
+            run,
             `it is not verified (${refusal}); to let it start work on others, run \`robonet node verify ${seen.name}\``,
           );
         return;

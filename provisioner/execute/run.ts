@@ -37,7 +37,7 @@ export interface HostRun {
 
   /** Where next keys are kept on this machine; null to leave them on the devices. */
   readonly escrow: EscrowStore | null;
-  /** Warnings for the recap about a host that did become a member. */
+  /** For the JSON result. Add to it only through `warn`, which also tells the user. */
   readonly warnings: string[];
 
   /** Set by open-staging, cleared by close-staging. */
@@ -97,7 +97,7 @@ export function lastWords(result: CommandResult): string {
   return text === '' ? 'no output' : text.slice(0, 400);
 }
 
-/** Shows the warning now, and keeps it for the recap. */
+/** Shows the warning now, and keeps it for the JSON result. */
 export function warn(run: HostRun, text: string): void {
   run.warnings.push(text);
   run.report({ kind: 'warning', text });

@@ -110,6 +110,7 @@ describe.skipIf(problem !== null)(
     it('makes a member, shows its host key, confirms both ends, and leaves no staging behind', async () => {
       const result = await provision(target('admin'));
       expect(result.stderr).toContain(sshd.hostFingerprint);
+      expect(result.stderr).not.toContain('not verified');
       expect([result.code, result.stdout]).toEqual([0, expect.stringContaining(FINGERPRINT)]);
       expect(installed()).toEqual([
         'empty-0/robonet',
@@ -156,6 +157,14 @@ describe.skipIf(problem !== null)(
       expect((await provision('--undo', target('admin'), '--json')).json()).toMatchObject({
         hosts: [{ error: { code: 'RN-PROV-029' } }],
       });
+    });
+
+    it('says so when the new member could not be verified', async () => {
+      writeFileSync(join(mesh.mesh, 'unverified'), '');
+      const result = await provision(target('admin'));
+      rmSync(join(mesh.mesh, 'unverified'));
+      await provision('--undo', target('admin'));
+      expect(result.stderr).toMatch(/it is not verified \(sponsor is not verified itself\).*robonet node verify host/);
     });
 
     it('two runs at once make one member, and the other one leaves it alone', async () => {

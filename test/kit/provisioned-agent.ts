@@ -98,6 +98,9 @@ function sponsorScript(mesh: string): string {
   return `#!/bin/sh
 case "$1 $2" in
   status*) ${status} member EEEE-FFFF-GGGG-HHHH sponsor '{"id":"m1","name":"home"}' ;;
+  "node verify")
+    if [ -e ${mesh}/unverified ]; then echo '{"v":1,"type":"error","error":{"code":"RN-MESH-030","message":"sponsor is not verified itself"}}'; exit 77; fi
+    echo '{"v":1,"type":"node-verified"}' ;;
   "invite revoke") echo "$3" >> ${mesh}/revoked; echo '{"v":1,"type":"invitation"}' ;;
   invite*) echo "$*" >> ${mesh}/invites; echo '{"v":1,"type":"invitation","token":"rnj1.secret","tokenId":"t1","meshId":"m1","meshName":"home","expiresAt":1,"uses":1,"role":"member"}' ;;
   nodes*) printf '{"v":1,"type":"nodes","nodes":['; sep=; while read fp; do printf '%s{"fingerprint":"%s","name":"host","aid":"${nextKeyDocument().aid}","self":false,"liveness":"up"}' "$sep" "$fp"; sep=,; done < ${mesh}/members; echo ']}' ;;

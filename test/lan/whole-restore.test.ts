@@ -195,7 +195,8 @@ test(
   'nodes that are added later take over the schedule',
   async () => {
     const added = await lan.lab.addHosts(['b', 'c'].map(blankNode));
-    await laptop(`provision ${added.map(({ address }) => `admin@${address}`).join(' ')} --accept-new --yes`);
+    const hosts = added.map(({ address }) => `admin@${address}`).join(' ');
+    expect(await laptop(`provision ${hosts} --accept-new --yes`)).not.toContain('not verified');
     await eventually(lan.host('laptop'), `robonet voters | grep '3 voters'`);
     await lan.host('new').powerCut();
     await eventually(lan.host('laptop'), 'echo later | robonet store put - later.txt');
