@@ -6,6 +6,7 @@ import { encodeVote } from '#mesh/hcth/vote.ts';
 import { Outlaw } from '#test/kit/outlaw.ts';
 import { KeyRegistry } from '#test/sim/crypto/sim-crypto.ts';
 import { meshOfNodes, refusalTo, valueOf } from '#test/kit/worlds.ts';
+import { SWARM_LIMITS } from './state/limits.ts';
 import type { Command } from './state/step.ts';
 import type { DrainStage, Invitation, Ordered } from './state/views.ts';
 import { World, type WorldNode } from '#test/kit/small-world.ts';
@@ -227,6 +228,19 @@ describe('a mesh of several voters', () => {
     world.run(2_000);
     expect(member!.codes).not.toContain('LEFT_UNRECORDED');
     for (const voter of [second!, third!]) expect(voter.codes).toContain('MEMBER_LEFT');
+  });
+
+  test('a member that reaches a quorum but not the leader leaves unrecorded after the wait', () => {
+    const world = new World(crypto);
+    const [leader, , , member] = meshOfNodes(world, 4, 3);
+    world.run(2_000);
+    world.breakAfter = (from, to) => [from, to].includes(leader!) && [from, to].includes(member!);
+    world.run(5_000);
+    const id = world.command(member!, { kind: 'leave' });
+    world.run(SWARM_LIMITS.leaveWaitMsMax - 1_000);
+    expect(member!.replies.has(id)).toBe(false);
+    world.run(2_000);
+    expect(member!.codes).toContain('LEFT_UNRECORDED');
   });
 
   test('C-33: comes up again when all were off, from what their disks have', () => {

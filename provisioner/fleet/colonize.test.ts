@@ -167,6 +167,16 @@ describe.skipIf(problem !== null)(
       expect(result.stderr).toMatch(/it is not verified \(sponsor is not verified itself\).*robonet node verify host/);
     });
 
+    it('undo says so when the mesh still lists the node', async () => {
+      await provision(target('admin'));
+      writeFileSync(join(mesh.mesh, 'unreachable'), '');
+      const result = await provision('--undo', target('admin'));
+      rmSync(join(mesh.mesh, 'unreachable'));
+      expect(result.stderr).toContain('robonet node forget');
+      expect(result.stdout).not.toContain('left the mesh');
+      expect(installed()).toEqual([]);
+    });
+
     it('two runs at once make one member, and the other one leaves it alone', async () => {
       const invites = meshFile('invites').split('\n').length;
       const both = await Promise.all([provision(target('admin'), '--json'), provision(target('admin'), '--json')]);

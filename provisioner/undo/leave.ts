@@ -20,6 +20,7 @@ const membersSchema = z.object({
   mesh: z.object({ name: z.string() }).nullable(),
   nodes: z.array(z.object({ self: z.boolean(), voter: z.boolean() })),
 });
+const departureSchema = z.object({ unrecorded: z.string().optional() });
 
 /**
  * Has the node leave its mesh, and returns whether it did. An ordinary member that cannot reach the mesh only causes a warning.
@@ -54,8 +55,11 @@ export async function leaveMesh(
   const { mesh, nodes } = status.value;
   if (mesh === null) return false;
   if (!dryRun) report({ kind: 'waiting', text: `leaving the mesh ${mesh.name}` });
-  const reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], z.object({}));
-  if (reply.kind === 'reply') return true;
+  const reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], departureSchema);
+  if (reply.kind === 'reply') {
+    const isRecorded = reply.value.unrecorded === undefined;
+    return isRecorded ? true : cannotLeave('no voter recorded its departure');
+  }
   if (!force && nodes.length > 1 && nodes.some(({ self, voter }) => self && voter))
     throw new Fault('RN-PROV-080', `${hostname} is a voter of ${mesh.name} and cannot leave: ${reply.message}`);
   return cannotLeave(reply.message);

@@ -88,7 +88,8 @@ case "$1 $2" in
     if [ -e ${mesh}/stubborn ]; then echo '{"v":1,"type":"error","error":{"code":"RN-MESH-102","message":"the disk is full"}}'; exit 69; fi
     echo "$*" >> ${mesh}/forgotten; : > $S/key-gone; echo '{"v":1,"type":"next-key"}' ;;
   "leave --dry-run") echo '{"v":1,"type":"dry-run"}' ;;
-  leave*) if [ -e $S/member ]; then rm $S/member; echo left >> ${mesh}/departures; sed -i /${FINGERPRINT}/d ${mesh}/members; fi; echo '{"v":1,"type":"leave"}' ;;
+  leave*) if [ -e ${mesh}/unreachable ]; then rm $S/member; echo '{"v":1,"type":"status","unrecorded":"left the mesh, but its voter was not reachable"}'; exit; fi
+    if [ -e $S/member ]; then rm $S/member; echo left >> ${mesh}/departures; sed -i /${FINGERPRINT}/d ${mesh}/members; fi; echo '{"v":1,"type":"leave"}' ;;
 esac
 exit 0
 `;

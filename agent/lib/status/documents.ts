@@ -116,12 +116,15 @@ const statusFields = {
   unchecked: z.array(unchecked).describe('nodes that may have further problems'),
 };
 
+export const unrecorded = text.optional().describe('a warning if no voter recorded the departure; only from `leave`');
+
 export const documents = {
   status: documentOf('status', {
     ...statusFields,
     availability: availability.optional().describe('the nodes whose failure each service survives; only from `status`'),
     overview: z.record(z.string(), z.number()).optional().describe('mesh-wide figures by name; only from `status`'),
-  }).describe('`status`, `init`, `join`'),
+    unrecorded,
+  }).describe('`status`, `init`, `join`, `leave`'),
   nodes: documentOf('nodes', {
     mesh: mesh.nullable(),
     nodes: z.array(node),

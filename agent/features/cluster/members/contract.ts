@@ -82,7 +82,7 @@ export const contract = {
       safeguard: 'own-node',
       timeline: 'leave the mesh',
       input: z.strictObject({ votersLost: z.boolean().optional() }),
-      output: z.custom<StatusAnswer>(),
+      output: z.custom<StatusAnswer & { readonly unrecorded?: string }>(),
     },
     invite: {
       summary: 'Create an invitation.',

@@ -1,6 +1,6 @@
 /** What the members commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { statusOutput } from '#agent/lib/status/documents.ts';
+import { statusOutput, unrecorded } from '#agent/lib/status/documents.ts';
 import { closed } from '#agent/platform/documents/mesh.ts';
 import { node, trust } from '#agent/platform/documents/node.ts';
 import { defineOutputs, requested, requestId } from '#agent/platform/documents/outputs.ts';
@@ -130,7 +130,7 @@ export const documents = {
 export const outputs = defineOutputs({
   init: statusOutput,
   join: statusOutput,
-  leave: statusOutput,
+  leave: statusOutput.extend({ unrecorded }),
   invite: fieldsOf(documents.invitation).extend({ request: requestId }),
   invitations: documents.invitations.shape.invitations,
   approve: request,

@@ -28,7 +28,6 @@ const TOKEN_BYTES_MAX = 4_096;
 const TOKEN_FILE_BYTES_MAX = 65_536;
 const POLL_MS = 300;
 const LEAVE_MS_MAX = 60_000;
-const LEAVE_EVENTS_MAX = 50;
 /** The agent gives up first, and says why. */
 const JOIN_MS_DEFAULT = SWARM_LIMITS.joinMsMax + SWARM_LIMITS.joinQueueMsMax + 30_000;
 
@@ -261,10 +260,9 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
     return undefined;
   }
   if (plan !== null) await handOver(client, before, context);
-  const askedAt = systemClock.wall();
   const status = await client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
   context.output.line(`Left the mesh ${printable(name ?? '')}.`);
-  if (!votersLost) await noteUnrecorded(client, askedAt, context);
+  if (!votersLost && status.unrecorded !== undefined) context.output.note(`This node ${printable(status.unrecorded)}.`);
   noteDependants(dependants, context);
   if (votersLost)
     context.output.note(
@@ -272,11 +270,4 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
     );
   context.output.document('status', status);
   return undefined;
-}
-
-/** Warns if no voter could record the departure. */
-async function noteUnrecorded(client: AgentClient, askedAt: number, { output, signal }: VerbContext): Promise<void> {
-  const events = await client.call('events', { limit: LEAVE_EVENTS_MAX }, { signal });
-  const unrecorded = events.find(({ code, at }) => code === 'LEFT_UNRECORDED' && at >= Math.floor(askedAt));
-  if (unrecorded !== undefined) output.note(`This node ${printable(unrecorded.text)}.`);
 }

@@ -68,9 +68,13 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
         return changed();
       },
       leave: async ({ votersLost }) => {
-        await node.leave(votersLost);
+        let unrecorded: string | undefined;
+        const stopListening = node.onEvent(({ code, text }) => {
+          if (code === 'LEFT_UNRECORDED') unrecorded = text;
+        });
+        await node.leave(votersLost).finally(stopListening);
         liveSettings.setDefaultName(undefined);
-        return changed();
+        return { ...(await changed()), ...(unrecorded !== undefined && { unrecorded }) };
       },
       invite: async (request, { principal }) => {
         const invitation = await node.invite(request);
