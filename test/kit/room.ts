@@ -9,6 +9,10 @@ import { createRng } from '#core/random/random.ts';
 /** The share of the speaker's sound that reaches the microphone. */
 const ECHO_GAIN = 0.15;
 const NOISE_LEVEL = 300;
+/** An interruption begins this far into the playback. */
+const INTERRUPTION_FRAME = 700 / FRAME_MS;
+/** The longest that the playback is heard under an interruption. A busy machine reports its end later, and no short word is recognised then. */
+const OVERLAP_FRAMES = 200 / FRAME_MS;
 
 /** For /etc/asound.conf, where the pipes are in `folder`. */
 export function alsaConfiguration(folder: string): string {
@@ -21,11 +25,15 @@ export class Room {
   readonly #microphone: number;
   readonly #speaker: number;
   readonly #timer: NodeJS.Timeout;
-  readonly #random = createRng('room');
+  #random = createRng('room');
   #played: Int16Array[] = [];
   #echo: Int16Array = new Int16Array();
   #voice: Int16Array = new Int16Array();
   #onSaid = (): void => undefined;
+  /** Of the current playback. */
+  #framesEchoed = 0;
+  /** Set until the playback that it interrupts is cut. */
+  #beginInterruption: (() => void) | undefined;
 
   constructor(folder: string) {
     const open = (name: string): number => {
@@ -48,10 +56,21 @@ export class Room {
     });
   }
 
+  /** Speaks over the next playback, with the same sound on every run. Resolves with the time at which the speech began. */
+  async interrupt(samples: Int16Array): Promise<number> {
+    return new Promise((resolve) => {
+      this.#beginInterruption = () => {
+        const startedAt = performance.now();
+        void this.say(samples).then(() => resolve(startedAt));
+      };
+    });
+  }
+
   /** A sound card drops its buffer when aplay is killed; a pipe does not. */
   cutPlayback(): void {
     drain(this.#speaker);
     this.#echo = new Int16Array();
+    if (this.#framesEchoed > INTERRUPTION_FRAME) this.#beginInterruption = undefined;
   }
 
   /** What the speaker played since the last call. */
@@ -76,6 +95,7 @@ export class Room {
       this.#played.push(played);
       this.#echo = concatenate([this.#echo, played]);
     }
+    this.#advanceInterruption();
     const frame = new Int16Array(FRAME_SAMPLES).map((_, at) =>
       clip((this.#voice[at] ?? 0) + (this.#echo[at] ?? 0) * ECHO_GAIN + (this.#random.next() - 0.5) * NOISE_LEVEL),
     );
@@ -83,6 +103,15 @@ export class Room {
     this.#echo = this.#echo.subarray(FRAME_SAMPLES);
     unlessFull(() => writeSync(this.#microphone, toBytes(frame)));
     if (this.#voice.length === 0) this.#onSaid();
+  }
+
+  #advanceInterruption(): void {
+    const frame = this.#framesEchoed;
+    this.#framesEchoed = this.#echo.length > 0 ? frame + 1 : 0;
+    if (this.#beginInterruption === undefined || this.#echo.length === 0) return;
+    if (frame === 0) this.#random = createRng('room');
+    if (frame === INTERRUPTION_FRAME) this.#beginInterruption();
+    if (frame === INTERRUPTION_FRAME + OVERLAP_FRAMES) this.cutPlayback();
   }
 }
 

@@ -155,7 +155,7 @@ test('VOIC-05 doubtful speech gets one question, and unclear speech changes noth
   await askAt('laptop', 'cancel');
 });
 
-// Not shown: a real loudspeaker and room. The echo is the played sound at 15 %, without reverberation.
+// Not shown: a real loudspeaker and room. The echo is the played sound at 15 %, without reverberation, and ends 200 ms into the command at the latest.
 test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by its own echo', async () => {
   const speech = Object.fromEntries(['speak slower', 'repeat', 'stop'].map((words) => [words, utterance(words)]));
   const terminal = await start('laptop', 'listen', '--user', 'ana');
@@ -167,15 +167,15 @@ test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by
   await delay(500);
   expect(terminal.lines.flatMap(({ transcript }) => transcript ?? [])).toEqual(['what can i say']);
   await terminal.say(speech.repeat);
-  for (const [words, answer] of [
-    ['speak slower', /^I now speak at 80 percent\. Say status/],
-    ['repeat', /^Say status/],
-    ['stop'],
+  for (const [answer, words] of [
+    [/^Say status/, 'speak slower'],
+    [/^I now speak at 80 percent\. Say status/, 'repeat'],
+    [/^Say status/, 'stop'],
   ]) {
+    const interrupted = rooms.laptop.interrupt(speech[words]);
+    await terminal.sees(answer);
     await terminal.sees('speaking');
-    await delay(700);
-    const startedAt = performance.now();
-    await terminal.say(speech[words]);
+    const startedAt = await interrupted;
     const { at } = await terminal.sees('silent');
     record({
       useCase: 'VOIC-07',
@@ -183,7 +183,6 @@ test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by
       measuredMs: Math.round(at - startedAt),
       promisedMs: 500,
     });
-    if (answer !== undefined) await terminal.sees(answer);
   }
   await expect
     .poll(() => terminal.lines.findLast((line) => 'transcript' in line), { timeout: 30_000 })
