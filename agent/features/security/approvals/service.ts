@@ -1,4 +1,5 @@
 /** The approvals feature inside the running agent. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { explainRequest, stagedFor } from '#agent/lib/approvals/explain-request.ts';
 import type { Dependant, Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -49,13 +50,18 @@ export function start(platform: Platform): Service<'approvals'> {
 async function allDependants({ features, api }: Platform, holder: Holder): Promise<Dependant[]> {
   const call = (method: string): Promise<Dependant[]> =>
     (api.call as (name: string, input: Holder) => Promise<Dependant[]>)(method, holder);
-  const lists = features.map(async ({ name, contract }) => {
+  const lists: Promise<Dependant[]>[] = [];
+  for (const { name, contract } of features) {
+    // Loading all features in one turn blocks the event loop for so long that the other members suspect this node.
+    await nextTurn();
     const method = `${name}.dependants`;
-    if ((await contract?.())?.contract.api?.[method] === undefined) return [];
-    return call(method).catch((error: unknown) => [
-      { what: `${name} could not be checked (${messageOf(error)})`, ends: false, next: 'robonet status' },
-    ]);
-  });
+    if ((await contract?.())?.contract.api?.[method] === undefined) continue;
+    lists.push(
+      call(method).catch((error: unknown) => [
+        { what: `${name} could not be checked (${messageOf(error)})`, ends: false, next: 'robonet status' },
+      ]),
+    );
+  }
   return (await Promise.all(lists)).flat();
 }
 
