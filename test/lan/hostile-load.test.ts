@@ -122,9 +122,11 @@ async function restartFriend(): Promise<number> {
   return up - started;
 }
 
-function startAttack(kind: AttackOrder['kind']): RunningCommand {
-  // The stranger is a machine of its own: what its program costs must not be taken from the victim's processor.
-  return lan.host(kind).startOnNetwork(['chrt', '--idle', '0', process.execPath, join(SCRIPTS, 'attack.ts')], {
+/** The idle class keeps the stranger's cost out of a measurement. On a busy machine it may then send too little to reach a rate limit. */
+type SchedulingClass = 'idle' | 'other';
+
+function startAttack(kind: AttackOrder['kind'], scheduling: SchedulingClass): RunningCommand {
+  return lan.host(kind).startOnNetwork(['chrt', `--${scheduling}`, '0', process.execPath, join(SCRIPTS, 'attack.ts')], {
     stdin: `${JSON.stringify({ ...order, kind, faces: facesOf(kind) })}\n`,
     keepInputOpen: true,
     timeoutMs: 120_000,
@@ -135,9 +137,10 @@ const attacksOf = (attack: RunningCommand): number => Number(/(\d+) attacks\s*$/
 
 async function under<Result>(
   kind: AttackOrder['kind'],
+  scheduling: SchedulingClass,
   measure: (attack: RunningCommand) => Promise<Result>,
 ): Promise<Result> {
-  const attack = startAttack(kind);
+  const attack = startAttack(kind, scheduling);
   try {
     await waitFor('the attack has begun', { withinMs: 60_000, evidence: () => attack.stderr() }, () =>
       /(\d+) attacks/.test(attack.stdout()),
@@ -154,7 +157,7 @@ async function under<Result>(
 for (const kind of attackKinds) {
   test(`hostile load, ${kind}: a member is back, and the victim goes on`, async () => {
     const beganAt = Date.now();
-    const backMs = await under(kind, async () => {
+    const backMs = await under(kind, 'other', async () => {
       const ms = await restartFriend();
       await delay(ENDS_BY_TIME.has(kind) ? HALF_OPEN_MS : GOES_ON_MS);
       return ms;
@@ -217,7 +220,7 @@ for (const kind of attackKinds) {
       );
       const trips: Record<Window, number[]> = { rest: [], attack: [], control: [] };
       const busy: Record<Window, number[]> = { rest: [], attack: [], control: [] };
-      await under(kind, async (attack) => {
+      await under(kind, 'idle', async (attack) => {
         for (let round = 0; round < ROUNDS; round += 1) {
           // Another order each round: none of the three always follows the same one.
           const order = (['rest', 'attack', 'control'] as const).map(
@@ -267,7 +270,7 @@ test('hostile load: over all attacks, every honest ping is answered', () => {
 // Not shown: the limit of 10 % on slower round trips. The slowdown is recorded.
 test('MESH-11 under a flood of half-open and broken connections every honest ping is answered', async () => {
   const trips: Record<'rest' | 'attack', number[]> = { rest: [], attack: [] };
-  await under('broken', async (attack) => {
+  await under('broken', 'idle', async (attack) => {
     for (let round = 0; round < FLOOD_ROUNDS; round += 1)
       for (const what of round % 2 === 0 ? (['rest', 'attack'] as const) : (['attack', 'rest'] as const))
         trips[what].push(...(await windowOf(what, attack)).trips);
