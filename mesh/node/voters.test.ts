@@ -230,6 +230,31 @@ describe('a mesh of several voters', () => {
     for (const voter of [second!, third!]) expect(voter.codes).toContain('MEMBER_LEFT');
   });
 
+  test('a learner that leaves as it is promoted does not take the quorum with it', () => {
+    const start = () => {
+      const world = new World(crypto);
+      const [founder, learner] = meshOfNodes(world, 2, 1);
+      world.latencyMs = 20;
+      valueOf(founder!, world.command(founder!, { kind: 'add-voter', who: 'node-2', witness: false }), world);
+      return { world, founder: founder!, learner: learner! };
+    };
+    const undisturbed = start();
+    const promotionMs = undisturbed.world.runUntil(() => meshView(undisturbed.founder).voters === 2, 30_000);
+    const outcomes = new Set();
+    for (let earlyMs = 0; earlyMs <= 200; earlyMs += 10) {
+      const { world, founder, learner } = start();
+      world.run(promotionMs - earlyMs);
+      const id = world.command(learner, { kind: 'leave' });
+      world.run(5_000);
+      const hasLeft = learner.replies.get(id)?.kind === 'done';
+      outcomes.add(hasLeft);
+      if (!hasLeft) expect(refusalTo(world, learner, id)).toMatch(/this node is a voter/);
+      expect(valueOf(founder, world.command(founder, invite), world)).toMatchObject({ standing: 'open' });
+      expect(founder.swarm!.status().nodes, `${earlyMs} ms early`).toHaveLength(hasLeft ? 1 : 2);
+    }
+    expect(outcomes).toEqual(new Set([true, false]));
+  });
+
   test('a member that reaches a quorum but not the leader leaves unrecorded after the wait', () => {
     const world = new World(crypto);
     const [leader, , , member] = meshOfNodes(world, 4, 3);

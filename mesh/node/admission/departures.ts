@@ -29,6 +29,8 @@ function waiting(text: string): Pick<Member, 'aid' | 'text' | 'fingerprint' | 'n
 }
 
 const LEAVE_METHOD = 'mesh.leave';
+/** The leader's error code when it cannot record a departure yet. */
+const NOT_READY = 'QUORUM_UNREACHABLE';
 
 interface Dependencies {
   readonly presence: Presence;
@@ -44,19 +46,23 @@ interface Hooks {
   readonly describe: (peer: Peer) => NodeView;
 }
 
-interface Postponed {
+interface Leave {
   readonly id: number;
-  readonly retryAt: Millis;
+  /** The end of the wait for a leader. */
   readonly until: Millis;
+}
+
+interface Postponed extends Leave {
+  readonly retryAt: Millis;
 }
 
 export class Departures {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
-  /** The id of the `leave` command that awaits the voter's response. */
-  #leaving: number | null = null;
-  /** The `leave` commands that wait for a link to the leader. */
+  /** The `leave` command that awaits the leader's response. */
+  #leaving: Leave | null = null;
+  /** The `leave` commands that wait for the leader. */
   #postponed: readonly Postponed[] = [];
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
@@ -202,13 +208,10 @@ export class Departures {
     const session = voter === null ? null : (this.#node.peers.get(voter)?.session ?? null);
     if (session === null || session.state !== 'open') {
       // No leader is known during an election, nor on a new learner until its first heartbeat.
-      const { mono } = this.#node.now;
-      const expectsLeader = mono < until && this.#deps.proposals.hasQuorum(mesh);
-      if (!expectsLeader) return this.#leftUnrecorded(id, 'its voter was not reachable');
-      this.#postponed = [...this.#postponed, { id, until, retryAt: mono + LIMITS.forwardRetryMs }];
-      return;
+      const expectsLeader = this.#node.now.mono < until && this.#deps.proposals.hasQuorum(mesh);
+      return expectsLeader ? this.#postpone({ id, until }) : this.#leftUnrecorded(id, 'its voter was not reachable');
     }
-    this.#leaving = id;
+    this.#leaving = { id, until };
     const wireId = this.#deps.rpc.table.open(id, session.peer?.text ?? '', this.#node.now.mono, 10_000);
     const change = { kind: 'remove', aid: this.#node.self.aid, how: 'leave', by: this.#node.self.aid } as const;
     const body = encodeRequestEntry(this.#deps.requests.sign(orderOf(change, 'member-leave'), '', mesh));
@@ -221,6 +224,10 @@ export class Departures {
       body,
     });
     this.#node.touched.add(session);
+  }
+
+  #postpone(leave: Leave): void {
+    this.#postponed = [...this.#postponed, { ...leave, retryAt: this.#node.now.mono + LIMITS.forwardRetryMs }];
   }
 
   /** Leaves a mesh that has permanently lost its quorum, and so cannot record the departure. */
@@ -246,15 +253,25 @@ export class Departures {
   #onLeaveCall(session: Session, peer: Peer, wireId: number, body: Uint8Array): void {
     const mesh = this.#node.mesh;
     const entry = decodeRequestEntry(this.#node.crypto, body);
-    const refuse = (code: string, text: string): void => void session.send({ kind: 'err', id: wireId, code, text });
+    const refuse = (code: string, text: string): void => {
+      session.send({ kind: 'err', id: wireId, code, text });
+      this.#node.touched.add(session);
+    };
     if (mesh === null || !mesh.log.decides)
-      return refuse('QUORUM_UNREACHABLE', 'no leader is ready to record the departure; try again in a few seconds');
+      return refuse(NOT_READY, 'no leader is ready to record the departure; try again in a few seconds');
     if (entry?.order.operation !== 'member-leave' || !bytesEqual(entry.request.initiator, peer.aid))
       return refuse('NOT_PERMITTED', 'a departure must be signed by the node that leaves');
-    session.send({ kind: 'res', id: wireId, body: new Uint8Array(0) });
-    session.flush(this.#node.now.mono);
-    this.#deps.requests.take(entry, mesh);
-    this.#node.touched.add(session);
+    const confirm = (): void => {
+      session.send({ kind: 'res', id: wireId, body: new Uint8Array(0) });
+      session.flush(this.#node.now.mono);
+      this.#deps.requests.take(entry, mesh);
+      this.#node.touched.add(session);
+    };
+    if (!mesh.log.isServer(peer.text)) return confirm();
+    // A learner can be promoted at any time, and the quorum would then count a node that is gone.
+    this.#deps.proposals.change({ kind: 'remove', id: peer.text }, (failed) =>
+      failed === undefined ? confirm() : refuse(NOT_READY, `${failed.text}; try again in a few seconds`),
+    );
   }
 
   /** Deletes all mesh state and retires the identity, which cannot be admitted again. */
@@ -281,14 +298,19 @@ export class Departures {
   }
 
   #onLeaveConfirmed(id: number): boolean {
-    if (id !== this.#leaving) return false;
+    if (id !== this.#leaving?.id) return false;
     this.#left(id);
     return true;
   }
 
   #onLeaveFailed(id: number, code: string): boolean {
-    if (id !== this.#leaving) return false;
+    const leave = this.#leaving;
+    if (id !== leave?.id) return false;
     this.#leaving = null;
+    if (code === NOT_READY && this.#node.now.mono < leave.until) {
+      this.#postpone(leave);
+      return true;
+    }
     if (code !== 'RN-MESH-023') return false;
     this.#leftUnrecorded(id, 'the link to the voter broke before it confirmed');
     return true;
