@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
@@ -42,7 +42,27 @@ function canTakeOver({ liveness, role, access, trust, capabilities }: NodeView):
   );
 }
 
-export async function handOver(client: AgentClient, status: StatusView, context: VerbContext): Promise<void> {
+/** Hands over this node's vote, if it has one, and runs `leave`. The mesh can promote the node at any time before it has left. */
+export async function withoutVote<Result>(
+  client: AgentClient,
+  context: VerbContext,
+  leave: () => Promise<Result>,
+): Promise<Result> {
+  const status = await client.call('status', {}, { signal: context.signal });
+  await handOver(client, status, context);
+  try {
+    return await leave();
+  } catch (error) {
+    const wasPromoted = !status.self.voter && isFault(error, 'RN-MESH-027');
+    if (!wasPromoted) throw error;
+  }
+  // The status shows a promotion only once it is committed.
+  await until(client, 'this node is being promoted to voter', context, ({ self }) => self.voter);
+  await handOver(client, await client.call('status', {}, { signal: context.signal }), context);
+  return leave();
+}
+
+async function handOver(client: AgentClient, status: StatusView, context: VerbContext): Promise<void> {
   const plan = planHandOver(status);
   if (plan === null) return;
   const { successor } = plan;

@@ -9,7 +9,7 @@ import { printStatus } from '#agent/lib/status/print-status.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { installedAgent, setupSteps } from './setup.ts';
 import { describeStep } from '#agent/service/plan.ts';
-import { handOver, planHandOver } from '#agent/lib/voters/hand-over.ts';
+import { planHandOver, withoutVote } from '#agent/lib/voters/hand-over.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -259,8 +259,9 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
     context.output.document('status', before);
     return undefined;
   }
-  if (plan !== null) await handOver(client, before, context);
-  const status = await client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
+  const leave = (): Promise<StatusAnswer & { readonly unrecorded?: string }> =>
+    client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
+  const status = await (votersLost ? leave() : withoutVote(client, context, leave));
   context.output.line(`Left the mesh ${printable(name ?? '')}.`);
   if (!votersLost && status.unrecorded !== undefined) context.output.note(`This node ${printable(status.unrecorded)}.`);
   noteDependants(dependants, context);

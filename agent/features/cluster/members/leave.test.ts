@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
 test('leave warns only if no voter could record the departure', async () => {
@@ -11,4 +11,18 @@ test('leave warns only if no voter could record the departure', async () => {
     await eventually(() => expect(node.status().nodes.find(({ voter }) => voter).liveness).not.toBe('up'));
   expect(await late.robonet(['leave'])).toMatchObject({ code: 0, err: expect.stringContaining('robonet node forget') });
   expect(JSON.parse((await last.robonet(['leave', '--json'])).out).unrecorded).toContain('robonet node forget');
+});
+
+test('a node that is promoted while it leaves gives up its vote first', async () => {
+  const mesh = await startAgents(['founder', 'learner']);
+  onTestFinished(() => mesh.stop());
+  const [founder, learner] = mesh.agents;
+  const leave = learner.node.leave.bind(learner.node);
+  vi.spyOn(learner.node, 'leave').mockImplementationOnce(async (votersLost) => {
+    await founder.robonet(['voters', 'add', 'learner']);
+    await eventually(() => expect(learner.node.status().self.voter).toBe(true));
+    return leave(votersLost);
+  });
+  expect(await learner.robonet(['leave'])).toMatchObject({ code: 0, err: 'Removing the vote of learner.\n' });
+  await eventually(() => expect(founder.node.status().nodes).toHaveLength(1));
 });
