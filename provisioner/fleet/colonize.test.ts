@@ -177,6 +177,17 @@ describe.skipIf(problem !== null)(
       expect(installed()).toEqual([]);
     });
 
+    it('undo stops at a node that has become a voter and cannot leave', async () => {
+      await provision(target('admin'));
+      writeFileSync(join(mesh.mesh, 'promoting'), '');
+      const result = await provision('--undo', target('admin'));
+      rmSync(join(mesh.mesh, 'promoting'));
+      expect(result.stdout + result.stderr).toContain('RN-PROV-080');
+      expect(installed()).not.toEqual([]);
+      await provision('--undo', target('admin'));
+      expect(installed()).toEqual([]);
+    });
+
     it('two runs at once make one member, and the other one leaves it alone', async () => {
       const invites = meshFile('invites').split('\n').length;
       const both = await Promise.all([provision(target('admin'), '--json'), provision(target('admin'), '--json')]);

@@ -52,7 +52,7 @@ export async function leaveMesh(
     if (force || agent.sha256 === null) return cannotLeave(status.message);
     throw new Fault('RN-PROV-080', `${hostname} may be a voter, and its agent does not answer: ${status.message}`);
   }
-  const { mesh, nodes } = status.value;
+  const { mesh } = status.value;
   if (mesh === null) return false;
   if (!dryRun) report({ kind: 'waiting', text: `leaving the mesh ${mesh.name}` });
   const reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], departureSchema);
@@ -60,6 +60,9 @@ export async function leaveMesh(
     const isRecorded = reply.value.unrecorded === undefined;
     return isRecorded ? true : cannotLeave('no voter recorded its departure');
   }
+  // The mesh may have promoted the node in the meantime.
+  const latest = await ask(['status'], membersSchema);
+  const { nodes } = latest.kind === 'reply' ? latest.value : status.value;
   if (!force && nodes.length > 1 && nodes.some(({ self, voter }) => self && voter))
     throw new Fault('RN-PROV-080', `${hostname} is a voter of ${mesh.name} and cannot leave: ${reply.message}`);
   return cannotLeave(reply.message);

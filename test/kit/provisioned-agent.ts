@@ -68,8 +68,13 @@ const status = `printf '{"v":1,"type":"status","state":"%s","self":{"fingerprint
 function agentScript(mesh: string): string {
   return `#!/bin/sh
 S=/var/lib/robonet
+show_voter() {
+  ${status} member ${FINGERPRINT} host '{"id":"m1","name":"home"}' |
+    sed 's/"nodes":../"nodes":[{"self":true,"voter":true},{"self":false,"voter":true}]/'
+}
 show() {
   [ -e $S/running ] || { echo '{"v":1,"type":"error","error":{"code":"RN-AGENT-001","message":"not running"}}'; exit 69; }
+  [ ! -e $S/voter ] || { show_voter; return; }
   if [ -e $S/member ]; then ${status} member ${FINGERPRINT} host '{"id":"m1","name":"home"}'; else ${status} unjoined ${FINGERPRINT} host null; fi
 }
 case "$1 $2" in
@@ -88,7 +93,9 @@ case "$1 $2" in
     if [ -e ${mesh}/stubborn ]; then echo '{"v":1,"type":"error","error":{"code":"RN-MESH-102","message":"the disk is full"}}'; exit 69; fi
     echo "$*" >> ${mesh}/forgotten; : > $S/key-gone; echo '{"v":1,"type":"next-key"}' ;;
   "leave --dry-run") echo '{"v":1,"type":"dry-run"}' ;;
-  leave*) if [ -e ${mesh}/unreachable ]; then rm $S/member; echo '{"v":1,"type":"status","unrecorded":"left the mesh, but its voter was not reachable"}'; exit; fi
+  leave*) if [ -e ${mesh}/promoting ]; then : > $S/voter; echo '{"v":1,"type":"error","error":{"code":"RN-MESH-027","message":"this node is a voter"}}'; exit 77; fi
+    rm -f $S/voter
+    if [ -e ${mesh}/unreachable ]; then rm $S/member; echo '{"v":1,"type":"status","unrecorded":"left the mesh, but its voter was not reachable"}'; exit; fi
     if [ -e $S/member ]; then rm $S/member; echo left >> ${mesh}/departures; sed -i /${FINGERPRINT}/d ${mesh}/members; fi; echo '{"v":1,"type":"leave"}' ;;
 esac
 exit 0
