@@ -135,6 +135,8 @@ test('another node runs a remote backup while the first is down', async () => {
     expect(scheduled.code, scheduled.err).toBe(0);
     await eventually(async () => expect((await second.client.call('backups.list', {}))[0].lastGood).not.toBeNull());
     await second.client.call('objects.put', { name: 'doc' }, { body: [Buffer.from('x')] });
+    // The founder may be the first, and the others vote only after 10 s.
+    await eventually(() => expect(second.node.status().mesh.voters).toBe(3));
     await first.stop();
     await eventually(() => second.client.call('kv.put', { key: 'quorum', value: '' }));
     await eventually(() => expect(second.platform('backups').members.online()).toHaveLength(2));
