@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { expectAppData } from '../stage/app-data.ts';
 import { followOwnClock, setClock } from '../stage/clocks.ts';
 import { useLan } from '../stage/lan.ts';
@@ -32,4 +32,9 @@ test.runIf(process.arch === 'x64')('the app, its image, volume, name and backup 
 
   await shell(host, 'robonet store restore --from /root/backup --volume notes --yes');
   await expectAppData(host, 'earlier');
+
+  const check = () => host.run(['robonet', 'store', 'restore', '--from', '/root/backup', '--dry-run']);
+  expect(await check()).toMatchObject({ code: 0 });
+  await shell(host, 'for chunk in /root/backup/volumes/data/*; do echo rot >$chunk; done');
+  expect(await check()).toMatchObject({ code: 2, stdout: expect.stringMatching(/volume notes\/\w+: damaged/) });
 });

@@ -37,7 +37,8 @@ export async function checkNeeds(app: SavedItem, sources: Sources): Promise<Need
     });
 
   const lacksImage = items.some(({ kind, blobs }) => kind === 'image' && blobs.length === 0);
-  const caveats = lacksImage ? ['a restore also needs the registry of its images'] : [];
+  const caveats = app.omitted.map((text) => `not in the backup: ${text}`);
+  if (lacksImage) caveats.push('a restore also needs the registry of its images');
   const secrets = items.filter(({ kind }) => kind === 'secret');
   if (secrets.length === 0) return { secrets: undefined, caveats };
   if (sources.secretsKeys !== undefined) return { secrets: await sealForNodes(secrets, sources), caveats };

@@ -18,7 +18,7 @@ import {
   scheduleOptions,
   scheduleSettings,
 } from './contract.ts';
-import { ANY_NODE, SCHEDULES } from './keys.ts';
+import { ANY_NODE, NODE_GONE, SCHEDULES } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { isRemoteAddress } from './storage/address.ts';
@@ -129,7 +129,8 @@ export class Registry {
 
   /** A backup reads the store's key, which only admins may. A node's approved schedule lasts while that node may start work. */
   whyEnded(planned: Schedule): string | null {
-    const { author } = planned;
+    const { author, host } = planned;
+    if (host !== ANY_NODE && this.#platform.members.get(host) === undefined) return NODE_GONE;
     const { role, ended, isVerified } = this.#platform.authority.rightsOf(author, subjectOf(planned));
     return (
       ended ??

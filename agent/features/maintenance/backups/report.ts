@@ -5,7 +5,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 import type { Destination } from './contract.ts';
-import { ANY_NODE } from './keys.ts';
+import { ANY_NODE, NODE_GONE } from './keys.ts';
 
 /** A time that is further ahead was read from a wrong clock, and says nothing about the age. */
 const CLOCK_TOLERANCE_MS = HOUR;
@@ -54,7 +54,11 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     severity: schedule === null ? 'warning' : 'critical',
   } as const;
   if (schedule?.ended != null) {
-    const next = `Become its author with \`${command} --every ${formatLimit(schedule.everyMs)}\`.`;
+    const every = `--every ${formatLimit(schedule.everyMs)}`;
+    const next =
+      schedule.ended === NODE_GONE
+        ? `End it with \`${command} --off\`, then schedule another with \`robonet store backup FOLDER --on NODE ${every}\`.`
+        : `Become its author with \`${command} ${every}\`.`;
     return { ...base, code: 'BACKUP_FAILED', text: `${what} no longer runs: ${schedule.ended} (${last})`, next };
   }
   if (lastFailure !== null) {

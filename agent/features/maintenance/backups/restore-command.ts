@@ -18,7 +18,7 @@ import { restoreObjects } from './object-restore.ts';
 import { chooseGeneration, type Chosen, type OpenBackup, withBackup } from './open-backup.ts';
 import { handOverKey } from './recovery-key.ts';
 import { recordRestore } from './restore-record.ts';
-import { BACKUP_SCHEDULE, keyOf, titleOf } from './state/manifest.ts';
+import { BACKUP_SCHEDULE, keyOf, type SavedItem, titleOf } from './state/manifest.ts';
 import { applySteps, describeStep, planRestore, type RestorePlan } from './restore-plan.ts';
 import { SavedState } from './saved-state.ts';
 import { VolumeRestore } from './volume-restore.ts';
@@ -108,12 +108,13 @@ function objectsOf(
 }
 
 async function preview(job: Job, invocation: Invocation, context: VerbContext): Promise<number> {
-  const { chosen, saved, volumes, plan, failed } = job;
+  const { chosen, volumes, plan, failed } = job;
   const only = invocation.argument(0) ?? '';
+  const isOneApp = invocation.text('app') !== undefined;
   const { report, would } = await objectsOf(job, invocation, context);
-  for (const { item } of plan.steps)
-    await saved?.verify(item).catch((error: unknown) => failed.push({ name: titleOf(item), error: messageOf(error) }));
-  await (invocation.text('app') === undefined ? volumes.restoreAbsent() : volumes.verifyPlanned());
+  await verifyState(job, isOneApp);
+  await (isOneApp ? volumes.verifyPlanned() : volumes.restoreAbsent());
+  if (!isOneApp && !invocation.flag('missing')) await volumes.verifyExisting();
   report.failed.push(...failed, ...plan.failed);
 
   const all = [...would, ...volumes.restored.map((name) => `restore volume ${name}`), ...plan.steps.map(describeStep)];
@@ -122,6 +123,17 @@ async function preview(job: Job, invocation: Invocation, context: VerbContext): 
     : `${only === '' ? `generation ${chosen.generation.number}` : `"${only}" in the backup`} is intact, and the store has all of its objects`;
   if (all.length + report.failed.length === 0) context.output.note(printable(`Nothing to restore: ${checked}.`));
   return finishDryRun(context, all, 'restore', report.failed);
+}
+
+/** A dry run is also the check of a backup, so it reads what the mesh already has too. */
+async function verifyState({ saved, plan, failed }: Job, isOneApp: boolean): Promise<void> {
+  if (saved === undefined) return;
+  const record = (item: SavedItem) => (error: unknown) => failed.push({ name: titleOf(item), error: messageOf(error) });
+  for (const { item } of plan.steps) await saved.verify(item).catch(record(item));
+  if (isOneApp) return;
+  const planned = new Set(plan.steps.map(({ item }) => keyOf(item)));
+  for (const item of saved.manifest.items.filter((each) => !planned.has(keyOf(each))))
+    await saved.verifyCopied(item).catch(record(item));
 }
 
 async function restore(job: Job, invocation: Invocation, context: VerbContext): Promise<number> {

@@ -79,6 +79,11 @@ export class SavedState {
     for (const { id } of blobs) await verifyContent(this.#folder, this.#entriesOf(kind, id));
   }
 
+  /** Leaves out the blobs that the backup's run reported as not copied. */
+  verifyCopied(item: SavedItem): Promise<void> {
+    return this.verify({ ...item, blobs: item.blobs.filter(({ id }) => this.#streams.has(blobName(item.kind, id))) });
+  }
+
   #entriesOf(kind: string, id: string): Entry[] {
     const entries = this.#streams.get(blobName(kind, id));
     if (entries === undefined) throw new Fault(objectErrors['RN-OBJECT-008'], 'its content is not in the backup');

@@ -177,6 +177,23 @@ test('a restore fails if the state is damaged or was never written', async () =>
   expect(await check()).toMatchObject({ code: 2, out: expect.stringContaining('did not finish') });
 });
 
+test('a dry run finds damage in each part of the state that the mesh still has', async () => {
+  await must(a, `store backup ${path('rotten')}`);
+  const check = () => a.robonet(['store', 'restore', '--from', path('rotten'), '--dry-run']);
+  expect(await check()).toMatchObject({ code: 0, err: expect.stringContaining('is intact') });
+  const chunks = readdirSync(path('rotten/mesh/data')).map((name) => `rotten/mesh/data/${name}`);
+  const outputs = await Array.fromAsync(chunks, async (chunk) => {
+    const intact = readFileSync(path(chunk));
+    file(chunk, 'rot');
+    const { code, out, err } = await check();
+    file(chunk, intact);
+    expect(code, out + err).toBe(2);
+    expect(err).not.toContain('is intact');
+    return out;
+  });
+  expect(outputs.join()).toContain('secret token: damaged');
+});
+
 test('a member without a key can neither redirect a backup, change its key, nor read what is private', async () => {
   const { key } = await a.client.call('backups.recovery-key', {});
   const requests = [
@@ -225,6 +242,9 @@ test("a drill uses the backup's secrets if it has the recovery key, and otherwis
   const check = async (changes) =>
     checkNeeds(app, { client: a.client, saved, current: await itemsOf(a), recoveryKey, ...changes });
   expect(await check({})).toEqual({ caveats: [expect.stringContaining('recovery key')] });
+  const partial = { ...app, omitted: ['/srv/films of idle'] };
+  const sources = { client: a.client, saved, current: await itemsOf(a), recoveryKey };
+  expect((await checkNeeds(partial, sources)).caveats).toContain('not in the backup: /srv/films of idle');
   await expect(check(readRecoveryFile(path('key')))).rejects.toThrow('another secrets key');
   await expect(check({ recoveryKey: 'other' })).rejects.toThrow('earlier recovery key');
   await must(a, `secret set token --file ${file('token', 'changed')}`);
@@ -301,6 +321,21 @@ test('a secret whose only reader is offline keeps its earlier copy, and fails th
   const { out, err } = await restore(await blankNode(), key, '--dry-run');
   expect(out).toContain('would restore secret token');
   expect(err).toContain('not in the backup: the latest changes of secret token');
+});
+
+test('a schedule whose node has left is reported at once, and can be ended', async () => {
+  const pair = await startAgents(['stays', 'goes']);
+  onTestFinished(() => pair.stop());
+  const [stays, goes] = pair.agents;
+  const paused = vi.spyOn(Scheduler.prototype, 'check').mockReturnValue();
+  onTestFinished(() => paused.mockRestore());
+  const settings = { node: 'goes', path: '/mnt/usb', everyMs: 86_400_000, keep: 1, systemDisk: false };
+  await stays.platform('backups').approvals.settled((await stays.client.call('backups.schedule', settings)).request);
+  expect(await problemsOf(stays)).not.toContain('BACKUP_FAILED');
+  await must(goes, 'leave');
+  await eventually(async () => expect(await problemsOf(stays)).toContain('its node is no longer a member'));
+  await must(stays, /End it with `robonet (.*?)`/.exec(await problemsOf(stays))[1]);
+  expect(await problemsOf(stays)).not.toContain('BACKUP_FAILED');
 });
 
 test('nodes keep their names, and new nodes take the place of the others', () => {

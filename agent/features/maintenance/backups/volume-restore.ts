@@ -105,6 +105,12 @@ export class VolumeRestore {
     return this.#importAll([...this.#planned]);
   }
 
+  /** For a dry run: reads the archives of the volumes that a restore would leave as they are. */
+  async verifyExisting(): Promise<void> {
+    for (const [name, entries] of this.#archives)
+      if (this.#existing.has(name)) await this.#attempt(`volume ${name}`, () => verifyContent(this.#folder, entries));
+  }
+
   /** Those that no service has imported. It replaces no volume. */
   async restoreAbsent(): Promise<void> {
     for (const name of [...this.#archives.keys()].filter((each) => this.#existing.has(each)))
