@@ -86,6 +86,7 @@ const effect = z.object({
     'source',
     'volume-empty',
     'volume-filled',
+    'volume-path',
     'volume-unused',
     'writes-set-aside',
   ]),

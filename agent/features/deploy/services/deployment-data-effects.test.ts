@@ -3,15 +3,16 @@ import { serviceSpec } from '#agent/lib/services/spec.ts';
 import { dataEffects } from './deployment-data-effects.ts';
 import { planRestoredData } from './rollback-data.ts';
 
-const specOf = (image, source, volume = {}) =>
+const specOf = (image, source, volume = {}, target = '/data') =>
   serviceSpec.parse({
-    containers: { db: { image, mounts: [{ type: 'volume', source, target: '/data' }] } },
+    containers: { db: { image, mounts: [{ type: 'volume', source, target }] } },
     volumes: { [source]: volume },
   });
 
 test.each([
   ['a new image', specOf('db:2', 'old'), '/a', []],
   ['a renamed volume', specOf('db:1', 'new'), '/a', ['notice volume-empty', 'confirm volume-unused']],
+  ['another mount path', specOf('db:1', 'old', {}, '/dat'), '/a', ['confirm volume-path']],
   ['another folder', specOf('db:2', 'old'), '/b', ['confirm other-origin']],
   ['a local volume', specOf('db:2', 'old', { copies: 1 }), '/a', ['notice no-snapshots']],
 ])('the plan says what %s means for the data', async (_, spec, directory, expected) => {

@@ -101,7 +101,25 @@ function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing:
       text: `The volume ${subject} is no longer used. ${advice}`,
     };
   });
-  return [...ofAdded, ...ofUnused];
+  return [...ofAdded, ...ofUnused, ...changedPaths(earlier, spec, existing)];
+}
+
+/** A program that still uses the earlier path starts without its data, and may pass its health check. */
+function changedPaths(earlier: ServiceSpec, spec: ServiceSpec, existing: Existing): readonly Effect[] {
+  return Object.entries(spec.containers ?? {}).flatMap(([container, { mounts = [] }]) => {
+    const before = earlier.containers?.[container]?.mounts ?? [];
+    const dropped = before.filter(({ target }) => !mounts.some((mount) => mount.target === target));
+    const added = mounts.filter(({ target }) => !before.some((mount) => mount.target === target));
+    return dropped.flatMap((old): Effect[] => {
+      if (old.type !== 'volume' || !existing.has(old.source)) return [];
+      const moved = added.find(
+        (mount) => mount.type === 'volume' && mount.source === old.source && mount.subpath === old.subpath,
+      );
+      if (moved === undefined) return [];
+      const text = `${container} gets the volume ${old.source} at ${moved.target} instead of ${old.target}. If it still uses the earlier path, it starts without its data, and what it writes there is in no backup.`;
+      return [{ kind: 'volume-path', level: 'confirm', subject: old.source, text }];
+    });
+  });
 }
 
 function renameAdvice({ renamed }: Draft, added: string, unused: string): string {
