@@ -258,6 +258,14 @@ export const provisionFaults = {
     retry: 'later',
     exit: EXIT.failed,
   },
+  'RN-PROV-082': {
+    title: 'the node holds volumes',
+    why: 'An undo deletes them. Another node may have no copy, or one without the latest writes.',
+    effect: 'Nothing was removed from the host.',
+    next: 'Move them with `robonet node drain NODE`, or save them with `robonet volume export`. To delete them, add --force.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
   'RN-PROV-031': {
     title: 'interrupted',
     why: 'Ctrl-C or a termination signal stopped the run.',

@@ -128,7 +128,10 @@ export const runOptions: readonly OptionSpec[] = [
   { flags: '--parallel <count>', text: `hosts at a time (default 10, at most ${parallelMax})`, parse: parseParallel },
   { flags: '-y, --yes', text: 'do not prompt; with --scan, select every candidate' },
   { flags: '--undo', text: 'remove the hosts from the mesh and uninstall the agent' },
-  { flags: '--force', text: 'with --undo: also remove a voter that cannot leave; its mesh may become read-only' },
+  {
+    flags: '--force',
+    text: 'with --undo: also delete the volumes that a node holds, and remove a voter that cannot leave',
+  },
   {
     flags: '--upgrade',
     text: 'upgrade hosts that run an older agent or another build, one at a time',

@@ -188,6 +188,36 @@ describe.skipIf(problem !== null)(
       expect(installed()).toEqual([]);
     });
 
+    it('undo deletes no volume without --force', async () => {
+      await provision(target('admin'));
+      const volumes = join(mesh.mesh, 'volumes');
+      for (const [answer, message] of [
+        [{ volumes: [{ service: 'notes', name: 'data', holder: 'host' }] }, 'host holds the data of notes/data'],
+        [{ type: 'error', error: { code: 'RN-AGENT-002', message: 'no answer' } }, 'may hold volumes'],
+      ]) {
+        writeFileSync(volumes, JSON.stringify(answer));
+        for (const flags of [['--dry-run'], []])
+          expect((await provision('--undo', target('admin'), '--json', ...flags)).json()).toMatchObject({
+            hosts: [{ error: { code: 'RN-PROV-082', message: expect.stringContaining(message) } }],
+          });
+        expect(installed()).toContain('empty-1/robonet/member');
+      }
+      await provision('--undo', target('admin'), '--force');
+      rmSync(volumes);
+      expect(installed()).toEqual([]);
+    });
+
+    it.each([
+      ["another node's volumes", { volumes: [{ service: 'notes', name: 'data', holder: 'other' }] }],
+      ['an agent without volumes', { type: 'error', error: { code: 'RN-CLI-001', message: 'unknown command' } }],
+    ])('undo does not stop for %s', async (_, answer) => {
+      await provision(target('admin'));
+      writeFileSync(join(mesh.mesh, 'volumes'), JSON.stringify(answer));
+      await provision('--undo', target('admin'));
+      rmSync(join(mesh.mesh, 'volumes'));
+      expect(installed()).toEqual([]);
+    });
+
     it('two runs at once make one member, and the other one leaves it alone', async () => {
       const invites = meshFile('invites').split('\n').length;
       const both = await Promise.all([provision(target('admin'), '--json'), provision(target('admin'), '--json')]);

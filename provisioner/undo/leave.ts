@@ -7,16 +7,18 @@ import { agentCommand } from '#provisioner/target/paths.ts';
 import { readReply, type Reply } from '#provisioner/sponsor/agent-replies.ts';
 import { quoteWord } from '#provisioner/ssh/quoting.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
+import { requireNoVolumes, volumeListSchema } from './volumes.ts';
 
 export interface LeaveOptions {
   readonly dryRun: boolean;
-  /** Continue even if a voter cannot leave. */
+  /** Continue even if a voter cannot leave, or the node holds volumes. */
   readonly force: boolean;
   readonly report: (news: HostEvent) => void;
   readonly signal: AbortSignal;
 }
 
 const membersSchema = z.object({
+  self: z.object({ name: z.string() }),
   mesh: z.object({ name: z.string() }).nullable(),
   nodes: z.array(z.object({ self: z.boolean(), voter: z.boolean() })),
 });
@@ -24,7 +26,7 @@ const departureSchema = z.object({ unrecorded: z.string().optional() });
 
 /**
  * Has the node leave its mesh, and returns whether it did. An ordinary member that cannot reach the mesh only causes a warning.
- * A voter that cannot leave stops the undo, because the other members may need its vote.
+ * A voter that cannot leave stops the undo, because the other members may need its vote. So does a node that holds volumes.
  */
 export async function leaveMesh(
   root: Session,
@@ -43,7 +45,9 @@ export async function leaveMesh(
 
   if (!agent.running) {
     if (dryRun)
-      return warn('its agent is stopped and would be started first; the undo stops if it is a voter that cannot leave');
+      return warn(
+        'its agent is stopped and would be started first; the undo stops if it holds volumes, or is a voter that cannot leave',
+      );
     await ask(['agent', 'start'], z.object({}));
   }
   const status = await ask(['status'], membersSchema);
@@ -52,8 +56,9 @@ export async function leaveMesh(
     if (force || agent.sha256 === null) return cannotLeave(status.message);
     throw new Fault('RN-PROV-080', `${hostname} may be a voter, and its agent does not answer: ${status.message}`);
   }
-  const { mesh } = status.value;
+  const { mesh, self: node } = status.value;
   if (mesh === null) return false;
+  if (!force) requireNoVolumes(node.name, await ask(['volume', 'list'], volumeListSchema));
   if (!dryRun) report({ kind: 'waiting', text: `leaving the mesh ${mesh.name}` });
   const reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], departureSchema);
   if (reply.kind === 'reply') {

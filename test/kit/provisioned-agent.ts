@@ -92,6 +92,7 @@ case "$1 $2" in
   "identity forget-next")
     if [ -e ${mesh}/stubborn ]; then echo '{"v":1,"type":"error","error":{"code":"RN-MESH-102","message":"the disk is full"}}'; exit 69; fi
     echo "$*" >> ${mesh}/forgotten; : > $S/key-gone; echo '{"v":1,"type":"next-key"}' ;;
+  "volume list") cat ${mesh}/volumes 2>/dev/null || echo '{"v":1,"type":"volume-list","volumes":[]}' ;;
   "leave --dry-run") echo '{"v":1,"type":"dry-run"}' ;;
   leave*) if [ -e ${mesh}/promoting ]; then : > $S/voter; echo '{"v":1,"type":"error","error":{"code":"RN-MESH-027","message":"this node is a voter"}}'; exit 77; fi
     rm -f $S/voter

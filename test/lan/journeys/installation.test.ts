@@ -106,5 +106,14 @@ test('undo hands the last vote over and leaves no trace', async () => {
   expect(undone.of(attic), undone.result.stdout).toMatchObject({ result: 'undone', departed: true });
   await waitForNoTrace(attic, blank, 30_000);
   await eventually('the remaining node accepts writes', () => robonetOk(shed, ['invite']));
-  expect((await run('--undo', asAdmin(shed))).of(shed).result).toBe('undone');
+});
+
+test('undo deletes a volume only with --force', async () => {
+  const shed = lan.host('shed');
+  await shed.check(['robonet', 'service', 'run', 'notes', '--volume', 'data,copies=1', '--', 'sleep', '1000']);
+  expect((await run('--undo', asAdmin(shed))).of(shed).error).toMatchObject({
+    code: 'RN-PROV-082',
+    message: 'shed holds the data of notes/data',
+  });
+  expect((await run('--undo', asAdmin(shed), '--force')).of(shed).result).toBe('undone');
 });

@@ -184,6 +184,7 @@ export const commands: readonly CommandGroup[] = [
         summary: 'leave the mesh',
         options: [
           { flags: '--voters-lost', text: 'leave without a quorum, when most voters are permanently lost' },
+          { flags: '-y, --yes', text: "do not ask if the node holds a service's data" },
           dryRunOption,
         ],
         examples: [

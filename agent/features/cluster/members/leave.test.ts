@@ -13,6 +13,19 @@ test('leave warns only if no voter could record the departure', async () => {
   expect(JSON.parse((await last.robonet(['leave', '--json'])).out).unrecorded).toContain('robonet node forget');
 });
 
+test('leave names the services whose data stays behind', async () => {
+  const mesh = await startAgents(['founder', 'holder'], { join: 'token' });
+  onTestFinished(() => mesh.stop());
+  const [, holder] = mesh.agents;
+  const volume = { kind: 'volume', name: 'notes', text: 'the volumes of notes have not moved yet', blocks: true };
+  vi.spyOn(holder.platform('members').workloads, 'holdings').mockResolvedValue([volume]);
+  for (const flags of [['--dry-run'], ['--yes']])
+    expect(await holder.robonet(['leave', ...flags])).toMatchObject({
+      code: 0,
+      err: expect.stringMatching(/holds the data of notes[^]*robonet node drain holder/),
+    });
+});
+
 test('a node that is promoted while it leaves gives up its vote first', async () => {
   const mesh = await startAgents(['founder', 'learner']);
   onTestFinished(() => mesh.stop());
