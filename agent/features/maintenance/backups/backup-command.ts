@@ -178,7 +178,7 @@ async function copyAll(
   // All kinds of generation get the corrected time if this computer's clock is behind.
   const time = Math.max(startedAt, result.report.done.length > 0 ? (dated ?? 0) : 0);
   const series = { ...options, keep, time };
-  const volumes = await new VolumeBackup(client, context, folder).run(series);
   const stateBackup = await StateBackup.open(client, context, folder, series);
+  const volumes = await new VolumeBackup(client, context, folder).run(series);
   return { result, volumes, state: await stateBackup.run(partsOf(invocation), volumes) };
 }

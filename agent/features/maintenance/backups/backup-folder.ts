@@ -103,6 +103,13 @@ export class BackupFolder {
       .sort((a, b) => a - b);
   }
 
+  /** For a generation that another folder refers to: it counts as vanished even if its marker was lost with it. */
+  async expectGeneration(number: number): Promise<void> {
+    if (number < (await this.nextNumber())) return;
+    await this.prepare();
+    await this.#expect(number);
+  }
+
   async noteRestart(): Promise<void> {
     await this.prepare();
     await this.#expect(RESTARTED);

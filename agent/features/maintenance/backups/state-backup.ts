@@ -68,6 +68,7 @@ export class StateBackup {
     this.#earlier = earlier;
   }
 
+  /** Call it before the volumes are copied, so that a loss of their folder is noticed. */
   static async open(
     client: AgentClient,
     context: VerbContext,
@@ -83,6 +84,7 @@ export class StateBackup {
         await series.setDamagedAside(entries);
         return undefined;
       }));
+    if (earlier?.volumes !== undefined) await backup.volumes().expectGeneration(earlier.volumes);
     return new StateBackup(client, context, series, earlier);
   }
 

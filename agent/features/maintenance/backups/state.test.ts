@@ -18,6 +18,7 @@ import { findApp, substitutesOf } from './restore-plan.ts';
 import { SavedState } from './saved-state.ts';
 import { Scheduler } from './scheduler.ts';
 import { LocalStorage } from './storage/local-storage.ts';
+import { VolumeBackup } from './volume-backup.ts';
 
 const machine = vi.hoisted(() => ({ arch: process.arch }));
 vi.mock('#agent/lib/facts/machine.ts', async (original) => {
@@ -192,6 +193,25 @@ test('a dry run finds damage in each part of the state that the mesh still has',
     return out;
   });
   expect(outputs.join()).toContain('secret token: damaged');
+});
+
+test("a dry run and the next backup both notice that the volumes' folder is gone", async () => {
+  // The state then refers to a generation of volumes that is not on the disk.
+  const copied = { generation: 3, names: [], failed: [], bytes: 0, copiedBytes: 0, verifiedBytes: 0 };
+  const run = vi.spyOn(VolumeBackup.prototype, 'run');
+  onTestFinished(() => run.mockRestore());
+  run.mockResolvedValueOnce({ ...copied, lostChunks: 0, lostGenerations: 0 });
+  await must(a, `store backup ${path('bare')}`);
+  expect(await a.robonet(['store', 'restore', '--from', path('bare'), '--dry-run'])).toMatchObject({
+    code: 2,
+    out: expect.stringContaining('generation 3 of volumes: missing'),
+  });
+  expect(await a.robonet(['store', 'backup', path('bare')])).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('generation 3 of the volumes has vanished'),
+  });
+  await must(a, `store backup ${path('bare')}`);
+  await must(a, `store restore --from ${path('bare')} --dry-run`);
 });
 
 test('a member without a key can neither redirect a backup, change its key, nor read what is private', async () => {

@@ -68,11 +68,16 @@ export class VolumeRestore {
 
   /** Takes the preferred generation if it is intact, and otherwise goes by the time. */
   async choose(preferred: number | undefined, asOf: number | undefined): Promise<void> {
-    if ((await this.#folder.numbers()).length === 0) return;
-    await this.#attempt('volumes', async () => {
-      const found = preferred === undefined ? undefined : (await this.#folder.readGeneration(preferred)).generation;
-      await (found === undefined ? this.#load(undefined, asOf) : this.#load(found.number, undefined));
-    });
+    const numbers = await this.#folder.numbers();
+    if (numbers.length > 0)
+      await this.#attempt('volumes', async () => {
+        const found = preferred === undefined ? undefined : (await this.#folder.readGeneration(preferred)).generation;
+        await (found === undefined ? this.#load(undefined, asOf) : this.#load(found.number, undefined));
+      });
+    // Pruning never removes the newest generation.
+    const isLost = preferred !== undefined && numbers.every((number) => number < preferred);
+    const name = `generation ${preferred} of volumes`;
+    if (isLost && !this.#failed.some((each) => each.name === name)) this.#failed.push({ name, error: 'missing' });
   }
 
   bytesOf(volumes: readonly string[]): number {
