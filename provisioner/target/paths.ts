@@ -26,3 +26,6 @@ export const touchedPaths = [
   '/run/robonet',
   '/var/log/robonet.log',
 ] as const;
+
+/** Where the agent mounts the file system of its replicated volumes. */
+export const volumePool = '/run/robonet-volumes/pool';

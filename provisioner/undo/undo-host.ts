@@ -8,7 +8,7 @@ import type { FleetHost, HostEvent } from '#provisioner/fleet/colonize-host.ts';
 import type { SerialQueue } from '#provisioner/fleet/fleet.ts';
 import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
-import { agentCommand } from '#provisioner/target/paths.ts';
+import { agentCommand, volumePool } from '#provisioner/target/paths.ts';
 import type { Manifest } from '#provisioner/target/manifest.ts';
 import { readReply } from '#provisioner/sponsor/agent-replies.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
@@ -40,6 +40,9 @@ for path in "$@"; do
 done
 exit 0
 `;
+
+/** The mount would keep deleted volumes readable, and a later installation could not use its own. */
+const unmountScript = `! mountpoint -q ${volumePool} || umount --lazy ${volumePool}`;
 
 /** What will be removed, in order; pure, so that `--dry-run` shows exactly this. */
 export function undoPaths(manifest: Manifest): readonly string[] {
@@ -126,4 +129,7 @@ async function uninstall(host: FleetHost, root: Session, manifest: Manifest): Pr
       `${host.label}: the agent could not remove its service: ${reply.kind === 'refused' ? reply.message : 'unknown reason'}`,
     );
   }
+  const unmounted = await root.run({ argv: ['sh', '-c', unmountScript], timeoutMs: uninstallTimeoutMs });
+  if (unmounted.exitCode !== 0)
+    throw new Fault('RN-PROV-030', `${host.label}: ${volumePool} stays mounted: ${unmounted.stderr.trim()}`);
 }

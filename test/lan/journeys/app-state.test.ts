@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { expectAppData } from '../stage/app-data.ts';
 import { followOwnClock, setClock } from '../stage/clocks.ts';
+import { robonetOk } from '../stage/documents.ts';
 import { useLan } from '../stage/lan.ts';
 import { shell } from '../stage/plugins.ts';
 import { robonetProgram } from '../stage/programs.ts';
@@ -37,4 +38,12 @@ test.runIf(process.arch === 'x64')('the app, its image, volume, name and backup 
   expect(await check()).toMatchObject({ code: 0 });
   await shell(host, 'for chunk in /root/backup/volumes/data/*; do echo rot >$chunk; done');
   expect(await check()).toMatchObject({ code: 2, stdout: expect.stringMatching(/volume notes\/\w+: damaged/) });
+});
+
+test.runIf(process.arch === 'x64')('a new installation puts no volume into the deleted image of this one', async () => {
+  const host = lan.host('attic');
+  await shell(host, 'robonet agent uninstall --purge; robonet init again');
+  await shell(host, 'robonet service run memo --volume data -- sleep 1000');
+  expect(await robonetOk(host, ['volume', 'list'])).toMatchObject({ volumes: [{ service: 'memo', kind: 'local' }] });
+  expect(await shell(host, 'journalctl -u robonet')).toContain('is mounted from a deleted file');
 });

@@ -108,12 +108,15 @@ test('undo hands the last vote over and leaves no trace', async () => {
   await eventually('the remaining node accepts writes', () => robonetOk(shed, ['invite']));
 });
 
-test('undo deletes a volume only with --force', async () => {
+test('undo deletes a volume only with --force, and unmounts its file system', async () => {
   const shed = lan.host('shed');
   await shed.check(['robonet', 'service', 'run', 'notes', '--volume', 'data,copies=1', '--', 'sleep', '1000']);
   expect((await run('--undo', asAdmin(shed))).of(shed).error).toMatchObject({
     code: 'RN-PROV-082',
     message: 'shed holds the data of notes/data',
   });
+  const pool = '/run/robonet-volumes/pool';
+  await shed.check(['sh', '-c', 'mkdir -p $0 && mount -t tmpfs pool $0', pool]);
   expect((await run('--undo', asAdmin(shed), '--force')).of(shed).result).toBe('undone');
+  expect(await shed.check(['cat', '/proc/mounts'])).not.toContain(pool);
 });

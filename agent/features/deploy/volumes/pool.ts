@@ -21,7 +21,7 @@ const IMAGE = 'pool.img';
 const IMAGE_BYTES_MAX = 15 * 2 ** 40;
 const MOUNT_LINE = new RegExp(`^(?:\\S+ ){4}${POOL} .* - btrfs \\S+ (ro|rw)`, 'm');
 
-/** An existing image is never formatted. Prints the file system's folder in sysfs. */
+/** An existing image is never formatted, and a mount that outlived its image is never used. Prints the file system's folder in sysfs. */
 const OPEN = `folder=$1; size=$2; growth=$3; image=$folder/${IMAGE}
 if ! mountpoint -q ${POOL}; then
   mkdir -p ${POOL}; chmod 700 ${POOL}/..
@@ -43,6 +43,9 @@ if ! mountpoint -q ${POOL}; then
   fi
 fi
 device=$(findmnt -nvo SOURCE ${POOL})
+case $(losetup -nO BACK-FILE "$device" 2>/dev/null) in *' (deleted)')
+  echo "${POOL} is mounted from a deleted file, so a restart would lose its data; copy what you need from it, and reboot" >&2; exit 1
+esac
 if [ -e "$image" ] && [ "$size" -ge $(($(stat -c %s "$image") + growth)) ]; then
   truncate -s "$size" "$image"; sync "$image"; losetup -c "$device"; btrfs filesystem resize max ${POOL} >/dev/null
 fi
