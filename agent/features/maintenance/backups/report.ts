@@ -54,11 +54,11 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     severity: schedule === null ? 'warning' : 'critical',
   } as const;
   if (schedule?.ended != null) {
-    const every = `--every ${formatLimit(schedule.everyMs)}`;
+    const every = formatLimit(schedule.everyMs);
     const next =
       schedule.ended === NODE_GONE
-        ? `End it with \`${command} --off\`, then schedule another with \`robonet store backup FOLDER --on NODE ${every}\`.`
-        : `Become its author with \`${command} ${every}\`.`;
+        ? `End it with \`${command} --off\`, then schedule another with \`robonet store backup FOLDER --on NODE --every ${every}\`.`
+        : `Become its author with \`${command} --every ${every}\`.`;
     return { ...base, code: 'BACKUP_FAILED', text: `${what} no longer runs: ${schedule.ended} (${last})`, next };
   }
   if (lastFailure !== null) {
