@@ -25,7 +25,7 @@ export const LOG_LIMITS = {
   fetchMsMin: 2_000,
   /** Time for a peer to send the next part of a divergent history; then another peer's history may be fetched instead. */
   otherMsMax: 10_000,
-  /** If neither of two histories has a quorum for this long, the owner is alerted. */
+  /** If neither of two histories, or a voter change, is confirmed for this long, the owner is alerted. */
   undecidedMsMax: 10_000,
   /** A node that has not heard a quorum of its known voters for this long accepts as many voters of the log that it is offered. */
   aloneMsMin: 600_000,

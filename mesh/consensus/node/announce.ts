@@ -29,7 +29,8 @@ export function announceCommit(replica: LogReplica): void {
         to: peer,
         message: { kind: 'append', entries, term: replica.term, commit: replica.commitIndex },
       });
-    if (!replica.isOnlyVoter) replica.out.send.push({ to: peer, message: replica.notice });
+    // A sole voter's signature is enough, but the change that made it the sole voter needs the former quorum.
+    if (!replica.isOnlyVoter || isChange) replica.out.send.push({ to: peer, message: replica.notice });
   }
 }
 

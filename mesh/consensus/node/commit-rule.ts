@@ -35,6 +35,25 @@ export function believable(
   notices: ReadonlyMap<string, CommittedNotice>,
   alone = false,
 ): number {
+  const voicesMin = alone ? quorumOf(believed.bridge?.config ?? believed.config) : 0;
+  return countConfirmed(believed, pending, notices, { alone, voicesMin });
+}
+
+/** How many pending entries their own voters confirm, whatever the trusted ones say. Only the owner may act on this (C-81). */
+export function claimed(
+  believed: CommittedEnd,
+  pending: readonly SealedEntry[],
+  notices: ReadonlyMap<string, CommittedNotice>,
+): number {
+  return countConfirmed(believed, pending, notices, { alone: true, voicesMin: 0 });
+}
+
+function countConfirmed(
+  believed: CommittedEnd,
+  pending: readonly SealedEntry[],
+  notices: ReadonlyMap<string, CommittedNotice>,
+  { alone, voicesMin }: { readonly alone: boolean; readonly voicesMin: number },
+): number {
   const vouchers = vouchedFor(believed, pending, notices);
   const voicesOf = (by: Configuration, sealed: SealedEntry): number =>
     Math.max(
@@ -42,7 +61,6 @@ export function believable(
       isOnly(by, sealed) ? 1 : 0,
     );
   const trusted = believed.bridge?.config ?? believed.config;
-  const voicesMin = alone ? quorumOf(trusted) : 0;
   const named = believed.bridge === undefined ? undefined : pending[believed.bridge.named - believed.index - 1];
   if (believed.bridge !== undefined && !alone && (named === undefined || voicesOf(trusted, named) < quorumOf(trusted)))
     return 0;

@@ -43,6 +43,10 @@ export class LogReplica {
   readonly linked = new Map<string, LogPeer>();
   /** The latest commit notice of each linked peer. Non-voters' notices are kept too, because a pending entry may make them voters. */
   readonly notices = new Map<string, Notice>();
+  /** The last notice of each voter that has since disconnected. It still confirms the change that let that voter leave. */
+  readonly partingNotices = new Map<string, Notice>();
+  /** Since when the pending entries lack only the confirmation of former voters (C-81); null if they do not. */
+  blockedSince: Millis | null = null;
   told = '';
   /** Background writes of the running machine. */
   tickets = new WeakSet<WriteTicket>();
@@ -169,6 +173,7 @@ export class LogReplica {
   forgetPending(): void {
     this.pending = [];
     this.ahead = null;
+    this.blockedSince = null;
   }
 
   /** The configuration that must confirm a peer's snapshot before it replaces the local state. */
@@ -181,6 +186,22 @@ export class LogReplica {
   get words(): ReadonlyMap<string, Notice> {
     const { self, isDoubtful } = this.options;
     return new Map([...this.notices, [self.text, this.notice] as const].filter(([server]) => !isDoubtful(server)));
+  }
+
+  /** {@link words}, and the last notices of voters that have disconnected. */
+  get confirmations(): ReadonlyMap<string, Notice> {
+    const parted = [...this.partingNotices].filter(([voter]) => !this.options.isDoubtful(voter));
+    return new Map([...parted, ...this.words]);
+  }
+
+  /** Forgets a link. */
+  unlink(peer: string): void {
+    const notice = this.notices.get(peer);
+    if (notice !== undefined && this.isServer(peer)) this.partingNotices.set(peer, notice);
+    for (const former of this.partingNotices.keys()) if (!this.isServer(former)) this.partingNotices.delete(former);
+    this.linked.delete(peer);
+    this.notices.delete(peer);
+    this.histories.isOver(peer, true);
   }
 
   take(): LogOutput {

@@ -1,6 +1,7 @@
 /** What the rest of the node can read of the log. */
 import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
 import { type Configuration, isVoter } from '../config/configuration.ts';
+import { LOG_LIMITS as LIMITS } from '../limits.ts';
 import type { ProposalKey, SealedEntry } from '../log.ts';
 import type { LogState, OpenSnapshot } from './committed-log.ts';
 import type { Fork } from './log-effects.ts';
@@ -157,6 +158,16 @@ export class LogView {
   /** Peers whose divergent history cannot be compared with the local one (C-59). */
   get covered(): ReadonlySet<string> {
     return this.replica.histories.covered;
+  }
+
+  /** The linked peers that are past a voter change which this node cannot confirm (C-81), the furthest first. */
+  peersPastChange({ mono }: Instant): readonly string[] {
+    const { blockedSince, linked } = this.replica;
+    if (blockedSince === null || mono - blockedSince < LIMITS.undecidedMsMax) return [];
+    return [...linked]
+      .filter(([, { commit }]) => commit > this.commitIndex)
+      .sort(([, a], [, b]) => b.commit - a.commit)
+      .map(([peer]) => peer);
   }
 
   /** Every repair of a lost quorum, the newest last. */

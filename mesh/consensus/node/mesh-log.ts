@@ -126,9 +126,7 @@ export class MeshLog extends LogView {
         maybeFetch(this.replica, input.peer, now);
         break;
       case 'unlinked':
-        this.replica.linked.delete(input.peer);
-        this.replica.notices.delete(input.peer);
-        this.replica.histories.isOver(input.peer, true);
+        this.replica.unlink(input.peer);
         break;
       case 'receive':
         receive(this.replica, input.from, input.message, input.bytesMax, now);

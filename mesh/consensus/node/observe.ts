@@ -13,7 +13,7 @@ import { followHistoryStep } from './diverge.ts';
 import { isLeaderSilent, isReplicatedTo, maybeFetch } from './fetch.ts';
 import { OTHER_HISTORY } from './lineage.ts';
 import type { LogReplica } from './log-replica.ts';
-import { believable } from './commit-rule.ts';
+import { believable, claimed } from './commit-rule.ts';
 import { writeObserved } from './persist.ts';
 import { maybeServe, retire } from './serve.ts';
 import { UNKNOWN_STATE, beginFromSnapshot, checkLineage, commitObserved, maybeKeepSnapshot } from './snapshots.ts';
@@ -140,7 +140,10 @@ export function commitConfirmed(replica: LogReplica, now: Instant): void {
     ahead === null
       ? front
       : { ...front, bridge: { config: replica.trusted, named: front.index + ahead.stored.proof.length } };
-  const count = believable(believed, replica.pending, replica.words, isAlone(replica, now));
+  const notices = replica.confirmations;
+  const count = believable(believed, replica.pending, notices, isAlone(replica, now));
+  const isBlocked = count === 0 && claimed(believed, replica.pending, notices) > 0;
+  replica.blockedSince = isBlocked ? (replica.blockedSince ?? now.mono) : null;
   if (count === 0 || !isOut(replica, count, front.config)) return;
   const entries = replica.pending.splice(0, count);
   replica.ahead = null;

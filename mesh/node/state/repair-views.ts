@@ -46,7 +46,7 @@ export interface FollowPlan {
 
 /** A repair decision that the owner must make. */
 export interface RepairAdvice {
-  /** `stalled`: no leader can be elected. `offered`: others follow a repair that this node lacks. `unfollowed`: the reverse. `forked`: C-59. */
+  /** `stalled`: no leader can be elected. `offered`: others follow a repair that this node lacks, or voters that it cannot confirm (C-81). `unfollowed`: the reverse. `forked`: C-59. */
   readonly kind: 'stalled' | 'offered' | 'unfollowed' | 'forked';
   /** The other nodes concerned. */
   readonly nodes: readonly string[];

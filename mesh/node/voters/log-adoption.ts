@@ -65,7 +65,8 @@ export class LogAdoption {
       const standing = answers.get(from);
       if (standing === undefined) return this.#node.refuse(id, 'RN-MESH-023', `${name} does not answer`);
       if (this.#deps.conflicts.isDisputed(from)) return refuse(`${name} is on two machines`);
-      if (!this.#deps.fence.isApart(from) && !mesh.log.covered.has(from))
+      const isPastChange = mesh.log.peersPastChange(this.#node.now).includes(from);
+      if (!this.#deps.fence.isApart(from) && !mesh.log.covered.has(from) && !isPastChange)
         return refuse(`${name} has the same log as this node: there is nothing to follow`);
       if (this.#copying !== null) return refuse(`the log of ${this.#node.nameOf(this.#copying.from)} is being fetched`);
       this.#begin({ from, standing, mesh, command: { id, plan } });

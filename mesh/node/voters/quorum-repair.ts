@@ -188,6 +188,8 @@ export class QuorumRepair {
     const advice = [...offers].map(([digest, { heir, nodes }]) => offered(digest.slice(0, 8), heir, nodes));
     if (behind.length > 0) advice.push(unfollowed(name(self.text), behind));
     if (mesh.log.covered.size > 0) advice.push(forked(name(self.text), [...mesh.log.covered].map(name)));
+    const pastChange = mesh.log.peersPastChange(this.#node.now).map(name);
+    if (pastChange.length > 0) return [...advice, missedChange(pastChange)];
     return [...advice, ...(this.#isStalled(mesh) ? this.#whyStalled(mesh) : [])];
   }
 
@@ -225,6 +227,15 @@ function offered(repair: string, heir: string, nodes: readonly string[]): Repair
     nodes,
     text: `according to ${nodes.join(', ')}, the quorum was repaired at ${heir} (${repair}); this node still follows the previous voters, whose changes do not apply there`,
     next: `If you ran the repair: \`robonet voters follow ${nodes.includes(heir) ? heir : (nodes[0] ?? heir)}\`. If not, the reporting node is compromised: ban it with \`robonet node bar\`.`,
+  };
+}
+
+function missedChange(nodes: readonly string[]): RepairAdvice {
+  return {
+    kind: 'offered',
+    nodes,
+    text: `according to ${nodes.join(', ')}, the voters have changed, but too few of the former voters are online to confirm it; this node receives no changes and shows an outdated state`,
+    next: `Bring the former voters online. If you removed them: \`robonet voters follow ${nodes[0] ?? ''}\`.`,
   };
 }
 

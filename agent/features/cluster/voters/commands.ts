@@ -65,7 +65,7 @@ export const commands: readonly CommandGroup[] = [
           },
           {
             name: 'follow',
-            summary: 'after a repair, adopt the log of the repaired node',
+            summary: 'after a repair or a missed voter change, adopt the log of another node',
             description:
               'Run this on each node; none follows a repair automatically. It fetches and verifies the log, shows what will change and asks for confirmation.',
             arguments: [nodeArgument],
