@@ -202,7 +202,8 @@ describe.skipIf(problem !== null)(
           });
         expect(installed()).toContain('empty-1/robonet/member');
       }
-      await provision('--undo', target('admin'), '--force');
+      const forced = await provision('--undo', target('admin'), '--force');
+      expect(forced.stdout + forced.stderr).toContain('--force deletes its volumes');
       rmSync(volumes);
       expect(installed()).toEqual([]);
     });

@@ -7,7 +7,7 @@ import { agentCommand } from '#provisioner/target/paths.ts';
 import { readReply, type Reply } from '#provisioner/sponsor/agent-replies.ts';
 import { quoteWord } from '#provisioner/ssh/quoting.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
-import { requireNoVolumes, volumeListSchema } from './volumes.ts';
+import { volumeListSchema, volumesFault } from './volumes.ts';
 
 export interface LeaveOptions {
   readonly dryRun: boolean;
@@ -58,7 +58,9 @@ export async function leaveMesh(
   }
   const { mesh, self: node } = status.value;
   if (mesh === null) return false;
-  if (!force) requireNoVolumes(node.name, await ask(['volume', 'list'], volumeListSchema));
+  const volumes = volumesFault(node.name, await ask(['volume', 'list'], volumeListSchema));
+  if (volumes !== null && !force) throw volumes;
+  if (volumes !== null) warn(`${volumes.message}; --force deletes its volumes`);
   if (!dryRun) report({ kind: 'waiting', text: `leaving the mesh ${mesh.name}` });
   const reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], departureSchema);
   if (reply.kind === 'reply') {

@@ -8,17 +8,17 @@ export const volumeListSchema = z.object({
   volumes: z.array(z.object({ service: z.string(), name: z.string(), holder: z.string() })),
 });
 
-/** Throws unless the node is known to hold none. A standby may lack the holder's latest writes, so a copy is not enough. */
-export function requireNoVolumes(node: string, reply: Reply<z.infer<typeof volumeListSchema>>): void {
+/** Null if the node is known to hold none. A standby may lack the holder's latest writes, so a copy is not enough. */
+export function volumesFault(node: string, reply: Reply<z.infer<typeof volumeListSchema>>): Fault | null {
   if (reply.kind === 'refused') {
     // Version 0.1 has no volumes, and no such command.
-    if (reply.code === 'RN-CLI-001') return;
-    throw new Fault('RN-PROV-082', printable(`${node} may hold volumes, and cannot list them: ${reply.message}`), {
+    if (reply.code === 'RN-CLI-001') return null;
+    return new Fault('RN-PROV-082', printable(`${node} may hold volumes, and cannot list them: ${reply.message}`), {
       next: 'Run `robonet doctor` there. To remove it with any data that it has, add --force.',
     });
   }
   const held = reply.value.volumes.filter(({ holder }) => holder === node);
-  if (held.length === 0) return;
+  if (held.length === 0) return null;
   const names = held.map(({ service, name }) => `${service}/${name}`).join(', ');
-  throw new Fault('RN-PROV-082', printable(`${node} holds the data of ${names}`));
+  return new Fault('RN-PROV-082', printable(`${node} holds the data of ${names}`));
 }

@@ -48,7 +48,7 @@ async function itemOf(
   }
   for (const member of members.list())
     for (const { path } of records.foldersOn(member.aid).filter((folder) => folder.name === name))
-      omitted.push(`${path} on ${member.name}, which is in no volume of ${name}`);
+      omitted.push(`${path} on ${member.name}, which is in no volume of ${name} (move its data to one, or delete it)`);
   return {
     name,
     value: { spec: { ...spec, on: spec.on.map((aid) => members.get(aid)?.name ?? aid) }, node: nodeName },

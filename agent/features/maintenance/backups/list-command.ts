@@ -45,9 +45,10 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       formatBytes(bytes),
       missing === 0 ? state : `${missing} not copied`,
     ]);
+    output.line('Stored files:');
     table(['GENERATION', 'STARTED', 'OBJECTS', 'SIZE', 'STATE'], rows);
     if (volumeGenerations.length === 0) return undefined;
-    output.line('');
+    output.line('', 'Volumes:');
     table(
       ['GENERATION', 'STARTED', 'SIZE', 'STATE', 'VOLUMES'],
       volumeGenerations.map(({ number, time, bytes, state, volumes }) => [

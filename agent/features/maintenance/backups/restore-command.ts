@@ -112,7 +112,7 @@ async function preview(job: Job, invocation: Invocation, context: VerbContext): 
   const only = invocation.argument(0) ?? '';
   const isOneApp = invocation.text('app') !== undefined;
   const { report, would } = await objectsOf(job, invocation, context);
-  await verifyState(job, isOneApp);
+  await verifyState(job, isOneApp, context);
   await (isOneApp ? volumes.verifyPlanned() : volumes.restoreAbsent());
   if (!isOneApp && !invocation.flag('missing')) await volumes.verifyExisting();
   report.failed.push(...failed, ...plan.failed);
@@ -126,14 +126,18 @@ async function preview(job: Job, invocation: Invocation, context: VerbContext): 
 }
 
 /** A dry run is also the check of a backup, so it reads what the mesh already has too. */
-async function verifyState({ saved, plan, failed }: Job, isOneApp: boolean): Promise<void> {
+async function verifyState({ saved, plan, failed }: Job, isOneApp: boolean, { output }: VerbContext): Promise<void> {
   if (saved === undefined) return;
   const record = (item: SavedItem) => (error: unknown) => failed.push({ name: titleOf(item), error: messageOf(error) });
   for (const { item } of plan.steps) await saved.verify(item).catch(record(item));
   if (isOneApp) return;
   const planned = new Set(plan.steps.map(({ item }) => keyOf(item)));
-  for (const item of saved.manifest.items.filter((each) => !planned.has(keyOf(each))))
-    await saved.verifyCopied(item).catch(record(item));
+  for (const item of saved.manifest.items.filter((each) => !planned.has(keyOf(each)))) {
+    const copied = saved.copiedPart(item);
+    if (copied.blobs.length < item.blobs.length)
+      output.note(printable(`not in the backup: content of the ${titleOf(item)}; see \`robonet status\``));
+    await saved.verify(copied).catch(record(item));
+  }
 }
 
 async function restore(job: Job, invocation: Invocation, context: VerbContext): Promise<number> {

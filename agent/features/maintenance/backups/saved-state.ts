@@ -79,9 +79,9 @@ export class SavedState {
     for (const { id } of blobs) await verifyContent(this.#folder, this.#entriesOf(kind, id));
   }
 
-  /** Leaves out the blobs that the backup's run reported as not copied. */
-  verifyCopied(item: SavedItem): Promise<void> {
-    return this.verify({ ...item, blobs: item.blobs.filter(({ id }) => this.#streams.has(blobName(item.kind, id))) });
+  /** The item without the blobs that the backup's run reported as not copied. */
+  copiedPart(item: SavedItem): SavedItem {
+    return { ...item, blobs: item.blobs.filter(({ id }) => this.#streams.has(blobName(item.kind, id))) };
   }
 
   #entriesOf(kind: string, id: string): Entry[] {

@@ -341,6 +341,10 @@ test('a secret whose only reader is offline keeps its earlier copy, and fails th
   const { out, err } = await restore(await blankNode(), key, '--dry-run');
   expect(out).toContain('would restore secret token');
   expect(err).toContain('not in the backup: the latest changes of secret token');
+
+  await a.robonet(['store', 'backup', path('without-secret')]);
+  const check = await a.robonet(['store', 'restore', '--from', path('without-secret'), '--dry-run']);
+  expect(check.err).toContain('not in the backup: content of the secret token');
 });
 
 test('a schedule whose node has left is reported at once, and can be ended', async () => {
