@@ -58,9 +58,11 @@ describe.each(['leader', 'follower'])('the %s of two voters leaves', (leaving) =
     for (let made = 0; made < entries; made += 1) valueOf(stayer, world.command(stayer, invite), world);
     world.start(observer);
     world.run(700_000);
-    expect(view(observer)).toMatchObject({ voters: 2, repairs: [{ kind: 'offered', nodes: [stayer.name] }] });
+    expect(view(observer)).toMatchObject({ voters: 2, repairs: [{ kind: 'behind', nodes: [stayer.name] }] });
     expect(view(observer).repairs[0].next).toContain(`robonet voters follow ${stayer.name}`);
+    for (let dryRuns = 0; dryRuns < 30; dryRuns += 1) valueOf(observer, follow(null), world);
     const plan = valueOf(observer, follow(null), world);
+    valueOf(stayer, world.command(stayer, invite), world);
     expect(plan).toMatchObject({ voters: [stayer.name], done: false });
     valueOf(observer, follow(plan.id), world);
     expectFollows(world, observer, stayer);

@@ -45,7 +45,7 @@ export const mesh = z.strictObject({
   repairs: z
     .array(
       z.strictObject({
-        kind: z.enum(['stalled', 'offered', 'unfollowed', 'forked']),
+        kind: z.enum(['stalled', 'offered', 'unfollowed', 'forked', 'behind']),
         nodes: z.array(text),
         text,
         next: text,

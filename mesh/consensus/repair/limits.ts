@@ -8,6 +8,8 @@ export const REPAIR_LIMITS = {
   answerElections: 1,
   /** Consecutive unanswered requests after which fetching a log is abandoned. */
   fetchTriesMax: 5,
+  /** How long the log that a plan was made from is kept for its confirmation. */
+  plannedMs: 600_000,
   /** Terms that a repair skips, so that the lost voters' last commands are ordered before later ones. */
   termsSkipped: 1_000,
 } as const;

@@ -29,7 +29,7 @@ export class LogCopy implements WholeLog {
   /** The next request. */
   wants: Fetch = { kind: 'fetch', from: 1 };
   readonly #options: CopyOptions;
-  readonly #length: number;
+  #length: number;
   readonly #transfer = new SnapshotTransfer();
   #keys: LogKeyPort;
   #bytes = 0;
@@ -39,6 +39,12 @@ export class LogCopy implements WholeLog {
     this.#options = options;
     this.#length = length;
     this.#keys = options.keys();
+  }
+
+  /** Continues a whole copy, for a member whose log may have grown. Returns whether it is still whole. */
+  extendTo(length: number): boolean {
+    this.#length = length;
+    return endOf(this).index >= length;
   }
 
   take(part: Fetched): Copied {

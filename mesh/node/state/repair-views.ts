@@ -46,8 +46,8 @@ export interface FollowPlan {
 
 /** A repair decision that the owner must make. */
 export interface RepairAdvice {
-  /** `stalled`: no leader can be elected. `offered`: others follow a repair that this node lacks, or voters that it cannot confirm (C-81). `unfollowed`: the reverse. `forked`: C-59. */
-  readonly kind: 'stalled' | 'offered' | 'unfollowed' | 'forked';
+  /** `stalled`: no leader can be elected. `offered`: others follow a repair that this node lacks. `unfollowed`: the reverse. `forked`: C-59. `behind`: C-81. */
+  readonly kind: 'stalled' | 'offered' | 'unfollowed' | 'forked' | 'behind';
   /** The other nodes concerned. */
   readonly nodes: readonly string[];
   readonly text: string;

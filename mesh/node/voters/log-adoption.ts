@@ -36,10 +36,19 @@ interface Dependencies {
   readonly conflicts: IdentityConflicts;
 }
 
+/** Whether the member still has the log that it had for the earlier copy. */
+function continues({ from, standing, mesh }: Pick<Adoption, 'from' | 'standing' | 'mesh'>, earlier: Adoption): boolean {
+  const repairOf = ({ repair }: Standing): string => (repair === null ? '' : hex(repair.digest));
+  const isSameHistory = repairOf(standing) === repairOf(earlier.standing) && standing.commit >= earlier.standing.commit;
+  return from === earlier.from && mesh === earlier.mesh && isSameHistory;
+}
+
 export class LogAdoption {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   #copying: Adoption | null = null;
+  /** The last plan's copy, until its `until`. A member refuses to send its whole log more than twice a minute. */
+  #planned: Adoption | null = null;
   /** Members whose repair has been reported. Once each, so that a member cannot flood the events. */
   readonly #reported = new Set<AidText>();
 
@@ -96,13 +105,13 @@ export class LogAdoption {
   }
 
   #begin(what: Pick<Adoption, 'from' | 'standing' | 'mesh' | 'command'>): void {
-    this.#copying = {
-      ...what,
-      copy: new LogCopy(this.#deps.replica.rulesOf(what.mesh.mesh), what.standing.commit),
-      tries: 0,
-      until: NEVER,
-    };
-    this.#ask(this.#copying, 1);
+    const { commit } = what.standing;
+    const earlier = this.#planned !== null && continues(what, this.#planned) ? this.#planned.copy : undefined;
+    const copy = earlier ?? new LogCopy(this.#deps.replica.rulesOf(what.mesh.mesh), commit);
+    this.#planned = null;
+    this.#copying = { ...what, copy, tries: 0, until: NEVER };
+    if (earlier?.extendTo(commit) === true) this.#finish(this.#copying);
+    else this.#ask(this.#copying, 1);
   }
 
   #ask(copying: Adoption, tries: number): void {
@@ -124,10 +133,11 @@ export class LogAdoption {
   }
 
   get wakeAt(): Millis {
-    return this.#copying?.until ?? NEVER;
+    return (this.#copying ?? this.#planned)?.until ?? NEVER;
   }
 
   tick(): void {
+    if (this.#planned !== null && this.#node.now.mono >= this.#planned.until) this.#planned = null;
     const copying = this.#copying;
     if (copying === null || this.#node.now.mono < copying.until) return;
     if (copying.tries < LIMITS.fetchTriesMax) this.#ask(copying, copying.tries + 1);
@@ -151,6 +161,7 @@ export class LogAdoption {
     if (command === null) return this.#deps.replica.exchange(mesh, copy);
     const { id } = command;
     const plan = this.#plan(copying, next);
+    if (command.plan !== plan.id) this.#planned = { ...copying, until: this.#node.now.mono + LIMITS.plannedMs };
     if (command.plan === null) return fx.reply({ id, kind: 'done', value: plan });
     if (command.plan !== plan.id)
       return this.#node.refuse(id, 'RN-MESH-056', `the plan is now ${plan.id}, not ${command.plan}`);

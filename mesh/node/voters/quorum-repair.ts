@@ -232,9 +232,9 @@ function offered(repair: string, heir: string, nodes: readonly string[]): Repair
 
 function missedChange(nodes: readonly string[]): RepairAdvice {
   return {
-    kind: 'offered',
+    kind: 'behind',
     nodes,
-    text: `according to ${nodes.join(', ')}, the voters have changed, but too few of the former voters are online to confirm it; this node receives no changes and shows an outdated state`,
+    text: `according to ${nodes.join(', ')}, the voters have changed, but too few of the former voters are online to confirm it; it receives no changes, and its view of the mesh is out of date`,
     next: `Bring the former voters online. If you removed them: \`robonet voters follow ${nodes[0] ?? ''}\`.`,
   };
 }

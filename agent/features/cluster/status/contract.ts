@@ -114,6 +114,7 @@ export const contract = {
     NODE_UNSTABLE: 'a member is flapping; check its cable, Wi-Fi signal and power supply',
     NODE_NOT_REACHED: 'a member is online, but this node cannot connect to it; `robonet doctor` shows what is blocked',
     NODE_SUSPECT: 'a member has stopped responding and is being probed',
+    LOG_BEHIND: 'voters left while a node was offline, so it receives no changes until you run `robonet voters follow`',
     ISOLATED: 'no other member is reachable from this node',
     UNJOINED: 'this node belongs to no mesh',
     WAITING_FOR_APPROVAL: 'this node is waiting for approval to join a mesh',

@@ -8,5 +8,6 @@ export function isBehind(repairs: readonly RepairAdvice[], peer: string): boolea
 
 /** Any member can claim a repair, so this node gives up only a name that it cannot serve. */
 export function leavesToRepaired(repairs: readonly RepairAdvice[], { backends }: Publication): boolean {
-  return repairs.some(({ kind }) => kind === 'offered') && backends.every(({ state }) => state !== 'healthy');
+  const isOutdated = repairs.some(({ kind }) => kind === 'offered' || kind === 'behind');
+  return isOutdated && backends.every(({ state }) => state !== 'healthy');
 }

@@ -177,6 +177,14 @@ describe('the mesh-wide list', () => {
       nodes,
     ).problems.map(({ severity, text }) => `${severity} ${text}`);
 
+  it('names a node that receives no changes, and leaves out what it says about the mesh', () => {
+    const repairs = [{ kind: 'behind', nodes: ['a'], text: 'it receives no changes', next: 'Follow a.' }];
+    const stale = { ...healthy, mesh: { ...healthy.mesh, voters: 2, quorum: 2, repairs } };
+    expect(codes(stale)).toEqual(['critical LOG_BEHIND']);
+    const report = reportOf([...ownProblems(stale, 1), { ...failing, scope: 'mesh' }]);
+    expect(verdict([reportOf(), report, reportOf()]).problems).toMatchObject([{ code: 'LOG_BEHIND', node: 'b' }]);
+  });
+
   it("names another node's problem and where to fix it", () => {
     expect(verdict([reportOf(), reportOf([failing]), reportOf()])).toEqual({
       problems: [

@@ -8,6 +8,8 @@ import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
 import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 
 /** What only this node knows of itself. `interfacesUsed` is null if unknown. */
+export const LOG_BEHIND = 'LOG_BEHIND';
+
 export function ownProblems(
   status: OwnStatusView & Pick<StatusView, 'nodes'>,
   interfacesUsed: number | null,
@@ -34,6 +36,8 @@ function stateProblems(
         'Run `robonet doctor` to see why each interface was skipped.',
       ),
     );
+  const behind = status.mesh?.repairs.find(({ kind }) => kind === 'behind');
+  if (behind !== undefined) problems.push(problem(LOG_BEHIND, 'critical', behind.text, behind.next));
   if (status.mesh?.upgradeRequired != null)
     problems.push(
       problem(
@@ -143,6 +147,8 @@ const REPAIR_PROBLEMS = {
 function quorumProblems(status: StatusView): readonly Problem[] {
   const { mesh } = status;
   if (mesh === null || status.state !== 'member') return [];
+  // Its list of voters is out of date, and its own problems say so.
+  if (mesh.repairs.some(({ kind }) => kind === 'behind')) return [];
   const problems: Problem[] = [];
   const margin = quorumMargin(status) ?? 0;
   if (margin < 0) {
@@ -158,7 +164,8 @@ function quorumProblems(status: StatusView): readonly Problem[] {
     );
   }
   for (const { kind, text, next } of mesh.repairs)
-    problems.push(problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next));
+    if (kind !== 'behind')
+      problems.push(problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next));
   if (mesh.parting !== null) problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, mesh.parting.next));
   const others = status.nodes.filter((node) => !node.self);
   if (others.every(isGone) && !others.every((node) => isAsleep(node) || node.capabilities?.drain === 'done'))

@@ -12,7 +12,7 @@ import {
   namesOf,
 } from '#agent/lib/status/verdict.ts';
 import { clockProblems } from '#agent/lib/status/clocks.ts';
-import { isAsleep, isGone, memberProblems, meshProblems } from './problems.ts';
+import { isAsleep, isGone, LOG_BEHIND, memberProblems, meshProblems } from './problems.ts';
 import { worstFirst } from '#agent/lib/status/report.ts';
 
 /** What the ports of offline members answered, by identity. */
@@ -38,6 +38,8 @@ export function locateProblems(
     [...problems, ...(omitted === 0 ? [] : [omission(omitted)])].flatMap((problem): Located[] => {
       if (problem.trustsClock === true && misdated.has(node)) return [];
       if (problem.scope !== 'mesh') return [{ node, problem }];
+      const hasOutdatedView = problems.some(({ code }) => code === LOG_BEHIND);
+      if (hasOutdatedView) return [];
       if (!reporters.has(problem.code)) reporters.set(problem.code, node);
       return reporters.get(problem.code) === node ? [{ node: null, problem }] : [];
     }),
