@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { Fault } from '#core/errors/fault.ts';
 import { HealthRegistry } from './health.ts';
 import { systemClock } from '../time/clock.ts';
 
@@ -20,6 +21,13 @@ test('a round that an event started is repeated until it succeeds, which clears 
   failing.mockResolvedValue(undefined);
   await vi.advanceTimersByTimeAsync(60_000);
   expect([registry.list(), failing.mock.calls.length]).toEqual([[], 5]);
+});
+
+test('work that needs a mesh is no problem once the node has left it', async () => {
+  const { registry, failing } = setUp();
+  failing.mockRejectedValue(new Fault('RN-MESH-005', 'this node belongs to no mesh'));
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect([registry.list(), failing.mock.calls.length]).toEqual([[], 2]);
 });
 
 test('a later round replaces it, and stopping the feature ends the repetition', async () => {

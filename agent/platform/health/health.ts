@@ -52,6 +52,7 @@ export interface Health {
 
 const GRACE_MS = 30_000;
 const RETRY_MS = 10_000;
+const NO_MESH = 'RN-MESH-005';
 const FAILED_SKILL = 'failed-feature=';
 
 /** What a node announces while the feature is not running because its start failed. */
@@ -110,6 +111,8 @@ export class HealthRegistry {
     };
     const failed = (error: unknown): void => {
       if (signal?.aborted === true) return;
+      // A node that has left its mesh has no such work, and nothing would start another round.
+      if (isFault(error) && error.code === NO_MESH) return succeeded();
       const earlier = this.#entries.get(key);
       if (earlier === undefined) this.#log('warning', `${activity} failed: ${messageOf(error)}`);
       const lacksQuorum = isFault(error) && error.code === STORE_ERRORS.unavailable;

@@ -29,6 +29,8 @@ export class LocalReplicas {
   /** Tells the next agent which units may be running, and how recent a copy of the store must be to overrule that. */
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
   #isReady = false;
+  /** Whether the store was current when the replicas were resumed. */
+  #wasCurrent = false;
 
   constructor(parts: Parts, secrets: Secrets, supervisor: Supervisor) {
     this.#parts = parts;
@@ -43,7 +45,7 @@ export class LocalReplicas {
   }
 
   /** Catches up with the store first, if a quorum responds in time: replicas may have moved while this node was off. */
-  async resume(): Promise<void> {
+  async #startSaved(): Promise<void> {
     const { store, signal } = this.#parts.platform;
     const deadline = systemClock.mono() + LIMITS.startupGraceMs;
     let isCurrent = false;
@@ -53,9 +55,16 @@ export class LocalReplicas {
     }
     for (const each of this.#saved.assignments) this.#add(each);
     this.#isReady = true;
+    this.#wasCurrent = isCurrent;
     this.sync();
+  }
+
+  /** May be repeated after a failure, as when systemd does not answer early in a boot. */
+  async resume(): Promise<void> {
+    const { signal } = this.#parts.platform;
+    if (!this.#isReady) await this.#startSaved();
     // Units that the file lacks, because it was lost or could not be written.
-    if (isCurrent && !signal.aborted)
+    if (this.#wasCurrent && !signal.aborted)
       for (const name of await this.#supervisor.adopt())
         if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
     if (containerSkills().length > 0 && !signal.aborted) {

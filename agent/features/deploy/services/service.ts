@@ -96,7 +96,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () =>
     kills.check(local.report().replicas.length > 0),
   );
-  void health.loop("resuming this node's services").run(() => local.resume());
+  health.loop("resuming this node's services").runUntilDone(() => local.resume());
 
   /** What the node last published stands in if it does not respond. */
   const foldersOn = async (node: string): Promise<readonly DataFolder[]> => {

@@ -81,10 +81,10 @@ export class LocalVolumes {
     if (this.#parts.platform.signal.aborted) return;
     for (const { set, standby, holder } of this.all()) {
       const activities = activitiesOf(set.service);
-      this.#start(activities.lease, () => holder?.askStandbys() ?? standby.watch());
-      this.#start(activities.record, async () => holder?.askQuorum());
-      this.#start(activities.copy, () => holder?.replicate() ?? standby.round());
-      this.#start(activities.move, async () => holder?.follow());
+      this.#start(set, activities.lease, () => holder?.askStandbys() ?? standby.watch());
+      this.#start(set, activities.record, async () => holder?.askQuorum());
+      this.#start(set, activities.copy, () => holder?.replicate() ?? standby.round());
+      this.#start(set, activities.move, async () => holder?.follow());
     }
   }
 
@@ -168,12 +168,15 @@ export class LocalVolumes {
     return (await runAsRoot({ script, words: [local, POOL, service] })).split('\n').filter(Boolean);
   }
 
-  #start(activity: string, step: () => Promise<unknown>): void {
+  #start(set: LocalSet, activity: string, step: () => Promise<unknown>): void {
     if (this.#running.has(activity)) return;
     this.#running.add(activity);
+    // Once the volumes are removed, no later round would clear a failure.
+    const onFailure = (error: unknown): void =>
+      this.#sides.get(set.service)?.set === set ? ignoreLostQuorum(error) : undefined;
     void this.#parts.platform.health
       .loop(activity)
-      .run(() => step().catch(ignoreLostQuorum))
+      .run(() => step().catch(onFailure))
       .finally(() => this.#running.delete(activity));
   }
 }

@@ -83,7 +83,7 @@ export class LocalPlugins {
 
   async #sync(): Promise<void> {
     const { platform, records } = this.#parts;
-    const authors = await records.authors();
+    const authors = platform.node.ownStatus().mesh === null ? [] : await records.authors();
     if (platform.signal.aborted) return;
     const self = platform.members.self().aid;
     const wanted = records.all().filter(({ value }) => value.nodes.includes(self));
