@@ -34,3 +34,8 @@ export const refused = (text: string, next?: string): Fault =>
   new Fault(errors['RN-VOLUME-002'], text, next === undefined ? {} : { next });
 export const notFound = (text: string, next?: string): Fault =>
   new Fault(errors['RN-VOLUME-001'], text, next === undefined ? {} : { next });
+
+/** The next step for volumes whose holder has left the mesh. */
+export function nextForOrphaned(service: string): string {
+  return `\`robonet status\` names any copy that can take over. To use a backup instead, run \`robonet service stop ${service}\` and \`robonet volume remove ${service}\`, which deletes the copies, and then restore.`;
+}

@@ -135,7 +135,13 @@ const sizes = z.record(volumeName, z.number().nullable());
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
 const inventory = z.object({
-  volumes: z.array(ofVolume.extend({ kind: volumeKind, isInUse: z.boolean() })),
+  volumes: z.array(
+    ofVolume.extend({
+      kind: volumeKind,
+      isInUse: z.boolean(),
+      isOrphaned: z.boolean().optional().describe('its holder has left the mesh'),
+    }),
+  ),
   removed: z.array(ofVolume),
 });
 export type Inventory = z.infer<typeof inventory>;

@@ -44,6 +44,7 @@ function setUp({
         online: () => nodes.filter(({ aid }) => !offline.includes(aid)),
         find: (name) => nodes.find((node) => node.name === name),
       },
+      node: { credentials: { findRemoved: (name) => ({ name }) } },
       rpc: { call: async (node) => ({ snapshots: snapshots[node] ?? ['1-1-10'], failure: null, wall: holderWall }) },
       store: { at: () => ({ local: new Map() }), requestApproval: async () => ({ request: sent.push('approval') }) },
       clock: { now: () => ({ wall: NOW }) },
@@ -101,6 +102,7 @@ test.each([
   ['remove', 'a volume during an update', { volume: 'db/logs' }, { record: { trial: {} } }, 'is being updated'],
   ['removeSnapshot', 'for the newest', { volume: 'db', snapshot: '1-1-10' }, {}, 'is the newest'],
   ['setRetention', 'beyond the limit', { volume: 'db', daily: 300 }, {}, 'more than 300'],
+  ['import', 'to a holder that has left', { volume: 'db/data' }, { record: { holder: 'gone' } }, 'no longer a member'],
   ['remove', 'volumes in use', remove, {}, 'service db uses them'],
 ])('a request to %s %s is refused', async (method, _, input, situation, message) => {
   const { request, sent } = setUp(situation);

@@ -4,10 +4,10 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { MINUTE } from '#core/time/time.ts';
-import { notFound, refused } from '#agent/lib/volumes/errors.ts';
+import { nextForOrphaned, notFound, refused } from '#agent/lib/volumes/errors.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
+import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf } from './parts.ts';
 import { serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
 import {
   compareSnapshots,
@@ -230,6 +230,11 @@ export class Requests {
   }
 
   #holderOf({ service, record }: Found): string {
+    if (memberOf(this.#parts, record.holder) === undefined)
+      throw refused(
+        `the volumes of ${service} are on ${nameOf(this.#parts, record.holder)}, which is no longer a member`,
+        nextForOrphaned(service),
+      );
     if (!isOnline(this.#parts, record.holder))
       throw refused(`${nameOf(this.#parts, record.holder)} holds the volumes of ${service}, and is offline`);
     return record.holder;

@@ -3,7 +3,7 @@ import { isFault } from '#core/errors/fault.ts';
 import type { Inventory, SnapshotView, Usage, VolumeView } from './contract.ts';
 import { notFound } from '#agent/lib/volumes/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { canReplicate, isOnline, nameOf, type Parts, reportOf, snapshotsByNode } from './parts.ts';
+import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf, snapshotsByNode } from './parts.ts';
 import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';
 import { compareSnapshots, isAbandoned, newestOf, parseSnapshot } from './snapshots.ts';
 import { hasVotersForFailover, usableCopies } from './placement.ts';
@@ -96,6 +96,7 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
         name,
         kind,
         isInUse: parts.demandOf?.(service)?.isRunning === true,
+        isOrphaned: memberOf(parts, record.holder) === undefined,
       })),
     ),
     removed: entries.flatMap(({ value: { service, volumes } }) => volumes.map((name) => ({ service, name }))),
@@ -114,7 +115,8 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     isDamaged: reports[index]?.damage !== undefined,
   }));
   const holder = nameOf(parts, record.holder);
-  const trouble = own === undefined ? `${holder} does not respond` : own.failure;
+  const absence = memberOf(parts, record.holder) === undefined ? 'is no longer a member' : 'does not respond';
+  const trouble = own === undefined ? `${holder} ${absence}` : own.failure;
   const activity = record.waitMs > 0 ? "the former holder's lease is ending" : (own?.activity ?? null);
   const named = (loss: Loss): Loss => ({ ...loss, node: nameOf(parts, loss.node) });
   return names.map((name) => ({

@@ -3,13 +3,16 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { chunksOf } from './archive-chunks.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { chooseGeneration } from './open-backup.ts';
 import { VolumeBackup } from './volume-backup.ts';
+import { VolumeRestore } from './volume-restore.ts';
 import { LocalStorage } from './storage/local-storage.ts';
+
+vi.mock('#agent/cli/connection.ts', () => ({ clientFor: (invocation) => invocation.client }));
 
 let folder, contents, removed;
 beforeEach(() => {
@@ -91,4 +94,17 @@ test("a large file's new date changes only a small chunk", async () => {
   const first = await chunksAt('2020-01-01');
   const changed = (await chunksAt('2021-01-01')).filter((chunk) => !first.some((each) => each.equals(chunk)));
   expect(changed.map(({ length }) => length)).toEqual([2_048]);
+});
+
+test('a restore fails for a volume whose holder has left, and leaves the other one as it is', async () => {
+  await run();
+  const volumes = ['data', 'files'].map((name) => ({ service: 'db', name, isOrphaned: name === 'data' }));
+  const invocation = { client: { call: async () => ({ volumes }) } };
+  const context = { signal: new AbortController().signal, output: { note: vi.fn() } };
+  const failed = [];
+  const restore = new VolumeRestore(folder, invocation, context, failed);
+  await restore.choose(undefined, undefined);
+  await restore.restoreAbsent();
+  expect(failed).toEqual([{ name: 'volume db/data', error: expect.stringContaining('robonet volume remove db') }]);
+  expect(context.output.note.mock.calls).toEqual([[expect.stringContaining('db/files exists')]]);
 });

@@ -1,4 +1,5 @@
 /** Restores volumes from a backup, by importing their archives. */
+import { nextForOrphaned } from '#agent/lib/volumes/errors.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors } from '#agent/lib/objects/errors.ts';
 import { localFault, patient, rethrowLocal, type TransferReport } from '#agent/lib/objects/transfer.ts';
@@ -58,6 +59,8 @@ export class VolumeRestore {
   readonly #planned = new Map<string, readonly Entry[]>();
   #archives = new Map<string, Entry[]>();
   #existing = new Set<string>();
+  /** Those of them whose holder has left the mesh. */
+  #orphaned = new Set<string>();
 
   constructor(backup: BackupFolder, invocation: Invocation, context: VerbContext, failed: Failures) {
     this.#folder = backup.volumes();
@@ -119,9 +122,11 @@ export class VolumeRestore {
   /** Those that no service has imported. It replaces no volume. */
   async restoreAbsent(): Promise<void> {
     for (const name of [...this.#archives.keys()].filter((each) => this.#existing.has(each)))
-      this.#context.output.note(
-        printable(`volume ${name} exists and was not restored; to replace its contents, add --volume ${name}`),
-      );
+      if (this.#orphaned.has(name)) this.#failOrphaned(name);
+      else
+        this.#context.output.note(
+          printable(`volume ${name} exists and was not restored; to replace its contents, add --volume ${name}`),
+        );
     await this.#importAll(
       [...this.#archives].filter(([name]) => !this.#existing.has(name) && !this.#attempted.has(name)),
     );
@@ -156,6 +161,7 @@ export class VolumeRestore {
       });
     const { volumes } = await volumesOfMesh(clientFor(this.#invocation), this.#context);
     this.#existing = new Set(volumes.map(referenceOf));
+    this.#orphaned = new Set(volumes.filter(({ isOrphaned }) => isOrphaned === true).map(referenceOf));
     this.#archives = Map.groupBy(generation.entries, ({ name }) => name);
   }
 
@@ -167,7 +173,14 @@ export class VolumeRestore {
 
   async #importAll(archives: readonly (readonly [string, readonly Entry[]])[]): Promise<void> {
     for (const [volume, entries] of archives)
-      await this.#attempt(`volume ${volume}`, () => this.#import(volume, entries, this.#invocation.text('on')));
+      if (this.#orphaned.has(volume)) this.#failOrphaned(volume);
+      else await this.#attempt(`volume ${volume}`, () => this.#import(volume, entries, this.#invocation.text('on')));
+  }
+
+  #failOrphaned(volume: string): void {
+    const [service = ''] = volume.split('/');
+    const error = `its holder is no longer a member. ${nextForOrphaned(service)}`;
+    this.#failed.push({ name: `volume ${volume}`, error });
   }
 
   async #import(volume: string, entries: readonly Entry[], on: string | undefined): Promise<void> {
