@@ -29,8 +29,10 @@ export function onlineWords(node: NodeView, now: Millis, palette: Palette): stri
 
 /** "voter, leader". */
 export function roleWords(node: NodeView): string {
+  // A founder keeps the role `voter` after it has given up its vote.
+  const role = node.role === 'voter' && !node.voter ? 'member' : node.role;
   return [
-    printable(node.role),
+    printable(role),
     ...(node.voter && (node.witness || node.role !== 'voter') ? [node.witness ? 'witness' : 'voter'] : []),
     ...(node.leader ? ['leader'] : []),
     ...(colonizes(node) ? [COLONIZE] : []),

@@ -27,5 +27,8 @@ export const touchedPaths = [
   '/var/log/robonet.log',
 ] as const;
 
+/** What containers wrote outside their volumes. An undo keeps it. */
+export const containerData = '/var/lib/robonet-containers';
+
 /** Where the agent mounts the file system of its replicated volumes. */
 export const volumePool = '/run/robonet-volumes/pool';

@@ -8,7 +8,7 @@ import type { FleetHost, HostEvent } from '#provisioner/fleet/colonize-host.ts';
 import type { SerialQueue } from '#provisioner/fleet/fleet.ts';
 import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
-import { agentCommand, volumePool } from '#provisioner/target/paths.ts';
+import { agentCommand, containerData, volumePool } from '#provisioner/target/paths.ts';
 import type { Manifest } from '#provisioner/target/manifest.ts';
 import { readReply } from '#provisioner/sponsor/agent-replies.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
@@ -43,6 +43,9 @@ exit 0
 
 /** The mount would keep deleted volumes readable, and a later installation could not use its own. */
 const unmountScript = `! mountpoint -q ${volumePool} || umount --lazy ${volumePool}`;
+
+/** Prints the folder of each app that has files outside its volumes. */
+const containerDataScript = `for app in ${containerData}/*; do [ -z "$(find "$app" -type f 2>/dev/null | head -1)" ] || echo "$app"; done`;
 
 /** What will be removed, in order; pure, so that `--dry-run` shows exactly this. */
 export function undoPaths(manifest: Manifest): readonly string[] {
@@ -99,6 +102,8 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
         `${host.label}: ${left.join(', ')} could not be removed: ${result.stderr.trim().slice(0, 200)}`,
       );
     const removed = paths.filter((path) => !remaining.includes(path) && (kept.length === 0 || path !== '/etc/robonet'));
+    const appData = await root.run({ argv: ['sh', '-c', containerDataScript], timeoutMs: uninstallTimeoutMs });
+    kept.push(...appData.stdout.split('\n').filter((line) => line.startsWith(containerData)));
     return {
       ...base(),
       kind: 'undone',

@@ -124,9 +124,12 @@ test('PHYS-06 the same hosts are adopted again under the same names, with new id
 
 test('PHYS-06 what the owner put beside it stays, and is named', async () => {
   await lan.host('plain').writeFile('/etc/robonet/config.yaml', 'name: shelf\n');
+  await lan.host('plain').check(['install', '-D', '/etc/hostname', '/var/lib/robonet-containers/wiki/pages']);
   const run = await provision(lan.host('laptop'), ['--undo', asAdmin(lan.host('plain')), '--yes']);
   expect(run.result.code, run.result.stderr).toBe(0);
   expect(run.of(lan.host('plain')).left).toContain('/etc/robonet/config.yaml');
+  expect(run.of(lan.host('plain')).left).toContain('/var/lib/robonet-containers/wiki');
+  await lan.host('plain').check(['rm', '-r', '/var/lib/robonet-containers']);
   const changes = (await changesSince(lan.host('plain'), before.get('plain')!.files))
     .split('\n')
     .map((line) => line.split(':')[0]);
