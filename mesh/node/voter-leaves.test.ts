@@ -31,13 +31,13 @@ function expectFollows(world, observer, voter) {
 }
 
 describe.each(['leader', 'follower'])('the %s of two voters leaves', (leaving) => {
-  test('a member that is online keeps receiving the log', () => {
+  test('C-35: a member that is online keeps receiving the log', () => {
     const { world, stayer, observer, leave } = twoVoters(leaving);
     leave();
     expectFollows(world, observer, stayer);
   });
 
-  test('a member that hears the remaining voter only afterwards keeps receiving the log', () => {
+  test('C-35: a member that hears the remaining voter only afterwards keeps receiving the log', () => {
     const { world, stayer, observer, leave } = twoVoters(leaving);
     world.breakAfter = (from, to) => [from, to].includes(stayer) && [from, to].includes(observer);
     world.run(5_000);
@@ -48,7 +48,7 @@ describe.each(['leader', 'follower'])('the %s of two voters leaves', (leaving) =
     expectFollows(world, observer, stayer);
   });
 
-  test.each([0, 30])('a member that was offline for %i more entries waits for the owner, and says so', (entries) => {
+  test.each([0, 30])('C-81: a member that was offline for %i more entries waits for the owner', (entries) => {
     const snapshots = { captureEntries: entries === 0 ? 1_000 : 7, keptEntriesMax: 2 };
     const { world, stayer, observer, leave } = twoVoters(leaving, { snapshots });
     const follow = (plan) => world.command(observer, { kind: 'follow', who: stayer.name, plan });
