@@ -7,9 +7,9 @@ import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
 import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
 import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 
-/** What only this node knows of itself. `interfacesUsed` is null if unknown. */
 export const LOG_BEHIND = 'LOG_BEHIND';
 
+/** What only this node knows of itself. `interfacesUsed` is null if unknown. */
 export function ownProblems(
   status: OwnStatusView & Pick<StatusView, 'nodes'>,
   interfacesUsed: number | null,
