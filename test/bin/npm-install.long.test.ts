@@ -34,41 +34,27 @@ const provisionFrom = (prefix: string, bin: string) =>
     bin,
   );
 
-let packed: Promise<string> | undefined;
-const tarball = () => {
-  packed ??= run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder).then((name) =>
-    join(folder, name.trim()),
-  );
-  return packed;
-};
-
 beforeAll(() => run(folder, 'git', 'clone', '--quiet', root, checkout));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test.concurrent('a tarball from npm pack installs commands that provision a host', { timeout: 900_000 }, async () => {
   const prefix = join(folder, 'global');
-  await run(folder, 'npm', 'install', '--global', '--prefix', prefix, await tarball());
+  const tarball = await run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder);
+  await run(folder, 'npm', 'install', '--global', '--prefix', prefix, join(folder, tarball.trim()));
   expect(await provisionFrom(prefix, 'bin')).toMatch(/^attic +\S+ +online/m);
 });
 
 test.concurrent(
-  'a project that installs the tarball runs the examples of the API guide',
+  'a project that installs from git provisions a host, and runs the examples of the API guide',
   { timeout: 900_000 },
   async ({ onTestFinished }) => {
-    const project = join(folder, 'program');
+    const project = join(folder, 'project');
     mkdirSync(project);
     await run(project, 'npm', 'init', '--yes');
-    await run(project, 'npm', 'install', await tarball());
+    await run(project, 'npm', 'install', `git+file://${checkout}`);
+    expect(await provisionFrom(project, 'node_modules/.bin')).toMatch(/^attic +\S+ +online/m);
     const agent = await startOperatedAgent();
     onTestFinished(agent.remove);
     await followApiGuide(project, agent);
   },
 );
-
-test.concurrent('npm install from git installs commands that provision a host', { timeout: 900_000 }, async () => {
-  const prefix = join(folder, 'project');
-  mkdirSync(prefix);
-  await run(prefix, 'npm', 'init', '--yes');
-  await run(prefix, 'npm', 'install', `git+file://${checkout}`);
-  expect(await provisionFrom(prefix, 'node_modules/.bin')).toMatch(/^attic +\S+ +online/m);
-});

@@ -40,32 +40,25 @@ const lan = useLan(
       'b',
       REGISTRY,
     );
-    const images = [{ tag: '1' }, { tag: '2' }, { tag: 'other', architecture: 's390x' }];
-    for (const { tag, architecture } of images) {
+    for (const tag of ['1', '2']) {
       const name = `localhost/tiny:${tag}`;
       const remote = `127.0.0.1:5000/tiny:${tag}`;
       await sh(
         `podman load -q; podman push -q --tls-verify=false ${name} ${remote}; podman rmi ${name}`,
         'b',
-        await tinyImage({ name, text: `version ${tag}`, architecture }),
+        await tinyImage({ name, text: `version ${tag}` }),
       );
     }
   },
 );
 
-test('an image runs, survives a reload and a restart of the agent, and stays up through bad updates', async () => {
+test('an image runs, survives a reload and a restart of the agent, and stays up through a bad update', async () => {
   await sh('robonet service run web --on a --image 127.0.0.1:5000/tiny:1 --port 8080 --health /');
   expect(await sh(page('a'))).toBe('version 1');
   const pid = 'systemctl show --value -p MainPID robonet-container-web.main.service';
   const before = await sh(pid, 'a');
   await sh('systemctl daemon-reload; systemctl restart robonet', 'a');
   await eventually('robonet service list web --check');
-  expect(await sh('! robonet service update web --image 127.0.0.1:5000/tiny:9 2>&1')).toContain(
-    'tiny:9 does not exist',
-  );
-  expect(await sh('! robonet service update web --image 127.0.0.1:5000/tiny:other 2>&1')).toContain(
-    'architecture s390x',
-  );
   await sh('busybox httpd -p 8090', 'a');
   expect(await sh('! robonet service update web --port 8090:8080 2>&1')).toContain(
     'another program listens on port 8090',

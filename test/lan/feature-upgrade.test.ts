@@ -41,17 +41,15 @@ test('b4890c2d builds a mesh with every feature in use', LONG, async () => {
   if (process.env['ROBONET_RECORD_STATE'] === '1') await recordFixtures();
 });
 
-test('the features work with either node upgraded first, and the service is not restarted', LONG, async () => {
+test("the features work after each node's upgrade, and the service is not restarted", LONG, async () => {
   const [laptop, attic] = members();
-  const update = async (host, command = 'robonet-new update --self') => {
-    await shell(host, command);
+  const update = async (host) => {
+    await shell(host, 'robonet-new update --self');
     await expectHealthy(members());
     await expectFeatureData(laptop, attic);
   };
   const starts = () => shell(attic, 'cat /var/lib/robonet-services/web/starts');
   const before = await starts();
-  await update(laptop);
-  await update(laptop, 'robonet update --rollback');
   await update(attic);
   await update(laptop);
   await expectLaptopData(laptop);

@@ -1,4 +1,7 @@
-/** nginx, Miniflux, PostgreSQL, Mosquitto and dnsmasq, through a deployment, an edit, an update, a move and a failover. */
+/**
+ * nginx, Miniflux, PostgreSQL, Mosquitto and dnsmasq, through a deployment, an edit and an update, and the last two
+ * through a move and a failover. upgrade-apps.test.ts fails PostgreSQL over.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { debianImages, networkImages } from './lab/debian-images.ts';
@@ -40,7 +43,7 @@ services:
     volumes: ['database:/var/lib/postgresql/data']
     healthcheck: {test: pg_isready -h 127.0.0.1}
 volumes: {database: {}}
-x-robonet: {on: [b, c], copies: 2}`,
+x-robonet: {on: [b]}`,
   'mqtt/mosquitto.conf':
     'listener 1883\nallow_anonymous true\npersistence true\npersistence_location /mosquitto/data/\n',
   'mqtt/compose.yaml': `
@@ -139,7 +142,7 @@ test('they work after a move, and the broker keeps its address in the client', a
   await moveTo('mqtt', 'b');
   await expectAllToWork();
   const address = await sh(`${client} nslookup -type=a broker.`);
-  for (const app of ['mqtt', 'feeds']) await moveTo(app, 'c');
+  await moveTo('mqtt', 'c');
   await expectAllToWork();
   expect(await sh(`${client} nslookup -type=a broker.`)).toBe(address);
 });

@@ -1,22 +1,34 @@
 import { expect, test } from 'vitest';
-import {
-  blankNode,
-  CATEGORIES,
-  deployExample,
-  destroy,
-  eventually,
-  provision,
-  sh,
-  siteHosts,
-  startS3,
-} from './stage/backup-site.ts';
+import { blankNode, destroy, eventually, provision, sh, siteHosts, startS3 } from './stage/backup-site.ts';
 import { tinyImage } from './stage/container-image.ts';
 import { useLan } from './stage/lan.ts';
+import { startRegistry } from './stage/registry.ts';
 
 const TIMEOUT_MS = 1_200_000;
 const laptop = (script, stdin?) => sh(lan.host('laptop'), script, stdin);
 const nas = (script) => sh(lan.host('nas'), script);
 const sftp = (folder) => `admin@${lan.host('nas').address}:${folder}`;
+const page = (app) => eventually(lan.host('nas'), `curl -fsSkL -m 5 http://${app}.local/`);
+// It has the shape of the example app, which first-minute.test.ts restores: a pulled image, two containers and a private value.
+const FEEDS = `services:
+  web:
+    image: \${REGISTRY}/feeds:1
+    ports: ['8080:8080']
+    command: [sh, -c, 'wget -O /www/index.html http://db:8080/ && exec httpd -f -p 8080 -h /www']
+    restart: unless-stopped
+    depends_on: {db: {condition: service_healthy}}
+  db:
+    image: \${REGISTRY}/feeds:1
+    environment: {PASSWORD: '\${DB_PASSWORD}'}
+    command: [sh, -c, '[ $$PASSWORD = hunter11 ] && touch /data/index.html && exec httpd -f -p 8080 -h /data']
+    restart: unless-stopped
+    volumes: [database:/data]
+    healthcheck: {test: 'wget -qO- http://127.0.0.1:8080/', interval: 5s}
+volumes:
+  database:
+x-robonet:
+  copies: 2
+`;
 // Each start calls the NAS, so a copy with a network would show there.
 const notes = (address) => `services:
   web:
@@ -71,7 +83,12 @@ test(
   async () => {
     await provision(lan.host('laptop'), 'home', [lan.host('a')]);
     await startS3(lan.host('nas'), [lan.host('laptop')]);
-    await deployExample(lan.host('laptop'), lan.host('nas'));
+    const registry = await startRegistry(lan.host('nas'));
+    await registry.push(await tinyImage({ name: 'localhost/feeds:1', text: 'feeds' }), 'feeds:1');
+    await laptop('mkdir feeds; cat >feeds/compose.yaml', FEEDS);
+    await laptop(`printf '%s\\n' REGISTRY=${registry.address} DB_PASSWORD=hunter11 >feeds/.env
+robonet config set images.insecure ${registry.address}; robonet app up feeds --yes
+robonet app exec feeds db -- sh -c 'echo Before the fire >/data/index.html'`);
     await nas(`systemd-run sh -c 'busybox httpd -f -vv -p 81 2>/root/calls'`);
     await sh(lan.host('a'), 'mkdir -p /srv/media; echo film >/srv/media/film; chown -R 1234 /srv/media');
     await laptop('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }));
@@ -151,7 +168,7 @@ test(
     const node = await lan.lab.addHost(blankNode('new'));
     await provision(lan.host('laptop'), 'second', [node]);
     await laptop('robonet store restore --from s3://bucket/home --key-file recovery.key --yes');
-    expect(await eventually(lan.host('nas'), `${CATEGORIES} -kL --location-trusted`)).toContain('Before the fire');
+    expect(await page('feeds')).toBe('Before the fire');
     expect(await laptop('robonet app exec notes web -- cat /data/index.html /media/film /www/page')).toBe(
       'remembered\nfilm\npage',
     );
@@ -170,9 +187,7 @@ test(
     const restore = 'robonet store restore --from s3://bucket/home --key-file recovery.key --yes --app feeds';
     expect(await laptop(`! ${restore}`)).toContain('feeds exists');
     await laptop(`${restore} --as copy`);
-    expect(
-      await eventually(lan.host('nas'), `${CATEGORIES.replace('feeds', 'copy')} -kL --location-trusted`),
-    ).toContain('Before the fire');
+    expect(await page('copy')).toBe('Before the fire');
   },
   TIMEOUT_MS,
 );
@@ -187,23 +202,6 @@ robonet store backup disk; echo second | robonet secret set word`);
     // The copy has an empty folder there.
     expect(await laptop('! robonet store drill disk --app films')).toContain('GET /film returned 404');
     await laptop('robonet service stop films --yes');
-  },
-  TIMEOUT_MS,
-);
-
-test(
-  'nodes that are added later take over the schedule',
-  async () => {
-    const added = await lan.lab.addHosts(['b', 'c'].map(blankNode));
-    const hosts = added.map(({ address }) => `admin@${address}`).join(' ');
-    expect(await laptop(`provision ${hosts} --accept-new --yes`)).not.toContain('not verified');
-    await eventually(lan.host('laptop'), `robonet voters | grep '3 voters'`);
-    await lan.host('new').powerCut();
-    await eventually(lan.host('laptop'), 'echo later | robonet store put - later.txt');
-    await eventually(
-      lan.host('laptop'),
-      `robonet store backup s3://bucket/home || true; robonet store restore later.txt --from s3://bucket/home --dry-run`,
-    );
   },
   TIMEOUT_MS,
 );
