@@ -1,7 +1,8 @@
 /**
- * `unit` is beside the sources, `bin` tests the built executables, and `images` boots whole images. The `lan*` projects run inside
+ * `unit*` are beside the sources, `bin` tests the built executables, and `images` boots whole images. The `lan*` projects run inside
  * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, and the others hold the use cases.
  */
+import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
@@ -18,44 +19,71 @@ const quiet = [
 ].map((name) => `test/lan/${name}.test.ts`);
 /** Each of these runs apps on several hosts, and keeps almost a whole processor busy. The longest come first. */
 const heavy = [
-  'whole-restore',
-  'upgrade-apps',
   'mishaps/mishaps',
+  'upgrade-apps',
+  'whole-restore',
   'updates',
   'docker-parity/docker-parity',
-  'household-apps',
   'growing',
-  'two-nodes',
-  'interrupted-containers',
+  'household-apps',
   'phone',
-  'feature-upgrade',
+  'two-nodes',
   'volumes',
-  'volume-disks',
   'undo',
   'home-apps',
+  'feature-upgrade',
   'containers',
 ].map((name) => `test/lan/${name}.test.ts`);
-const ordered = [...heavy, ...quiet];
 const journeys = 'test/lan/journeys/*.test.ts';
-const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
+/** Node runs the sources itself. Vite's module runner, which `vi.mock` needs, loads them more slowly and calls a getter for each use of an import. */
+const experimental = { viteModuleRunner: false, nodeLoader: false };
+const lan = { experimental, globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
+
+const unitFiles = [
+  '{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts',
+  'test/*.test.ts',
+  'test/sim/**/*.test.ts',
+];
+const CHANGES_PROCESS = /\bvi\.(?:mock|doMock|stubEnv|stubGlobal|useFakeTimers)\(|process\.chdir\(|process\.env\S+ = /;
+/** These get a process each. The other unit files share processes, so that modules are loaded and optimised once. */
+const isolated = globSync(unitFiles, { cwd: import.meta.dirname }).filter((path) =>
+  CHANGES_PROCESS.test(readFileSync(new URL(path, import.meta.url), 'utf8')),
+);
+const unit = {
+  // Tests of `provision --found` must not touch the developer's own operator key.
+  env: { ROBONET_OPERATOR_KEY: 'node_modules/.cache/test-operator.key' },
+  // These only end a test that hangs. Four workers on two slow cores need over a minute for some.
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
+  expect: { poll: { timeout: 30_000 } },
+  // Many tests wait for agents' timers, so one worker for each processor would leave it idle.
+  maxWorkers: availableParallelism() + 2,
+};
 
 const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 
 const SLOW = [
   /\/test\/(?:sim\/)?[^/]+$|\.long\.test\.ts$/,
   /\/journeys\/(?:installation|provisioning|workloads)/,
-  /\/lan\/(?:voice|workflows|storage|services|vpn|npm-upgrade)/,
+  /\/lan\/(?:interrupted-containers|voice|workflows|volume-disks|storage|services|https|sentinel|vpn|npm-upgrade)/,
 ];
+/** The lighter files mostly wait. With this many of them after each heavy file, the processors are neither idle nor overloaded. */
+const LIGHT_PER_HEAVY = 2;
 
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const group = ({ project }: TestSpecification): number => project.config.sequence.groupOrder;
-    const place = ({ moduleId }: TestSpecification): number => {
-      const listed = ordered.findIndex((path) => moduleId.endsWith(path));
-      return listed >= 0 ? listed : ordered.length + Number(!SLOW.some((slow) => slow.test(moduleId)));
-    };
-    return (await super.sort(files)).sort((a, b) => group(a) - group(b) || place(a) - place(b));
+    const isFast = ({ moduleId }: TestSpecification): number => Number(!SLOW.some((slow) => slow.test(moduleId)));
+    // A shared process ends when the next file belongs to another project.
+    const isShared = ({ project }: TestSpecification): number => Number(project.name === 'unit');
+    const sorted = (await super.sort(files)).sort((a, b) => isFast(a) - isFast(b) || isShared(a) - isShared(b));
+    const listed = (paths: readonly string[]): TestSpecification[] =>
+      paths.flatMap((path) => files.filter(({ moduleId }) => moduleId.endsWith(path)));
+    const named = listed([...heavy, ...quiet]);
+    const light = sorted.filter((file) => !named.includes(file));
+    const mixed = listed(heavy).flatMap((file) => [file, ...light.splice(0, LIGHT_PER_HEAVY)]);
+    return [...mixed, ...light, ...listed(quiet)].sort((a, b) => group(a) - group(b));
   }
 }
 
@@ -63,24 +91,8 @@ export default defineConfig({
   test: {
     sequence: { sequencer: SlowFirst },
     projects: [
-      {
-        test: {
-          name: 'unit',
-          // Tests of `provision --found` must not touch the developer's own operator key.
-          env: { ROBONET_OPERATOR_KEY: 'node_modules/.cache/test-operator.key' },
-          include: [
-            '{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts',
-            'test/*.test.ts',
-            'test/sim/**/*.test.ts',
-          ],
-          // These only end a test that hangs. Three workers on two slow cores need up to a minute for some.
-          testTimeout: 180_000,
-          hookTimeout: 180_000,
-          expect: { poll: { timeout: 30_000 } },
-          // Many tests wait for agents' timers, so one worker for each processor would leave it idle.
-          maxWorkers: availableParallelism() + 1,
-        },
-      },
+      { test: { ...unit, experimental, name: 'unit', include: unitFiles, exclude: isolated, isolate: false } },
+      { test: { ...unit, name: 'unit-isolated', include: isolated } },
       {
         test: {
           name: 'bin',

@@ -18,18 +18,19 @@ const FUZZ_SECONDS = 25;
 /** Three LANs keep two processors busy. With more, agents answer so late that their peers suspect them. */
 const LANS_AT_ONCE = 3;
 /** `npm test` runs every journey on Debian 13. `test:all` runs these on Debian 12: they depend on systemd, sshd, sudo, Podman and btrfs. */
-const SYSTEM_JOURNEYS = ['installation', 'provisioning', 'workloads', 'plugins', 'app-failover'].map(
+const SYSTEM_JOURNEYS = ['installation', 'workloads', 'plugins', 'app-failover'].map(
   (name) => `test/lan/journeys/${name}.test.ts`,
 );
 /** Each test file and each fuzz target would compile the same sources again. */
 const COMPILE_CACHE = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compile') };
+const USE_CASE_ENV = { ...COMPILE_CACHE, ROBONET_LANS: String(LANS_AT_ONCE) };
 type StageName = (typeof stageNames)[number];
 
 const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
 
 stages: ${stageNames.join(', ')}
   npm test                         checks, unit tests, build, executables, one LAN journey per domain
-  npm run test:all                 also *.long.test.ts and fuzzing; the LAN use cases instead of the journeys; five journeys on Debian 12
+  npm run test:all                 also *.long.test.ts and fuzzing; the LAN use cases instead of the journeys; four journeys on Debian 12
   npm test -- --only check,unit    the stages that need neither root nor a build
 `;
 
@@ -51,7 +52,7 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     );
     return { tally: sumOf(results.map(({ tally }) => tally)), failures: results.flatMap(({ failures }) => failures) };
   },
-  unit: async (all) => await vitest('unit', all, [], COMPILE_CACHE),
+  unit: async (all) => await vitest('unit*', all, [], COMPILE_CACHE),
   fuzz: async () => {
     const words = [join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()];
     return one('fuzz', (await run(words, COMPILE_CACHE)) === 0);
@@ -59,21 +60,15 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
   build: async () => one('build', (await run([join(root, 'scripts', 'build.ts')])) === 0),
   bin: async (all) => await vitest('bin', all),
   lan: async (all) => {
-    if (!all) return await vitest('lan-journeys', false, LAB_SHELL);
+    if (!all) return await vitest('lan-journeys', false, LAB_SHELL, COMPILE_CACHE);
     // The virtual LAN has no package mirror.
     s3Server();
     condaProgram(LLAMA_CPP, 'llama-server');
     const withoutJourneys = ['--exclude', 'test/lan/journeys/**'];
-    return await vitest('lan*', true, LAB_SHELL, { ROBONET_LANS: String(LANS_AT_ONCE) }, withoutJourneys);
+    return await vitest('lan*', true, LAB_SHELL, USE_CASE_ENV, withoutJourneys);
   },
   'debian-12': async () =>
-    await vitest(
-      'lan-journeys',
-      false,
-      LAB_SHELL,
-      { ROBONET_LAB_SUITE: 'bookworm', ROBONET_LANS: String(LANS_AT_ONCE) },
-      SYSTEM_JOURNEYS,
-    ),
+    await vitest('lan-journeys', false, LAB_SHELL, { ...USE_CASE_ENV, ROBONET_LAB_SUITE: 'bookworm' }, SYSTEM_JOURNEYS),
 };
 
 /** The first digits of the commit; where there is no repository, one fixed seed. */

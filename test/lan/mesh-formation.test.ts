@@ -57,7 +57,7 @@ const lan = useLan(
 
 /** How long until all list the same members, all up, and the same leader, term and log. */
 async function agreed(what: string): Promise<number> {
-  const { elapsedMs } = await waitFor(what, { withinMs: 60_000, everyMs: 100, evidence: lan.evidence }, async () => {
+  const { elapsedMs } = await waitFor(what, { withinMs: 60_000, evidence: lan.evidence }, async () => {
     const views = new Set<string>();
     for (const host of all()) {
       const { mesh, nodes } = await statusOf(host);

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 /** How to wait. */
 export interface WaitOptions {
   readonly withinMs: number;
-  /** By default the pause is a tenth of the time waited so far, or as long as the last poll took, between 0.1 and 1 s. Most polls start a program. */
+  /** By default the pause is a tenth of the time waited so far, or as long as the last poll took, between 0.25 and 1 s. */
   readonly everyMs?: number;
   /** Called once on failure; its text is appended to the message. */
   readonly evidence?: () => Promise<string> | string;
@@ -19,7 +19,7 @@ export interface Waited<T> {
   readonly elapsedMs: number;
 }
 
-const SHORTEST_PAUSE_MS = 100;
+const SHORTEST_PAUSE_MS = 250;
 const LONGEST_PAUSE_MS = 1_000;
 
 /**

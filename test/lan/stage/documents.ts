@@ -4,6 +4,7 @@
  */
 import type { EventRecord, NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
 import { type CommandResult, describeResult } from '#test/lan/lab/command.ts';
 import type { Host, HostCommandOptions } from '#test/lan/lab/host/host.ts';
 
@@ -30,6 +31,8 @@ export interface Answer<T> {
   readonly document: T;
   readonly result: CommandResult;
 }
+
+const AGENT_SOCKET = '/run/robonet/agent.sock';
 
 let isCurrentRelease = true;
 
@@ -83,14 +86,28 @@ function documented<T>(result: CommandResult): T {
   return document;
 }
 
+/**
+ * The document of a command that tests poll and that only reads from the agent. It runs in this process, because starting the
+ * executable costs more than the agent's answer. An older release, and the error for an agent that is down, need the host's executable.
+ */
+export async function polled<T>(host: Host, verb: 'status' | 'nodes' | 'requests'): Promise<T> {
+  if (isCurrentRelease && host.has(AGENT_SOCKET)) {
+    const env = { HOME: host.path('/root'), USER: 'root' };
+    const { out } = await runRobonet(host.path(AGENT_SOCKET), [verb, '--json'], undefined, env);
+    const document: T & { readonly error?: ErrorDocument } = JSON.parse(out);
+    if (document.error === undefined) return document;
+  }
+  return (await robonet<T>(host, [verb])).document;
+}
+
 /** `robonet status` of a host. */
 export async function statusOf(host: Host): Promise<StatusView & { readonly problems: readonly Problem[] }> {
-  return (await robonet<StatusView & { readonly problems: readonly Problem[] }>(host, ['status'])).document;
+  return await polled(host, 'status');
 }
 
 /** The nodes a host sees, itself included. */
 export async function nodesOf(host: Host): Promise<readonly NodeView[]> {
-  return (await statusOf(host)).nodes;
+  return (await polled<Pick<StatusView, 'nodes'>>(host, 'nodes')).nodes;
 }
 
 /** A host's recent events, newest or oldest first as the program prints them. */

@@ -8,7 +8,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { describeResult } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
 import { type Waited, waitFor } from '../lab/wait-for.ts';
-import { type ErrorDocument, nodesOf, robonet, robonetOk, statusOf } from './documents.ts';
+import { type ErrorDocument, nodesOf, polled, robonet, robonetOk, statusOf } from './documents.ts';
 
 /** How the mesh is founded. */
 export interface FoundingOptions {
@@ -153,7 +153,7 @@ export async function withApproval(owner: Host, words: readonly string[], others
   const approveAll = async (): Promise<void> => {
     while (!isDone) {
       for (const other of others) {
-        const { approvals } = await robonetOk<{ readonly approvals: readonly CommandView[] }>(other, ['requests']);
+        const { approvals } = await polled<{ readonly approvals: readonly CommandView[] }>(other, 'requests');
         const open = approvals.find(({ phase, asksHere }) => phase === 'open' && asksHere !== null);
         if (open !== undefined) await approveUnlessDecided(other, open.id);
       }
