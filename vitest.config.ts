@@ -67,7 +67,7 @@ const SLOW = [
   /\/journeys\/(?:installation|provisioning|workloads)/,
   /\/lan\/(?:interrupted-containers|voice|workflows|volume-disks|storage|services|https|sentinel|vpn|npm-upgrade)/,
 ];
-/** The lighter files mostly wait. With this many of them after each heavy file, the processors are neither idle nor overloaded. */
+/** The lighter files mostly wait, so this many of them follow each heavy file. */
 const LIGHT_PER_HEAVY = 2;
 
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
