@@ -109,19 +109,22 @@ test('PHYS-04 running again touches only those three', async () => {
   );
   const pids = new Map<string, number | undefined>();
   const snapshots = new Map<string, Snapshot>();
-  for (const name of good) {
-    pids.set(name, await agentPid(lan.host(name)));
-    snapshots.set(name, await lan.host(name).snapshot());
-    expect(pids.get(name), name).toBeDefined();
-  }
+  await Promise.all(
+    good.map(async (name) => {
+      pids.set(name, await agentPid(lan.host(name)));
+      snapshots.set(name, await lan.host(name).snapshot());
+      expect(pids.get(name), name).toBeDefined();
+    }),
+  );
   const again = readRun(await laptop.run(await argv(), { timeoutMs: 240_000 }));
   expect(again.result.code, again.result.stderr).toBe(0);
   for (const name of bad) expect(again.of(lan.host(name)).result, name).toBe('joined');
   for (const name of good) {
     expect(again.of(lan.host(name)).result, name).toBe('already-member');
     expect(await agentPid(lan.host(name)), name).toBe(pids.get(name));
-    expect(await changedPrograms(lan.host(name), snapshots.get(name)!), name).toBe('');
   }
+  const changes = await Promise.all(good.map((name) => changedPrograms(lan.host(name), snapshots.get(name)!)));
+  expect(changes).toEqual(good.map(() => ''));
   await waitForMembers(laptop, ['laptop', ...good, ...bad], lan.evidence);
 });
 

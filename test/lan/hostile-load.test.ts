@@ -122,8 +122,10 @@ async function restartFriend(): Promise<number> {
   return up - started;
 }
 
-/** The idle class keeps the stranger's cost out of a measurement. On a busy machine it may then send too little to reach a rate limit. */
 type SchedulingClass = 'idle' | 'other';
+const isBesideOtherLans = Number(process.env['ROBONET_LANS'] ?? 1) > 1;
+/** The idle class keeps the stranger's cost out of a measurement, but gets almost no processor time beside other LANs. */
+const MEASURED_CLASS: SchedulingClass = isBesideOtherLans ? 'other' : 'idle';
 
 function startAttack(kind: AttackOrder['kind'], scheduling: SchedulingClass): RunningCommand {
   return lan.host(kind).startOnNetwork(['chrt', `--${scheduling}`, '0', process.execPath, join(SCRIPTS, 'attack.ts')], {
@@ -220,7 +222,7 @@ for (const kind of attackKinds) {
       );
       const trips: Record<Window, number[]> = { rest: [], attack: [], control: [] };
       const busy: Record<Window, number[]> = { rest: [], attack: [], control: [] };
-      await under(kind, 'idle', async (attack) => {
+      await under(kind, MEASURED_CLASS, async (attack) => {
         for (let round = 0; round < ROUNDS; round += 1) {
           // Another order each round: none of the three always follows the same one.
           const order = (['rest', 'attack', 'control'] as const).map(
@@ -270,7 +272,7 @@ test('hostile load: over all attacks, every honest ping is answered', () => {
 // Not shown: the limit of 10 % on slower round trips. The slowdown is recorded.
 test('MESH-11 under a flood of half-open and broken connections every honest ping is answered', async () => {
   const trips: Record<'rest' | 'attack', number[]> = { rest: [], attack: [] };
-  await under('broken', 'idle', async (attack) => {
+  await under('broken', MEASURED_CLASS, async (attack) => {
     for (let round = 0; round < FLOOD_ROUNDS; round += 1)
       for (const what of round % 2 === 0 ? (['rest', 'attack'] as const) : (['attack', 'rest'] as const))
         trips[what].push(...(await windowOf(what, attack)).trips);

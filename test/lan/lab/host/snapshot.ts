@@ -43,6 +43,9 @@ const NOT_OURS = [
   /^\/var\/\.updated$/,
 ];
 
+/** Each read waits for the scheduler, which is slow on a busy machine, and the agent's executable has 95 MB. */
+const CHUNK_BYTES = 4 * 1024 * 1024;
+
 /** Takes a snapshot of a running or stopped host. */
 export async function takeSnapshot(root: HostRoot): Promise<Snapshot> {
   const paths = new Map<string, PathState>();
@@ -90,7 +93,7 @@ async function describe(path: string): Promise<PathState> {
   if (stats.isDirectory()) return `dir ${rights}`;
   if (!stats.isFile()) return `special ${rights}`;
   const hash = createHash('sha256');
-  await pipeline(createReadStream(path), hash);
+  await pipeline(createReadStream(path, { highWaterMark: CHUNK_BYTES }), hash);
   return `file ${rights} ${hash.digest('hex').slice(0, 16)}`;
 }
 
