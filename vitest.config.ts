@@ -1,39 +1,45 @@
 /**
  * `unit*` are beside the sources, `bin` tests the built executables, and `images` boots whole images. The `lan*` projects run inside
- * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, and the others hold the use cases.
+ * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, and `lan` holds the use cases.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** These need a lightly loaded machine. The longest come first. */
-const quiet = [
-  'first-minute',
-  'hostile-load',
-  'bulk-provisioning',
-  'malformed-connections',
-  'scanning',
-  'start',
-  'lab/lab',
-].map((name) => `test/lan/${name}.test.ts`);
-/** Each of these runs apps on several hosts, and keeps almost a whole processor busy. The longest come first. */
-const heavy = [
-  'mishaps/mishaps',
+/** Each of these LAN files keeps almost a whole processor busy. The longest come first. */
+const BUSY = [
+  'mishaps',
+  'updates',
   'upgrade-apps',
   'whole-restore',
-  'updates',
-  'docker-parity/docker-parity',
+  'first-minute',
   'growing',
-  'household-apps',
+  'docker-parity',
   'phone',
-  'two-nodes',
-  'volumes',
-  'undo',
+  'hostile-load',
+  'household-apps',
   'home-apps',
-  'feature-upgrade',
+  'undo',
   'containers',
-].map((name) => `test/lan/${name}.test.ts`);
+  'bulk-provisioning',
+  'feature-upgrade',
+];
+/** These LAN files mostly wait for timers. The longest come first. */
+const WAITING = [
+  'interrupted-containers',
+  'voice',
+  'two-nodes',
+  'volume-disks',
+  'volumes',
+  'workflows',
+  'storage',
+  'sentinel',
+  'mesh-formation',
+  'monitoring',
+  'leader-failure',
+  'npm-upgrade',
+];
 const journeys = 'test/lan/journeys/*.test.ts';
 /** Node runs the sources itself. Vite's module runner, which `vi.mock` needs, loads them more slowly and calls a getter for each use of an import. */
 const experimental = { viteModuleRunner: false, nodeLoader: false };
@@ -65,10 +71,16 @@ const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 const SLOW = [
   /\/test\/(?:sim\/)?[^/]+$|\.long\.test\.ts$/,
   /\/journeys\/(?:installation|provisioning|workloads)/,
-  /\/lan\/(?:interrupted-containers|voice|workflows|volume-disks|storage|services|https|sentinel|vpn|npm-upgrade)/,
+  /\/lan\/(?:plugins|https|services|pools|update|vpn|key-rotation|rolling-upgrade|ingress|apply|app-files|approvals)\./,
 ];
-/** The lighter files mostly wait, so this many of them follow each heavy file. */
-const LIGHT_PER_HEAVY = 2;
+
+/** Merges lists so that each is spread over the whole result, in its own order. */
+function interleave<Item>(lists: readonly (readonly Item[])[]): Item[] {
+  return lists
+    .flatMap((list) => list.map((item, index) => ({ item, position: index / list.length })))
+    .sort((a, b) => a.position - b.position)
+    .map(({ item }) => item);
+}
 
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
 class SlowFirst extends BaseSequencer {
@@ -78,12 +90,13 @@ class SlowFirst extends BaseSequencer {
     // A shared process ends when the next file belongs to another project.
     const isShared = ({ project }: TestSpecification): number => Number(project.name === 'unit');
     const sorted = (await super.sort(files)).sort((a, b) => isFast(a) - isFast(b) || isShared(a) - isShared(b));
-    const listed = (paths: readonly string[]): TestSpecification[] =>
-      paths.flatMap((path) => files.filter(({ moduleId }) => moduleId.endsWith(path)));
-    const named = listed([...heavy, ...quiet]);
-    const light = sorted.filter((file) => !named.includes(file));
-    const mixed = listed(heavy).flatMap((file) => [file, ...light.splice(0, LIGHT_PER_HEAVY)]);
-    return [...mixed, ...light, ...listed(quiet)].sort((a, b) => group(a) - group(b));
+    const useCases = files.filter(({ project }) => project.name === 'lan');
+    const listed = (names: readonly string[]): TestSpecification[] =>
+      names.flatMap((name) => useCases.filter(({ moduleId }) => moduleId.endsWith(`/${name}.test.ts`)));
+    const named = listed([...BUSY, ...WAITING]);
+    const others = sorted.filter((file) => !named.includes(file));
+    // The mix keeps the load even.
+    return interleave([listed(BUSY), listed(WAITING), others]).sort((a, b) => group(a) - group(b));
   }
 }
 
@@ -109,7 +122,7 @@ export default defineConfig({
           ...lan,
           name: 'lan',
           include: ['test/lan/**/*.test.ts'],
-          exclude: [...quiet, journeys],
+          exclude: [journeys],
           maxWorkers: lansAtOnce,
           sequence: { groupOrder: 1 },
         },
@@ -131,9 +144,6 @@ export default defineConfig({
           fileParallelism: false,
           sequence: { groupOrder: 3 },
         },
-      },
-      {
-        test: { ...lan, name: 'lan-quiet', include: quiet, maxWorkers: lansAtOnce, sequence: { groupOrder: 2 } },
       },
     ],
   },

@@ -15,8 +15,8 @@ const LONG_STAGES: readonly string[] = ['fuzz', 'debian-12'];
 const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath];
 /** New inputs for every target, from a seed of the commit's own: another commit tries others, a repeated run the same ones. What they find is printed with its bytes. */
 const FUZZ_SECONDS = 25;
-/** Three LANs keep two processors busy. With more, agents answer so late that their peers suspect them. */
-const LANS_AT_ONCE = 3;
+/** Four LANs keep two processors busy, because `vitest.config.ts` mixes busy test files with waiting ones. */
+const LANS_AT_ONCE = 4;
 /** `npm test` runs every journey on Debian 13. `test:all` runs these on Debian 12: they depend on systemd, sshd, sudo, Podman and btrfs. */
 const SYSTEM_JOURNEYS = ['installation', 'workloads', 'plugins', 'app-failover'].map(
   (name) => `test/lan/journeys/${name}.test.ts`,
