@@ -13,7 +13,6 @@ const BUSY = [
   'updates',
   'upgrade-apps',
   'whole-restore',
-  'first-minute',
   'growing',
   'docker-parity',
   'phone',

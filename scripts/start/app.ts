@@ -16,6 +16,7 @@ import { note, show, showEnd, strong } from './screen.ts';
 const EXAMPLE = join(import.meta.dirname, '../../docs/examples/feeds/compose.yaml');
 const PASSWORD = 'demonstration';
 const CURL = ['curl', '-fsS', '-u', `admin:${PASSWORD}`, 'http://feeds.local/v1/categories'];
+const RECORD = 'Written before the power cut';
 const BAD_UPDATE = `services:
   db:
     command: [sh, -c, 'rm -r /var/lib/postgresql/data/*; echo the migration failed; exit 1']
@@ -56,7 +57,7 @@ export async function deployApp(laptop: Host, { phone, registry }: Surroundings)
   await show(laptop, 'robonet', 'config', 'set', 'images.insecure', registry);
   await showEnd(laptop, 'robonet app up feeds --yes', { lines: 4 });
   await served(phone);
-  await show(phone, ...CURL, '-w', '\\n', '-d', '{"title":"Written before the power cut"}');
+  await show(phone, ...CURL, '-w', '\\n', '-d', JSON.stringify({ title: RECORD }));
 }
 
 /** Why this computer's kernel cannot give the Pis replicated volumes, or undefined. */
@@ -89,7 +90,7 @@ export async function cutPowerOfApp(laptop: Host, pis: readonly Host[], { phone,
   await holder.powerCut();
   await served(phone);
   note(strong(`http://feeds.local answers again ${seconds(performance.now() - cutAt)} after the power cut.`));
-  await show(phone, ...CURL, '-w', '\\n');
+  await readRecord(phone);
   return holder;
 }
 
@@ -102,15 +103,18 @@ export async function failUpdate(laptop: Host, phone: Host): Promise<void> {
   await readRecord(phone);
 }
 
+/** Ends the demonstration with an error if the app answers without the record. */
 export async function readRecord(phone: Host): Promise<void> {
-  await served(phone);
+  const answer = await served(phone);
   await show(phone, ...CURL, '-w', '\\n');
+  if (!answer.includes(RECORD)) throw new Error(`the app has lost the record "${RECORD}"`);
 }
 
-async function served(phone: Host): Promise<void> {
-  await waitFor('feeds.local answers', { withinMs: 180_000, everyMs: 250 }, () =>
+async function served(phone: Host): Promise<string> {
+  const { value } = await waitFor('feeds.local answers', { withinMs: 180_000, everyMs: 250 }, () =>
     phone.check([...CURL, '--max-time', '2']),
   );
+  return value;
 }
 
 function seconds(ms: number): string {

@@ -1,4 +1,4 @@
-/** `npm start` at a terminal. `first-minute.test.ts` checks what it shows. */
+/** `npm start` at a terminal. The demonstration checks the app's record itself. */
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';

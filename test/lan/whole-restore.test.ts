@@ -9,7 +9,7 @@ const laptop = (script, stdin?) => sh(lan.host('laptop'), script, stdin);
 const nas = (script) => sh(lan.host('nas'), script);
 const sftp = (folder) => `admin@${lan.host('nas').address}:${folder}`;
 const page = (app) => eventually(lan.host('nas'), `curl -fsSkL -m 5 http://${app}.local/`);
-// It has the shape of the example app, which first-minute.test.ts restores: a pulled image, two containers and a private value.
+// It has the shape of the example app, which `npm start` restores: a pulled image, two containers and a private value.
 const FEEDS = `services:
   web:
     image: \${REGISTRY}/feeds:1
