@@ -1,6 +1,6 @@
 /** npm needs its registry, so the package is installed outside the virtual LAN and then used inside it. */
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -39,6 +39,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 test.concurrent('a tarball from npm pack installs commands that provision a host', { timeout: 900_000 }, async () => {
   const prefix = join(folder, 'global');
+  // The executables are reused if they are current. The installation from git builds them anew.
+  cpSync(join(root, 'dist'), join(checkout, 'dist'), { recursive: true, filter: (path) => !path.endsWith('/images') });
   const tarball = await run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder);
   await run(folder, 'npm', 'install', '--global', '--prefix', prefix, join(folder, tarball.trim()));
   expect(await provisionFrom(prefix, 'bin')).toMatch(/^attic +\S+ +online/m);

@@ -126,6 +126,8 @@ type SchedulingClass = 'idle' | 'other';
 const isBesideOtherLans = Number(process.env['ROBONET_LANS'] ?? 1) > 1;
 /** The idle class keeps the stranger's cost out of a measurement, but gets almost no processor time beside other LANs. */
 const MEASURED_CLASS: SchedulingClass = isBesideOtherLans ? 'other' : 'idle';
+/** Beside other LANs the figures mean little, so only one attack is measured. */
+const MEASURED_KINDS = isBesideOtherLans ? attackKinds.slice(0, 1) : attackKinds;
 
 function startAttack(kind: AttackOrder['kind'], scheduling: SchedulingClass): RunningCommand {
   return lan.host(kind).startOnNetwork(['chrt', `--${scheduling}`, '0', process.execPath, join(SCRIPTS, 'attack.ts')], {
@@ -157,10 +159,11 @@ async function under<Result>(
 }
 
 for (const kind of attackKinds) {
-  test(`hostile load, ${kind}: a member is back, and the victim goes on`, async () => {
+  test(`hostile load, ${kind}: a member is back, and its pings are answered`, async () => {
     const beganAt = Date.now();
-    const backMs = await under(kind, 'other', async () => {
+    const backMs = await under(kind, 'other', async (attack) => {
       const ms = await restartFriend();
+      expect((await windowOf('attack', attack)).trips).toHaveLength(PINGS_PER_WINDOW);
       await delay(ENDS_BY_TIME.has(kind) ? HALF_OPEN_MS : GOES_ON_MS);
       return ms;
     });
@@ -211,7 +214,7 @@ test('the victim was not restarted', async () => {
   expect(await agentPid(lan.host('victim'))).toBe(pid);
 });
 
-for (const kind of attackKinds) {
+for (const kind of MEASURED_KINDS) {
   test(`hostile load, ${kind}: every ping is answered, and the victim's processor time is recorded`, async () => {
     const sink = lan
       .host('victim')
@@ -258,14 +261,14 @@ for (const kind of attackKinds) {
   });
 }
 
-test('hostile load: over all attacks, every honest ping is answered', () => {
+test('hostile load: over the measured attacks, every honest ping is answered', () => {
   for (const [what, name] of [
     ['rest', 'quiet, all'],
     ['attack', 'hostile load, all'],
     ['control', 'control, all'],
   ] as const)
     recordTrips(name, all[what]);
-  expect(all.attack).toHaveLength(attackKinds.length * ROUNDS * PINGS_PER_WINDOW);
+  expect(all.attack).toHaveLength(MEASURED_KINDS.length * ROUNDS * PINGS_PER_WINDOW);
   recordSlowdown('all attacks', median(all.attack) / Math.max(median(all.rest), median(all.control)));
 });
 

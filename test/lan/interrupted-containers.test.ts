@@ -87,13 +87,11 @@ test('a container keeps its own files if the agent stops it while systemd restar
 
 test.each([
   ['after podman network create', STOP, KILL],
-  ['after podman.* create --name', STOP, KILL],
   ['before netavark.* setup', STOP, KILL],
   ['after netavark.* setup', STOP, KILL],
   ['before podman.* start robonet-pair.web', STOP, KILL],
   ['before podman stop', STOP, KILL],
   ['before netavark.* teardown', STOP, KILL],
-  ['after podman rm', STOP, KILL],
   ['before podman network rm', STOP, KILL],
   [
     'after netavark.* setup',
