@@ -1,6 +1,6 @@
 /**
  * `npm run test:images`: builds both images with the product's own command and starts them in virtual computers on the virtual LAN; the container, too.
- * What takes long is kept: the Debian systems in `~/.cache/robonet/images`, the executables in `dist/`. `--only arm64,bios,uefi,container,debian,apps` takes some.
+ * What takes long is kept: the Debian systems in `~/.cache/robonet/images`, the executables in `dist/`. `--only` takes some.
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -12,11 +12,11 @@ import { prepareAppMesh } from '#test/images/app-mesh.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist', 'images');
-const kinds = ['arm64', 'bios', 'uefi', 'container', 'debian', 'apps'] as const;
+const kinds = ['arm64', 'bios', 'uefi', 'container', 'debian', 'apps', 'debian-12'] as const;
 
 const USAGE = `usage: npm run test:images [-- --only KIND[,KIND…]]
 
-Builds the images and the container, and starts them in emulators on the virtual LAN.
+Builds the images and the container, and starts them in emulators on the virtual LAN. Repeats four journeys on Debian 12.
 kinds: ${kinds.join(', ')}
 Example: npm run test:images -- --only bios,container
 `;
@@ -55,6 +55,8 @@ async function main(): Promise<void> {
   if (chosen.length === 0) throw new Error(`--only takes some of ${kinds.join(', ')}`);
   if (process.arch === 'x64') await tellKernelOfEmulators();
   await run('executables', process.execPath, [join(root, 'scripts/build.ts')]);
+  if (chosen.includes('debian-12'))
+    await run('journeys on Debian 12', process.execPath, [join(root, 'scripts/test.ts'), '--only', 'debian-12']);
   const provision = join(root, 'dist', `provision-linux-${process.arch}`);
   const recipes = [
     ...(chosen.includes('arm64') ? ['raspberry-pi'] : []),

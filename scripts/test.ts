@@ -11,13 +11,15 @@ import { s3Server } from '#test/lan/stage/backup-site.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const stageNames = ['check', 'unit', 'fuzz', 'build', 'bin', 'lan', 'debian-12'] as const;
-const LONG_STAGES: readonly string[] = ['fuzz', 'debian-12'];
+const TEST_STAGES = ['check', 'unit', 'build', 'bin', 'lan'] as const;
+/** `test:images` runs the stage `debian-12`, with the tests on other systems. */
+const ALL_STAGES = [...TEST_STAGES, 'fuzz'] as const;
 const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath];
 /** New inputs for every target, from a seed of the commit's own: another commit tries others, a repeated run the same ones. What they find is printed with its bytes. */
 const FUZZ_SECONDS = 25;
-/** Four LANs keep two processors busy, because `vitest.config.ts` mixes busy test files with waiting ones. */
-const LANS_AT_ONCE = 4;
-/** `npm test` runs every journey on Debian 13. `test:all` runs these on Debian 12: they depend on systemd, sshd, sudo, Podman and btrfs. */
+/** Three LANs keep two processors busy. A fourth slows the others down as much as it adds. */
+const LANS_AT_ONCE = 3;
+/** `npm test` runs every journey on Debian 13. These also run on Debian 12: they depend on systemd, sshd, sudo, Podman and btrfs. */
 const SYSTEM_JOURNEYS = ['installation', 'workloads', 'plugins', 'app-failover'].map(
   (name) => `test/lan/journeys/${name}.test.ts`,
 );
@@ -30,7 +32,7 @@ const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
 
 stages: ${stageNames.join(', ')}
   npm test                         checks, unit tests, build, executables, one LAN journey per domain
-  npm run test:all                 also *.long.test.ts and fuzzing; the LAN use cases instead of the journeys; four journeys on Debian 12
+  npm run test:all                 also *.long.test.ts and fuzzing; the LAN use cases instead of the journeys
   npm test -- --only check,unit    the stages that need neither root nor a build
 `;
 
@@ -154,7 +156,7 @@ async function main(): Promise<number> {
     process[wrong === null ? 'stdout' : 'stderr'].write(wrong === null ? USAGE : `test: ${wrong}\n${USAGE}`);
     return wrong === null ? 0 : 64;
   }
-  const asked = only?.split(',') ?? stageNames.filter((name) => all || !LONG_STAGES.includes(name));
+  const asked: readonly string[] = only?.split(',') ?? (all ? ALL_STAGES : TEST_STAGES);
   const selected = stageNames.filter((name) => asked.includes(name));
   const unknown = asked.filter((name) => !stageNames.some((stage) => stage === name));
   if (unknown.length > 0) {
