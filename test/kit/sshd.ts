@@ -3,7 +3,18 @@
  * accounts live in a private mount namespace (root needed), so the machine that runs the tests is not changed.
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -71,17 +82,18 @@ export async function startSshd(emptied: readonly string[] = [], settings: reado
   for (const [index] of emptied.entries()) mkdirSync(join(dir, `empty-${index}`), { mode: 0o755 });
   const hidden = emptied.map((path, index) => `mount --bind ${join(dir, `empty-${index}`)} ${path}`);
   const script = `${[...files, ...hidden].join(' && ')} && exec /usr/sbin/sshd -D -e -f ${join(dir, 'sshd_config')}`;
-  let log = '';
+  // A file has a login by the time the client learns of it. A pipe could deliver it during the next test.
+  const logFile = join(dir, 'log');
+  const log = (): string => readFileSync(logFile, 'utf8');
   let child: ChildProcess;
   const start = async (): Promise<void> => {
+    const logDescriptor = openSync(logFile, 'a');
     child = spawn('unshare', ['-m', '--propagation', 'private', 'sh', '-c', script], {
-      stdio: ['ignore', 'ignore', 'pipe'],
+      stdio: ['ignore', 'ignore', logDescriptor],
       detached: true,
     });
-    child.stderr?.on('data', (chunk: Buffer) => {
-      log += chunk.toString();
-    });
-    await listening(port, () => log);
+    closeSync(logDescriptor);
+    await listening(port, log);
   };
   const stop = (): void => {
     // The server's own group: its per-connection children go with it.
@@ -96,7 +108,7 @@ export async function startSshd(emptied: readonly string[] = [], settings: reado
       execFileSync('ssh-keygen', ['-lf', join(dir, 'host.pub')])
         .toString()
         .split(' ')[1] ?? '',
-    log: () => log,
+    log,
     restart: async () => {
       stop();
       await start();
