@@ -1,6 +1,7 @@
 /** Single mishaps and single misbehaving nodes, each in a calm simulated mesh. */
 import { afterEach, expect, test } from 'vitest';
 import { encodeFrame, readFrames } from '#agent/features/storage/objects/engine/journal.ts';
+import { KeyRing } from '#agent/features/storage/objects/engine/key-ring.ts';
 import { planRevert, revert } from '#agent/features/storage/objects/engine/revert.ts';
 import { createRng } from '#core/random/random.ts';
 import { KEY, POLICY, World } from './world.ts';
@@ -52,6 +53,29 @@ test('a sole node rebuilds its index from the journal, with its trash', async ()
     0,
   ]);
   expect(await read(a, 'purged', a.node.unlocked.trash.versions('purged')[0])).toBe('two');
+});
+
+test.each([
+  ['this release', () => undefined],
+  [
+    'an earlier release',
+    ({ database }) =>
+      database.prepare("INSERT OR REPLACE INTO state VALUES ('indexed', ?)").run(JSON.stringify(KEY.id)),
+  ],
+])('a node lists what %s copied while its key was lost', async (_, leaveState) => {
+  const [a, , c] = await mesh(true, true, true);
+  await put(a, 'before', 'one');
+  world.cutPower(c);
+  await put(a, 'meanwhile', 'two');
+  c.isTrusted = false;
+  world.boot(c);
+  c.isTrusted = true;
+  await world.run(5_000);
+  expect(c.node.unlocked).toBeUndefined();
+  leaveState(c);
+  await world.finish(c.node.unlock(new KeyRing(KEY)));
+  expect(names(c)).toEqual(['before', 'meanwhile']);
+  expect(await read(c, 'meanwhile')).toBe('two');
 });
 
 test('without index and journal, a sole node stays incomplete and keeps every file until it is told otherwise', async () => {

@@ -19,6 +19,8 @@ import {
 } from '#agent/lib/objects/version.ts';
 
 const INDEX_BATCH = 200;
+/** A mark without this prefix is from a release that kept it when a record arrived without a key, so that index is checked once. */
+const INDEXED_PREFIX = 'keys ';
 
 interface Row {
   readonly seq: number;
@@ -80,8 +82,8 @@ export class RecordLog {
   /** Indexes the records that arrived while this node lacked one of the keys. */
   async unlock(keys: KeyRing): Promise<void> {
     const database = this.#database;
-    const ids = keys.ids.join();
-    let isDone = database.readState('indexed') === ids;
+    const mark = INDEXED_PREFIX + keys.ids.join();
+    let isDone = database.readState('indexed') === mark;
     if (isDone) this.keys = keys;
     for (let after = 0; !isDone;)
       await database
@@ -93,7 +95,7 @@ export class RecordLog {
           );
           for (const row of rows) this.#index(row, keys);
           if (rows.length < INDEX_BATCH) {
-            database.writeState('indexed', ids);
+            database.writeState('indexed', mark);
             this.keys = keys;
           }
           return { last: rows.at(-1)?.seq ?? after, count: rows.length };
@@ -270,6 +272,8 @@ export class RecordLog {
     this.#lastSeq += 1;
     const seq = this.#lastSeq;
     this.#database.run('INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?)', seq, id, Number(purged), body);
+    // This node may have had the same keys before, so `unlock` cannot tell from their ids that it must index this record.
+    if (this.keys === undefined) this.#database.writeState('indexed', null);
     this.#database.whenDurable(() => {
       this.durableSeq = seq;
     });

@@ -112,7 +112,6 @@ export class StorageNode {
       // The index is older than the journal, so peers must not continue from their positions in it.
       this.#epoch = env.randomHex(8);
       database.writeState('epoch', this.#epoch);
-      database.writeState('indexed', null);
     });
     if (!this.isComplete && (isCreator || isJournalWhole)) await this.#setIndex(isCreator ? 'complete' : 'rebuilding');
     if (keys !== undefined) await this.unlock(keys);
