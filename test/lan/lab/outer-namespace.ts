@@ -31,7 +31,10 @@ export async function runOuterNamespace(argv: readonly string[], spawn: typeof s
     );
     return 69;
   }
-  sweepCgroups();
+  // A nested lab cannot see the processes that own other labs, and would sweep their groups. The outermost lab owns its groups.
+  const enclosingLab = process.env['ROBONET_LAB'];
+  const isNested = enclosingLab !== undefined;
+  if (!isNested) sweepCgroups();
   // Inside there is no network to build them from.
   await Promise.all([baseTree((text) => void process.stderr.write(`${text}\n`)), appsTree()]);
   const isolation = [
@@ -48,7 +51,7 @@ export async function runOuterNamespace(argv: readonly string[], spawn: typeof s
   // pdeathsig: should this very process be killed, the namespace goes with it.
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...isolation, 'bash', '-c', INIT, 'lab', ...argv], {
     stdio: 'inherit',
-    env: { ...process.env, ROBONET_LAB: String(process.pid) },
+    env: { ...process.env, ROBONET_LAB: enclosingLab ?? String(process.pid) },
   });
   // Ctrl-C reaches the whole foreground group: the command answers it and we pass its answer on. Should it not, or should
   // the signal have been meant for us alone, the namespace is ended after a grace.
@@ -60,6 +63,7 @@ export async function runOuterNamespace(argv: readonly string[], spawn: typeof s
     child.once('close', (exit, signal) => resolve(exit ?? (signal === null ? 1 : 130)));
   });
   process.off('SIGINT', endSoon).off('SIGTERM', end).off('SIGHUP', end);
+  if (isNested) return code;
   // The kernel takes a moment to bury what it has killed.
   await waitFor(
     'the control groups of the lab are gone',
