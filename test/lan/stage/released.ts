@@ -1,9 +1,11 @@
 /** Earlier releases: their executables, built from git, and a mesh with data that the first one wrote. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { request } from 'node:http';
 import { dirname, join, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { cacheFolder } from '#scripts/executable/node-base.ts';
 import type { Host } from '../lab/host/host.ts';
 import { robonetOk, statusOf } from './documents.ts';
 
@@ -23,7 +25,9 @@ export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
 /** Builds the release on first use, with the checkout's installed packages. Needs the full git history. */
 export function releasedProgram(name: 'robonet' | 'provision', release: Release = 'b7fa499'): string {
-  const dist = join(ROOT, '.cache', `release-${release}`);
+  const lockfile = readFileSync(join(ROOT, 'package-lock.json'));
+  const packages = createHash('sha256').update(lockfile).digest('hex').slice(0, 16);
+  const dist = join(cacheFolder(), 'releases', `${release}-${packages}`);
   if (!existsSync(dist)) {
     // Two test files may build the same release at once.
     mkdirSync(dirname(dist), { recursive: true });
