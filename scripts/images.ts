@@ -12,11 +12,12 @@ import { prepareAppMesh } from '#test/images/app-mesh.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist', 'images');
-const kinds = ['arm64', 'bios', 'uefi', 'container', 'debian', 'apps', 'debian-12'] as const;
+const kinds = ['arm64', 'bios', 'uefi', 'container', 'debian', 'apps', 'debian-12', 'npm'] as const;
 
 const USAGE = `usage: npm run test:images [-- --only KIND[,KIND…]]
 
 Builds the images and the container, and starts them in emulators on the virtual LAN. Repeats four journeys on Debian 12.
+Installs the npm package from a tarball and from git, and checks that a rebuild gives the same bytes.
 kinds: ${kinds.join(', ')}
 Example: npm run test:images -- --only bios,container
 `;
@@ -55,8 +56,8 @@ async function main(): Promise<void> {
   if (chosen.length === 0) throw new Error(`--only takes some of ${kinds.join(', ')}`);
   if (process.arch === 'x64') await tellKernelOfEmulators();
   await run('executables', process.execPath, [join(root, 'scripts/build.ts')]);
-  if (chosen.includes('debian-12'))
-    await run('journeys on Debian 12', process.execPath, [join(root, 'scripts/test.ts'), '--only', 'debian-12']);
+  const stages = chosen.filter((kind) => kind === 'debian-12' || kind === 'npm').join(',');
+  if (stages !== '') await run(stages, process.execPath, [join(root, 'scripts/test.ts'), '--only', stages]);
   const provision = join(root, 'dist', `provision-linux-${process.arch}`);
   const recipes = [
     ...(chosen.includes('arm64') ? ['raspberry-pi'] : []),

@@ -10,9 +10,9 @@ import { condaProgram, LLAMA_CPP } from '#scripts/toolchain/conda.ts';
 import { s3Server } from '#test/lan/stage/backup-site.ts';
 
 const root = resolve(import.meta.dirname, '..');
-const stageNames = ['check', 'unit', 'fuzz', 'build', 'bin', 'lan', 'debian-12'] as const;
+const stageNames = ['check', 'unit', 'fuzz', 'build', 'bin', 'lan', 'debian-12', 'npm'] as const;
 const TEST_STAGES = ['check', 'unit', 'build', 'bin', 'lan'] as const;
-/** `test:images` runs the stage `debian-12`, with the tests on other systems. */
+/** `test:images` runs the stages `debian-12` and `npm`, with the tests of the other ways to install. */
 const ALL_STAGES = [...TEST_STAGES, 'fuzz'] as const;
 const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath];
 /** New inputs for every target, from a seed of the commit's own: another commit tries others, a repeated run the same ones. What they find is printed with its bytes. */
@@ -32,7 +32,7 @@ const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
 
 stages: ${stageNames.join(', ')}
   npm test                         checks, unit tests, build, executables, one LAN journey per domain
-  npm run test:all                 also *.long.test.ts and fuzzing; the LAN use cases instead of the journeys
+  npm run test:all                 also the long unit tests and fuzzing; the LAN use cases instead of the journeys
   npm test -- --only check,unit    the stages that need neither root nor a build
 `;
 
@@ -60,7 +60,7 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     return one('fuzz', (await run(words, COMPILE_CACHE)) === 0);
   },
   build: async () => one('build', (await run([join(root, 'scripts', 'build.ts')])) === 0),
-  bin: async (all) => await vitest('bin', all),
+  bin: async () => await vitest('bin', false),
   lan: async (all) => {
     if (!all) return await vitest('lan-journeys', false, LAB_SHELL, COMPILE_CACHE);
     // The virtual LAN has no package mirror.
@@ -71,6 +71,7 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
   },
   'debian-12': async () =>
     await vitest('lan-journeys', false, LAB_SHELL, { ...USE_CASE_ENV, ROBONET_LAB_SUITE: 'bookworm' }, SYSTEM_JOURNEYS),
+  npm: async () => await vitest('bin', true, [], {}, ['.long.test.ts']),
 };
 
 /** The first digits of the commit; where there is no repository, one fixed seed. */
