@@ -3,7 +3,7 @@ import { access } from './features/security/access/feature.ts';
 import { actions } from './features/work/actions/feature.ts';
 import { alerts } from './features/monitoring/alerts/feature.ts';
 import { apply } from './features/maintenance/apply/feature.ts';
-import { approvals } from './features/security/approvals/feature.ts';
+import { approvals } from './features/cluster/approvals/feature.ts';
 import { apps } from './features/deploy/apps/feature.ts';
 import { autoupdate } from './features/maintenance/autoupdate/feature.ts';
 import { backups } from './features/maintenance/backups/feature.ts';

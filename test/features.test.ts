@@ -27,7 +27,7 @@ test('every folder is in the list, after the features it requires', () => {
     ).toEqual([]);
 });
 
-test('a feature uses only required features, through their contracts', () => {
+test('a feature uses only required features, through their contracts and public folders', () => {
   const problems = new Set();
   for (const [path, text] of sources) {
     const { name, requires } = features[names.indexOf(path.split('/')[3])];
@@ -37,7 +37,8 @@ test('a feature uses only required features, through their contracts', () => {
     for (const { target = '' } of importsOf(path, text)) {
       const [, other = name, module] = /^agent\/features\/[^/]+\/([^/]+)\/(.+)/.exec(target) ?? [];
       used.push(other);
-      if (other !== name && module !== 'contract.ts') problems.add(`${path} imports ${module} of ${other}`);
+      const isPublic = module === 'contract.ts' || module?.startsWith('public/');
+      if (other !== name && !isPublic) problems.add(`${path} imports ${module} of ${other}`);
     }
     for (const other of used)
       if (other !== undefined && other !== name && !requires.includes(other))
@@ -87,7 +88,7 @@ test('only the platform starts workloads', () => {
     'update/update.ts',
     'voice/audio/alsa.ts',
     'voice/setup-command.ts',
-    'lib/volumes/archive.ts',
+    'volumes/public/archive.ts',
   ];
   const matching = (pattern) =>
     [...sources, ...libraries]

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
-import { loadCatalog } from '#agent/lib/config/catalog.ts';
+import { loadCatalog } from '#agent/features/cluster/config/public/catalog.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import { eventually, startAgents, type TestAgent, type TestAgents } from '#test/kit/agents.ts';
 

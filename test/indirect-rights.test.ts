@@ -14,8 +14,8 @@ import { Permissions } from '#agent/features/deploy/services/permissions.ts';
 import { Records } from '#agent/features/deploy/services/records.ts';
 import { MANAGER_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';
 import { Scheduler } from '#agent/features/maintenance/backups/scheduler.ts';
-import { seal } from '#agent/lib/secrets/envelope.ts';
-import { SERVICE_LIMITS } from '#agent/lib/services/limits.ts';
+import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import { pack } from '#agent/platform/codec/payload.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
@@ -23,7 +23,7 @@ import { eventually, startAgents } from '#test/kit/agents.ts';
 import { addOperator } from '#test/kit/operators.ts';
 
 // Volumes are then plain folders.
-vi.mock('#agent/lib/volumes/support.ts', async (original) => ({
+vi.mock('#agent/features/deploy/volumes/public/support.ts', async (original) => ({
   ...(await original()),
   missingSupport: () => 'no btrfs',
 }));

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { ApiHandlers } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';

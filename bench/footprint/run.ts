@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { zstdCompressSync, constants } from 'node:zlib';
 import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { readConditions, readHardware } from '#agent/features/cluster/hardware/hardware.ts';
-import { identifyProfile } from '#agent/lib/hardware/profiles/identify-profile.ts';
+import { identifyProfile } from '#agent/features/cluster/hardware/public/profiles/identify-profile.ts';
 import { startAgent } from '#test/bin/executables.ts';
 import { median } from '../statistics.ts';
 

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { streamChat, type Server } from '#agent/lib/forge/server-client.ts';
+import { streamChat, type Server } from '#agent/features/work/forge/public/server-client.ts';
 import { makeSwitch, plug } from '#bench/membership/lan.ts';
 import { robonetCluster } from '#bench/membership/robonet.ts';
 import { median } from '#bench/statistics.ts';

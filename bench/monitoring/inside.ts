@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LOG_LIMITS } from '#agent/lib/logs/limits.ts';
+import { LOG_LIMITS } from '#agent/features/monitoring/logs/public/limits.ts';
 import { METRICS_LIMITS } from '#agent/features/monitoring/metrics/limits.ts';
 import { dropFromPageCache, memoryOf } from '#bench/process-memory.ts';
 import { processorMs } from '#bench/processor-time.ts';

@@ -1,6 +1,6 @@
 /** Runs inside the lab: `inside.ts CALLS`. Calls go through each node's local API, and end when the result has been read. */
 import { type AgentClient, createClient } from '#agent/api/client.ts';
-import { isOver } from '#agent/lib/tasks/task.ts';
+import { isOver } from '#agent/features/work/tasks/public/task.ts';
 import { median } from '#bench/statistics.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';

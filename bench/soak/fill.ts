@@ -1,6 +1,6 @@
 /** Brings the bounded histories to their limits, which steady use would take days to reach. */
 import { randomBytes } from 'node:crypto';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { robonet } from '#test/lan/mishaps/mesh.ts';

@@ -3,7 +3,7 @@
  * one laptop; each as it is installed, each a program of its own as a person would start it.
  */
 import { createClient } from '#agent/api/client.ts';
-import { isOver } from '#agent/lib/tasks/task.ts';
+import { isOver } from '#agent/features/work/tasks/public/task.ts';
 import type { RunRequest } from '#agent/features/work/tasks/tasks.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';

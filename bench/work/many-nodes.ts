@@ -1,7 +1,7 @@
 /** The scatter benchmark, run inside the lab's namespace: `many-nodes.ts NODES ROUNDS`. Agents as built, each with a network of its own; asked over the local API of the first one. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { isOver } from '#agent/lib/tasks/task.ts';
-import type { RunAllRequest } from '#agent/lib/tasks/run-all-request.ts';
+import { isOver } from '#agent/features/work/tasks/public/task.ts';
+import type { RunAllRequest } from '#agent/features/work/tasks/public/run-all-request.ts';
 import { apart, introduce, makeSwitch, plug, type Port } from '#bench/membership/lan.ts';
 import { robonetCluster } from '#bench/membership/robonet.ts';
 import { pidsOf, processorMs } from '#bench/processor-time.ts';

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createClient } from '#agent/api/client.ts';
-import { isOver } from '#agent/lib/tasks/task.ts';
+import { isOver } from '#agent/features/work/tasks/public/task.ts';
 import { processorMs } from '#bench/processor-time.ts';
 import { median } from '#bench/statistics.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';

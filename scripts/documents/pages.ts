@@ -1,5 +1,5 @@
 /** Every generated file by its path. */
-import { workflowJsonSchema } from '#agent/lib/workflows/workflow-file.ts';
+import { workflowJsonSchema } from '#agent/features/work/workflows/public/workflow-file.ts';
 import { robonetProgram } from '#agent/program.ts';
 import { program as provisionProgram } from '#provisioner/commands/program.ts';
 import type { SourceTree } from '#scripts/tidy/source-tree.ts';

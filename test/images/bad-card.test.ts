@@ -3,7 +3,7 @@ import { mkdtemp, open, rm, stat, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
+import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
 import { partitionsOf, rootOf } from '#provisioner/image/partitions.ts';
 import { useTool } from '#provisioner/image/tools.ts';
 import { runChecked } from '#test/lan/lab/command.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { runChecked } from '#test/lan/lab/command.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { robonetOk } from '#test/lan/stage/documents.ts';

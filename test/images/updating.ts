@@ -1,5 +1,5 @@
 /** A person at a laptop logs in to a board with the key of its seed, and gives it another release of the agent, in the middle of which the plug is pulled. */
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { Publisher } from '#test/lan/stage/releases.ts';

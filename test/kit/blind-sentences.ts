@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { changesSomething, type Reading } from '#agent/features/interfaces/language/reading.ts';
-import { type Graph, stagesOf, stepOf } from '#agent/lib/plans/graph.ts';
+import { type Graph, stagesOf, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { namedLexicon } from './sentence-mesh.ts';
 
 export interface BlindSentence {

@@ -3,8 +3,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Lexicon } from '#agent/features/interfaces/language/lexicon.ts';
 import { readSentence } from '#agent/features/interfaces/language/read-sentence.ts';
-import { conditionsOf, type Graph, stagesOf, stepOf, stepsOf, waitWords } from '#agent/lib/plans/graph.ts';
-import { timingWords } from '#agent/lib/plans/timing.ts';
+import {
+  conditionsOf,
+  type Graph,
+  stagesOf,
+  stepOf,
+  stepsOf,
+  waitWords,
+} from '#agent/features/work/workflows/public/plans/graph.ts';
+import { timingWords } from '#agent/features/work/workflows/public/plans/timing.ts';
 
 const NODES = ['laptop', 'nas', 'pi-attic', 'pi-kitchen'];
 export const homeLexicon = new Lexicon({ names: NODES, skills: ['code-execution', 'folder=photos'] });

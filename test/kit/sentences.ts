@@ -11,8 +11,8 @@ import {
   stepOf,
   stepsOf,
   waitWords,
-} from '#agent/lib/plans/graph.ts';
-import { timingWords } from '#agent/lib/plans/timing.ts';
+} from '#agent/features/work/workflows/public/plans/graph.ts';
+import { timingWords } from '#agent/features/work/workflows/public/plans/timing.ts';
 
 /** The mesh that the corpus speaks of. */
 export const corpusLexicon = new Lexicon({

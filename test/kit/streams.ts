@@ -1,6 +1,6 @@
 /** Stand-ins for `platform.streams` and the streaming task API. */
 import { mergeOutputs } from '#agent/features/work/tasks/attach.ts';
-import { isOver } from '#agent/lib/tasks/task.ts';
+import { isOver } from '#agent/features/work/tasks/public/task.ts';
 import type { TaskReading } from '#agent/features/work/tasks/tasks.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
 

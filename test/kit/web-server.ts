@@ -4,8 +4,8 @@ import { createServer } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { Pool } from '#agent/features/deploy/ingress/pool.ts';
 import { WebServer } from '#agent/features/deploy/ingress/web-server.ts';
-import { LOCAL_DOMAINS } from '#agent/lib/ingress/https.ts';
-import { publicationOf } from '#agent/lib/ingress/publication.ts';
+import { LOCAL_DOMAINS } from '#agent/features/deploy/ingress/public/https.ts';
+import { publicationOf } from '#agent/features/deploy/ingress/public/publication.ts';
 import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
 
 export async function listen(server): Promise<number> {

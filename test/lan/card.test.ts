@@ -3,8 +3,8 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
-import { REPORTS_PER_MINUTE_MAX } from '#agent/lib/onboarding/limits.ts';
+import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
+import { REPORTS_PER_MINUTE_MAX } from '#agent/features/cluster/onboarding/public/limits.ts';
 import type { InvitationShown } from '#mesh/node/state/views.ts';
 import { partitionsOf } from '#provisioner/image/partitions.ts';
 import { type CommandResult, runChecked, runCommand } from '#test/lan/lab/command.ts';

@@ -8,7 +8,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
+import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
 import { readSeed, type Seed } from '#provisioner/seed/seed.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';

@@ -6,7 +6,7 @@
 import { expect, test } from 'vitest';
 import { type FactChanges, stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
 import type { PlacementView } from '#agent/features/work/tasks/placement.ts';
-import type { TaskView } from '#agent/lib/tasks/task.ts';
+import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import { record } from '#test/lan/lab/report.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';

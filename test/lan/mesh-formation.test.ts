@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { TaskView } from '#agent/lib/tasks/task.ts';
+import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { record } from '#test/lan/lab/report.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Report } from '#agent/features/security/drills/contract.ts';
-import type { Line } from '#agent/lib/logs/line.ts';
+import type { Line } from '#agent/features/monitoring/logs/public/line.ts';
 import { METRICS_LIMITS } from '#agent/features/monitoring/metrics/limits.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import { measureHistoryWrites } from '#test/kit/history-writes.ts';

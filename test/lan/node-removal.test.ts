@@ -5,7 +5,7 @@
  */
 import { expect, test } from 'vitest';
 import type { DrainView } from '#agent/features/work/tasks/contract.ts';
-import type { TaskView } from '#agent/lib/tasks/task.ts';
+import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { record } from '#test/lan/lab/report.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';

@@ -5,7 +5,7 @@
  */
 import { expect, test } from 'vitest';
 import { type AgentClient, createClient } from '#agent/api/client.ts';
-import type { TaskView } from '#agent/lib/tasks/task.ts';
+import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
 import type { RunRequest } from '#agent/features/work/tasks/tasks.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { record } from './lab/report.ts';

@@ -3,7 +3,7 @@
  * a failed copy produces the promised message. Nights are short here: the clocks of these machines run fast.
  */
 import { expect, test } from 'vitest';
-import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
+import type { Draft } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import type { ScheduleView } from '#agent/features/work/workflows/schedule.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';

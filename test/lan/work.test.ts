@@ -5,9 +5,9 @@
  * TASK-06: a sentence becomes a plan, and names the values. TASK-08, the part of single machines: what changes them is approved, and done when it is seen to be. TASK-07: a sentence orders it, and nothing happens before it is confirmed. TASK-10: ended from another node with its whole process tree, what it wrote is kept.
  */
 import { describe, expect, test } from 'vitest';
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
 import type { PlacementView } from '#agent/features/work/tasks/placement.ts';
-import type { TaskView } from '#agent/lib/tasks/task.ts';
+import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
 import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { readCapabilities } from '#agent/lib/hardware/read-capabilities.ts';
+import { readCapabilities } from '#agent/features/cluster/hardware/public/read-capabilities.ts';
 import { stageFacts, type FactChanges } from '#test/kit/stage-facts.ts';
 import { readAllowance } from './allowance.ts';
 import { BackgroundReport } from './background-report.ts';

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync, mkdirSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { judgeCapabilities } from '#agent/lib/hardware/capabilities.ts';
-import { readCapabilities } from '#agent/lib/hardware/read-capabilities.ts';
+import { judgeCapabilities } from '#agent/features/cluster/hardware/public/capabilities.ts';
+import { readCapabilities } from '#agent/features/cluster/hardware/public/read-capabilities.ts';
 import { readConditions, readHardware } from '#agent/features/cluster/hardware/hardware.ts';
 import { limits } from './limits.ts';
-import { identifyProfile } from '#agent/lib/hardware/profiles/identify-profile.ts';
+import { identifyProfile } from '#agent/features/cluster/hardware/public/profiles/identify-profile.ts';
 import { fixturesDirectory, stageFacts, type FactChanges } from '#test/kit/stage-facts.ts';
 import { openFacts } from './facts-root.ts';
 import { isFileMount, mountOf, readMounts } from './mounts.ts';

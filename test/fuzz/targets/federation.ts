@@ -4,7 +4,7 @@ import {
   decodeSiteOutcome,
   encodeSiteCommand,
   encodeSiteOutcome,
-} from '#agent/lib/tasks/site-codec.ts';
+} from '#agent/features/work/tasks/public/site-codec.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
 import {
   decodeMark,

@@ -1,6 +1,6 @@
 /** Targets of discovery, gossip and of the files people write: what neighbours claim, and what gets typed. */
 import { createRequire } from 'node:module';
-import { parseEnvFile } from '#agent/lib/services/env-file.ts';
+import { parseEnvFile } from '#agent/features/deploy/services/public/env-file.ts';
 import { parseConfig } from '#agent/platform/config/read-config.ts';
 import { concat, textOf, utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** The stream formats of the object store and its S3 endpoint. The first byte says how the rest is split. */
 import { FrameReader } from '#agent/features/storage/objects/frames.ts';
 import { ChunkedDecoder } from '#agent/features/storage/s3/aws-chunked.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from '#agent/features/storage/s3/public/s3-error.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';

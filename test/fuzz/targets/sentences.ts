@@ -1,6 +1,6 @@
 /** The sentence parser. */
 import { readSentence } from '#agent/features/interfaces/language/read-sentence.ts';
-import { stepsOf } from '#agent/lib/plans/graph.ts';
+import { stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
 import { corpus, corpusLexicon } from '#test/kit/sentences.ts';

@@ -4,7 +4,7 @@
  * A write that stated N copies must survive N - 1 events that destroy data. Each round ends with healing, after which all nodes must agree.
  */
 import { hash } from 'node:crypto';
-import type { Entry } from '#agent/lib/objects/catalog-entry.ts';
+import type { Entry } from '#agent/features/storage/objects/public/catalog-entry.ts';
 import type { Unlocked } from '#agent/features/storage/objects/engine/storage-node.ts';
 import {
   chunksOf,
@@ -13,7 +13,7 @@ import {
   type Summary,
   supersedes,
   type Version,
-} from '#agent/lib/objects/version.ts';
+} from '#agent/features/storage/objects/public/version.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { KEY, type Machine, POLICY, World } from './world.ts';
 

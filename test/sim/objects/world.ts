@@ -6,7 +6,7 @@ import type { Disk, Environment, JournalFile, Policy } from '#agent/features/sto
 import { KeyRing } from '#agent/features/storage/objects/engine/key-ring.ts';
 import { REQUESTS } from '#agent/features/storage/objects/engine/protocol.ts';
 import { StorageNode } from '#agent/features/storage/objects/engine/storage-node.ts';
-import { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { createRng, type Rng } from '#core/random/random.ts';
 

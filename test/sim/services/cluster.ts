@@ -1,6 +1,6 @@
 /** One service on simulated nodes, with the real scheduling step and the real health logic. Time advances in scheduling rounds. */
 import { Health } from '#agent/features/deploy/services/health.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import { conditionOf, type ObservedReplica, type Plan, plan } from '#agent/features/deploy/services/plan.ts';
 
 /** `deaf` runs but never passes its health check. `crashes-soon`, `-late` and `-later` pass it first. */

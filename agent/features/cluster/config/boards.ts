@@ -4,7 +4,7 @@ import type { FeatureState } from '#agent/platform/state/state.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { CONFIG_LIMITS } from '#agent/lib/config/limits.ts';
+import { CONFIG_LIMITS } from './public/limits.ts';
 
 const FILE = { name: 'boards.json', isCache: true };
 /** A new member's capabilities arrive shortly after it. */

@@ -3,7 +3,7 @@ import { agentSilent, nodeArgument, notApproved, operationOptions, reasonOption 
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
-import { rolloutOptions } from '#agent/lib/config/options.ts';
+import { rolloutOptions } from './public/options.ts';
 
 const keyArgument = { form: '<key>', text: 'a setting such as log_level, or a map entry such as folders.clips' };
 const nodeOption: OptionSpec = { flags: '--node <node>', text: 'only this node', complete: nodeNames };

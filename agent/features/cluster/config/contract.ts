@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
-import { key, layer, value, changeView, delivery, changeRequest } from '#agent/lib/config/schemas.ts';
-import { errors } from '#agent/lib/config/errors.ts';
+import { key, layer, value, changeView, delivery, changeRequest } from './public/schemas.ts';
+import { errors } from './public/errors.ts';
 
 const settingView = z.object({
   key: z.string(),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { changeView, delivery } from '#agent/lib/config/schemas.ts';
+import { changeView, delivery } from './public/schemas.ts';
 import { settingsView } from './contract.ts';
 
 export const documents = {

@@ -4,7 +4,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { readInterfaceFacts } from '#provisioner/network/interface-facts.ts';
 import { judgeInterfaces } from '#provisioner/network/interfaces.ts';
-import { CONFIG_LIMITS as LIMITS } from '#agent/lib/config/limits.ts';
+import { CONFIG_LIMITS as LIMITS } from './public/limits.ts';
 import type { Change } from './records.ts';
 
 const RETRY_MS = 1_000;

@@ -1,5 +1,5 @@
 /** Derives the state of rollouts and the content of the layers from the stored history. Pure. */
-import type { CHANGE_STATES } from '#agent/lib/config/change-states.ts';
+import type { CHANGE_STATES } from './public/change-states.ts';
 import type { Assignment, Change, Entry, History } from './records.ts';
 
 export const slotOf = ({ scope, key }: Assignment): string => `${scope} ${key}`;

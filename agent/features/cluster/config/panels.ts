@@ -1,6 +1,6 @@
 /** Settings and their history on the web page. */
 import type { Block, Panel } from '#agent/platform/contract/panel.ts';
-import { diffLines, showValue } from '#agent/lib/config/diff-lines.ts';
+import { diffLines, showValue } from './public/diff-lines.ts';
 
 const TONES = { applied: 'good', running: 'active', reverted: 'critical', cancelled: 'muted' } as const;
 

@@ -6,15 +6,15 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { isNodeName, nameKey } from '#mesh/admission/names.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { invalid, loadCatalog } from '#agent/lib/config/catalog.ts';
+import { invalid, loadCatalog } from './public/catalog.ts';
 import type { ChangeRequest } from './contract.ts';
-import { errors } from '#agent/lib/config/errors.ts';
+import { errors } from './public/errors.ts';
 import { changesIn, entriesAt, fold, latestVersion, slotOf, stagesOf } from './history.ts';
 import { overlayOf, resolve } from './layers.ts';
-import { CONFIG_LIMITS as LIMITS } from '#agent/lib/config/limits.ts';
+import { CONFIG_LIMITS as LIMITS } from './public/limits.ts';
 import type { Assignment, Change, Edit, Entry, History } from './records.ts';
 import { assignmentOf, restoration } from './requested-edits.ts';
-import { showValue } from '#agent/lib/config/diff-lines.ts';
+import { showValue } from './public/diff-lines.ts';
 import { viewSettings } from './views.ts';
 
 /** These can cut a node off, so they are always staged. */

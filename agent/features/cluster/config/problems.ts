@@ -5,7 +5,7 @@ import { HOUR } from '#core/time/time.ts';
 import { findReflashed } from './boards.ts';
 import { changesIn } from './history.ts';
 import type { Resolution } from './layers.ts';
-import { CONFIG_LIMITS } from '#agent/lib/config/limits.ts';
+import { CONFIG_LIMITS } from './public/limits.ts';
 import type { History } from './records.ts';
 import { conflictText, summarize, viewChange } from './views.ts';
 

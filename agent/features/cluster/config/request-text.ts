@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { showValue } from '#agent/lib/config/diff-lines.ts';
+import { showValue } from './public/diff-lines.ts';
 import {
   access,
   change,

@@ -2,7 +2,7 @@
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { findReflashed } from './boards.ts';
-import { checkValue, findSetting, invalid, parseValue } from '#agent/lib/config/catalog.ts';
+import { checkValue, findSetting, invalid, parseValue } from './public/catalog.ts';
 import type { ChangeRequest } from './contract.ts';
 import type { Assignment, Entry } from './records.ts';
 

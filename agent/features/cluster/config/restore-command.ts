@@ -1,13 +1,13 @@
 /** `robonet node restore NODE`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { closeForGood } from '#agent/lib/members/close-node.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { closeForGood } from '#agent/features/cluster/members/public/close-node.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { change } from './change-command.ts';
-import { previewChange } from '#agent/lib/config/submit-change.ts';
+import { previewChange } from './public/submit-change.ts';
 
 export async function restore(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);

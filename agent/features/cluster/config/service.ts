@@ -4,10 +4,10 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { findReflashed } from './boards.ts';
 import type { SettingView } from './contract.ts';
-import { errors } from '#agent/lib/config/errors.ts';
+import { errors } from './public/errors.ts';
 import { latestVersion } from './history.ts';
 import { HistoryStore } from './history-store.ts';
-import { CONFIG_LIMITS } from '#agent/lib/config/limits.ts';
+import { CONFIG_LIMITS } from './public/limits.ts';
 import { configProblems } from './problems.ts';
 import { Reconciler } from './reconciler.ts';
 import { conflictText, summarize, viewChange, viewSettings } from './views.ts';
@@ -25,9 +25,7 @@ export function start(platform: Platform): Service<'config'> {
     api: {
       'config.get': async ({ key, node: named }) => {
         const setting =
-          key === undefined
-            ? undefined
-            : await (await import('#agent/lib/config/catalog.ts')).findSetting(features, key);
+          key === undefined ? undefined : await (await import('./public/catalog.ts')).findSetting(features, key);
         const nodes =
           named !== undefined ? [members.find(named)] : key === undefined ? [members.self()] : members.list();
         const { answers, silent } = await gather(nodes, async (aid) =>
@@ -118,7 +116,7 @@ async function describe(
   key: string | undefined,
 ): Promise<readonly SettingView[]> {
   const catalog = await (
-    await import('#agent/lib/config/catalog.ts')
+    await import('./public/catalog.ts')
   ).loadCatalog(features.filter(({ name }) => key?.startsWith(`${name}.`) ?? true));
   const resolutions = reconciler.resolutions();
   const listed = catalog.filter(

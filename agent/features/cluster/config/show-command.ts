@@ -5,7 +5,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { SettingView } from './contract.ts';
-import { diffLines, showValue } from '#agent/lib/config/diff-lines.ts';
+import { diffLines, showValue } from './public/diff-lines.ts';
 
 type Nodes = readonly { readonly node: string; readonly settings: readonly SettingView[] }[];
 

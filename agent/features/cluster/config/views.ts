@@ -1,7 +1,7 @@
 /** Changes and settings as people see them, with names in place of identities. Pure. */
 import type { Values } from '#agent/platform/config/values.ts';
-import { showValue, diffLines } from '#agent/lib/config/diff-lines.ts';
-import type { ChangeView } from '#agent/lib/config/schemas.ts';
+import { showValue, diffLines } from './public/diff-lines.ts';
+import type { ChangeView } from './public/schemas.ts';
 import type { SettingView } from './contract.ts';
 import { progressOf } from './history.ts';
 import { LOCAL, type Resolution } from './layers.ts';

@@ -12,7 +12,7 @@ import {
   type TimeRange,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
-import type { ChangeView } from '#agent/lib/config/schemas.ts';
+import type { ChangeView } from './public/schemas.ts';
 
 /** Listed here, because the catalogue of settings loads the contract of every feature. `vocabulary.test.ts` of the language feature compares the two. */
 const KEYS = `discovery labels tasks_per_user log_level metrics.enabled logs.enabled objects.copies objects.nodes objects.grace objects.keep objects.purge_grace objects.capacity objects.daily_writes

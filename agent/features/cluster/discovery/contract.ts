@@ -2,7 +2,7 @@
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
-import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
+import type { PendingBoard } from './public/pending-board.ts';
 import type { Presence } from './presence.ts';
 
 export interface DiscoveryInterface {

@@ -1,7 +1,7 @@
 /** Boards that advertise themselves but have not joined. */
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
-import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
-import type { AgentSighting } from '#agent/lib/discovery/discovery.ts';
+import type { PendingBoard } from './public/pending-board.ts';
+import type { AgentSighting } from './public/discovery.ts';
 
 const MEBIBYTE = 1024 ** 2;
 

@@ -3,7 +3,7 @@
  * interfaces change.
  */
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
-import { Discovery } from '#agent/lib/discovery/discovery.ts';
+import { Discovery } from './public/discovery.ts';
 import type { OwnEvent } from '#agent/features/cluster/hardware/contract.ts';
 import type { Health } from '#agent/platform/health/health.ts';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';

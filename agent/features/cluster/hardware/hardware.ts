@@ -7,7 +7,7 @@ import { readRecord } from '#agent/lib/facts/machine.ts';
 import { Sensors } from '#agent/lib/facts/sensors.ts';
 import { limits } from '#agent/lib/facts/limits.ts';
 import { judgeConditions } from './judge/conditions.ts';
-import type { HardwareProfile } from '#agent/lib/hardware/profiles/profile.ts';
+import type { HardwareProfile } from './public/profiles/profile.ts';
 
 /** All static facts. They are JSON-safe, so they can be stored and compared after the next boot (`judge/compare-hardware.ts`). */
 export function readHardware(root: FactsRoot): HardwareRecord {

@@ -2,9 +2,9 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
-import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
-import { removeVote } from '#agent/lib/voters/hand-over.ts';
-import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
+import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
+import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
+import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

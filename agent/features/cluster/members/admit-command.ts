@@ -2,9 +2,9 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
-import { approved, commandTable } from '#agent/lib/approvals/approval.ts';
-import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
+import { answerRequest } from '#agent/features/cluster/approvals/public/answer-command.ts';
+import { approved, commandTable } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { checkInvitation, checkWaiting, checkWritable } from './admission-checks.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -18,7 +18,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/node/state/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
-import { closeForGood } from '#agent/lib/members/close-node.ts';
+import { closeForGood } from './public/close-node.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
 

@@ -1,6 +1,6 @@
 /** What the members feature offers to clients and other features. */
 import * as z from 'zod';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { address, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';

@@ -1,6 +1,6 @@
 /** What the members commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { statusOutput, unrecorded } from '#agent/lib/status/documents.ts';
+import { statusOutput, unrecorded } from '#agent/features/cluster/status/public/documents.ts';
 import { closed } from '#agent/platform/documents/mesh.ts';
 import { node, trust } from '#agent/platform/documents/node.ts';
 import { defineOutputs, requested, requestId } from '#agent/platform/documents/outputs.ts';

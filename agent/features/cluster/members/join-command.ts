@@ -1,17 +1,17 @@
 /** `init`, `join` and `leave`. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { localClient, socketPath } from '#agent/cli/connection.ts';
-import { outlook } from '#agent/lib/approvals/approval.ts';
-import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
-import { firstAdmin, recordOperator } from '#agent/lib/approvals/operators.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { holdingsOn } from '#agent/lib/members/holdings.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import { printStatus } from '#agent/lib/status/print-status.ts';
+import { outlook } from '#agent/features/cluster/approvals/public/approval.ts';
+import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
+import { firstAdmin, recordOperator } from '#agent/features/cluster/approvals/public/operators.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { holdingsOn } from './public/holdings.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
+import { printStatus } from '#agent/features/cluster/status/public/print-status.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { installedAgent, setupSteps } from './setup.ts';
 import { describeStep } from '#agent/service/plan.ts';
-import { planHandOver, withoutVote } from '#agent/lib/voters/hand-over.ts';
+import { planHandOver, withoutVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -13,10 +13,10 @@ import {
   trustWords,
 } from '#agent/cli/node-text.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
-import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
-import { removeVote } from '#agent/lib/voters/hand-over.ts';
-import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
+import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
+import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -31,8 +31,8 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
-import { closeForGood } from '#agent/lib/members/close-node.ts';
-import { holdingLine, holdingsOn, wouldLeave } from '#agent/lib/members/holdings.ts';
+import { closeForGood } from './public/close-node.ts';
+import { holdingLine, holdingsOn, wouldLeave } from './public/holdings.ts';
 
 /** Finds a closed identity. A current node takes precedence, because a successor may have the same name. */
 function findClosed(status: StatusAnswer, text: string): ClosedView | undefined {

@@ -1,6 +1,6 @@
 /** The members feature inside the running agent. */
-import { recordIfUnsigned } from '#agent/lib/members/unsigned-admissions.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { recordIfUnsigned } from './public/unsigned-admissions.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';

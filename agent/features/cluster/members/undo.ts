@@ -1,4 +1,4 @@
-import { unsignedAdmissions } from '#agent/lib/members/unsigned-admissions.ts';
+import { unsignedAdmissions } from './public/unsigned-admissions.ts';
 import { revertReport, type RevertReport, type RevertRequest } from '#agent/platform/contract/revert.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 

@@ -1,6 +1,6 @@
 /** What the onboarding feature offers to clients and other features. */
 import * as z from 'zod';
-import { REPORT_CHARACTERS_MAX } from '#agent/lib/onboarding/limits.ts';
+import { REPORT_CHARACTERS_MAX } from './public/limits.ts';
 import { activity, arch, keyPair, roleView, watchOptions } from './colonize/assignment.ts';
 import { SUBJECTS } from './reports/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';

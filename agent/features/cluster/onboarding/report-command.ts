@@ -1,5 +1,5 @@
 /** `robonet invite failed REASON`: lets `provision image` report a card that could not be written. */
-import { REPORT_CHARACTERS_MAX } from '#agent/lib/onboarding/limits.ts';
+import { REPORT_CHARACTERS_MAX } from './public/limits.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
+import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

@@ -1,4 +1,4 @@
-import { requireOwnNode } from '#agent/lib/members/own-node.ts';
+import { requireOwnNode } from '#agent/platform/definitions/own-node.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 
 export function start(platform: Platform): Service<'state'> {

@@ -1,7 +1,7 @@
 /** What the status feature offers to clients and other features. */
 import * as z from 'zod';
 import { EVENTS_MAX } from '#agent/api/limits.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from './public/status-answer.ts';
 import type { DoctorReport } from './doctor/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
@@ -9,8 +9,8 @@ import { address, nothing } from '#agent/platform/contract/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { MaxAge } from './health-checks.ts';
-import { type HealthReport, healthReport } from '#agent/lib/status/report.ts';
-import type { Check, Located } from '#agent/lib/status/verdict.ts';
+import { type HealthReport, healthReport } from './public/report.ts';
+import type { Check, Located } from './public/verdict.ts';
 
 /** The mesh-wide list of problems, for other features. */
 export interface HealthInterface {

@@ -7,7 +7,7 @@ export const status: Feature = {
   requires: ['discovery', 'hardware'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
-  documents: () => import('#agent/lib/status/documents.ts'),
+  documents: () => import('./public/documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
   background: true,

@@ -4,8 +4,8 @@ import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type Instant, type Millis, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { HealthReport } from '#agent/lib/status/report.ts';
-import type { Check } from '#agent/lib/status/verdict.ts';
+import type { HealthReport } from './public/report.ts';
+import type { Check } from './public/verdict.ts';
 
 const TIMEOUT_MS = 3 * SECOND;
 /** A report must fit one frame, and frames between nodes that do not yet trust each other are small. */

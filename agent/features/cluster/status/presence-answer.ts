@@ -1,7 +1,7 @@
 /** Whether nodes are online, and since when they are not. Pure. */
 import { counted, listOf, momentWords } from '#agent/platform/contract/answers.ts';
 import type { Answer } from '#agent/platform/contract/vocabulary.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from './public/status-answer.ts';
 
 type Node = StatusAnswer['nodes'][number];
 

@@ -6,7 +6,7 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { HealthReport } from '#agent/lib/status/report.ts';
+import type { HealthReport } from './public/report.ts';
 
 const FILE = 'run';
 

@@ -1,6 +1,6 @@
 /** This node's role in consensus, and the sandboxes that it offers. Pure. */
 import { type Millis, NEVER } from '#core/time/time.ts';
-import type { RaftView, SandboxView } from '#agent/lib/status/agent-views.ts';
+import type { RaftView, SandboxView } from './public/agent-views.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 
 /** This release runs no plugins, and says so rather than leave the question open. */

@@ -1,17 +1,17 @@
 /** The status feature inside the running agent. It works while the features that it uses do not. */
-import { federatedField } from '#agent/lib/status/federated.ts';
+import { federatedField } from './public/federated.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import type { Provided } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from './public/status-answer.ts';
 import { pairFindings, unreachedOf } from './doctor/pairs.ts';
 import { HealthChecks } from './health-checks.ts';
-import { agreedWall } from '#agent/lib/status/clocks.ts';
+import { agreedWall } from './public/clocks.ts';
 import { ownProblems } from './health/problems.ts';
-import { fitted, type HealthReport } from '#agent/lib/status/report.ts';
+import { fitted, type HealthReport } from './public/report.ts';
 import { OfflinePorts } from './offline-ports.ts';
 import { recordRun } from './run-record.ts';
 import { raftOf, SANDBOX } from './self-report.ts';
@@ -24,7 +24,7 @@ const VALID_MS = 10 * SECOND;
 
 async function withExplainedRequests(platform: Platform, status: StatusView): Promise<StatusView> {
   if (status.approvals.length === 0) return status;
-  const { explainRequest } = await import('#agent/lib/approvals/explain-request.ts');
+  const { explainRequest } = await import('#agent/lib/requests/explain-request.ts');
   return { ...status, approvals: await Promise.all(status.approvals.map((view) => explainRequest(platform, view))) };
 }
 

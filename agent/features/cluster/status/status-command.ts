@@ -1,5 +1,5 @@
 /** `status` and `nodes`: the mesh at a glance, problems first. */
-import { federatedLines } from '#agent/lib/status/federated.ts';
+import { federatedLines } from './public/federated.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import {
   closedWords,
@@ -15,8 +15,8 @@ import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { printStatus, healthWords } from '#agent/lib/status/print-status.ts';
-import { readCheckedStatus } from '#agent/lib/status/read-status.ts';
+import { printStatus, healthWords } from './public/print-status.ts';
+import { readCheckedStatus } from './public/read-status.ts';
 
 /** `robonet status`. */
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {

@@ -1,10 +1,10 @@
 /** `voters`, `voters add` and `voters remove`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
-import { quorumWords } from '#agent/lib/status/quorum-text.ts';
+import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import { quorumWords } from '#agent/features/cluster/status/public/quorum-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

@@ -2,8 +2,8 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { stateWord } from '#agent/lib/services/state-words.ts';
-import { conditionOfStop, stopAndWait } from '#agent/lib/services/stop-service.ts';
+import { stateWord } from '#agent/features/deploy/services/public/state-words.ts';
+import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/public/stop-service.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -11,7 +11,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { portText } from '#agent/lib/services/difference.ts';
+import { portText } from '#agent/features/deploy/services/public/difference.ts';
 import { checkContainer, containerNames, findApp, listApps } from './find-app.ts';
 
 const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS'].map((heading) => ({ heading }));

@@ -1,13 +1,13 @@
 /** `robonet app up`, `update`, `rollback`, `stop`, `start` and `restart`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { composeRequest, optionsOf } from '#agent/lib/compose/load.ts';
-import { runDeployment } from '#agent/lib/services/deploy.ts';
-import { awaitReplicas, viewOf } from '#agent/lib/services/rollout-progress.ts';
+import { composeRequest, optionsOf } from '#agent/features/deploy/services/public/compose/load.ts';
+import { runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import { awaitReplicas, viewOf } from '#agent/features/deploy/services/public/rollout-progress.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { errors } from '#agent/lib/compose/errors.ts';
+import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { checkContainer, findApp } from './find-app.ts';
 
 export async function up(invocation: Invocation, context: VerbContext): Promise<number | undefined> {

@@ -2,11 +2,11 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
-import { editDotenv } from '#agent/lib/compose/edit-source.ts';
-import { errors } from '#agent/lib/compose/errors.ts';
-import { bytesOf, isWithin, SourceTree } from '#agent/lib/compose/source-tree.ts';
-import { appName } from '#agent/lib/compose/translation/app.ts';
-import type { AppSource, SourceFile } from '#agent/lib/services/source.ts';
+import { editDotenv } from '#agent/features/deploy/services/public/compose/edit-source.ts';
+import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
+import { bytesOf, isWithin, SourceTree } from '#agent/features/deploy/services/public/compose/source-tree.ts';
+import { appName } from '#agent/features/deploy/services/public/compose/translation/app.ts';
+import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -3,10 +3,10 @@ import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { child, textOf } from '#agent/lib/compose/parser/field.ts';
-import { errors } from '#agent/lib/compose/errors.ts';
-import { readApp } from '#agent/lib/compose/load.ts';
-import { appName } from '#agent/lib/compose/translation/app.ts';
+import { child, textOf } from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
+import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
+import { appName } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 
 export async function listApps(client: AgentClient, { signal }: VerbContext): Promise<readonly ServiceView[]> {
   return (await client.call('services.list', {}, { signal })).filter(({ spec }) => spec.containers !== undefined);

@@ -1,9 +1,9 @@
 /** Versions as release 0.2 computed them. If one changes, an upgrade restarts the services and apps like it. */
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { serviceSpec } from '#agent/lib/services/spec.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
-import { readApp } from '#agent/lib/compose/load.ts';
+import { serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
+import { versionOf } from '#agent/features/deploy/services/public/versions.ts';
+import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 
 test.each([
   ['e7fc560ac1267afb3f4c24211426ca4c', { command: ['httpd'] }],

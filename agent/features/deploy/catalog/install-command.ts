@@ -1,7 +1,7 @@
 /** `robonet app install`. */
 import { parseDocument } from 'yaml';
 import { clientFor } from '#agent/cli/connection.ts';
-import { runDeployment } from '#agent/lib/services/deploy.ts';
+import { runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

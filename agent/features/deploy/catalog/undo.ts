@@ -1,5 +1,5 @@
 /** How `sentinel undo` returns a catalogue with its stored copy. */
-import { restorePurged } from '#agent/lib/objects/restore-purged.ts';
+import { restorePurged } from '#agent/features/storage/objects/public/restore-purged.ts';
 import type { Reversal, RevertedKey } from '#agent/platform/contract/revert.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { objectOf, record } from './library.ts';

@@ -1,5 +1,5 @@
 /** Decides whether a failed request to a registry is repeated, and waits until then. */
-import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 
 export interface Timer {

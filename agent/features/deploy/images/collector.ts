@@ -1,14 +1,14 @@
 /** Removes images that every feature has confirmed it does not need. */
 import * as z from 'zod';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ImageUse, ImageView } from './contract.ts';
 import { errors } from './errors.ts';
 import { type Library, objectOf } from './library.ts';
-import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { variantsOf } from './manifests.ts';
 import type { ImageRecord } from './records.ts';
 import { usesOf } from './uses.ts';

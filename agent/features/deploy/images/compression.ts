@@ -2,7 +2,7 @@
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress, type ZstdDecompress } from 'node:zlib';
 import { extract } from 'tar-stream';
-import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';

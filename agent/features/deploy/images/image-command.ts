@@ -1,14 +1,14 @@
 /** `robonet image setup`, `pull`, `list` and `prune`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/lib/approvals/run-operation.ts';
-import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { pullImage } from '#agent/lib/images/pull-progress.ts';
+import { pullImage } from './public/pull-progress.ts';
 
 const COLUMNS = ['IMAGE', 'DIGEST', 'ARCH', 'SIZE', 'USED BY'].map((heading) => ({ heading }));
 const short = (digest: string): string => digest.slice(0, 19);

@@ -1,7 +1,7 @@
 /** The mesh's images: their content in the object store, by digest, and one record each in the replicated store. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
-import { systemName } from '#agent/lib/objects/store-types.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
+import { systemName } from '#agent/features/storage/objects/public/store-types.ts';
 import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -14,7 +14,7 @@ import type { PullProgress } from './contract.ts';
 import { Downloads } from './downloads.ts';
 import { ImageSource } from './image-source.ts';
 import { errors } from './errors.ts';
-import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import {
   type Descriptor,
   digestOf,

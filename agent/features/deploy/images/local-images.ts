@@ -12,7 +12,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { bundle } from './contract.ts';
 import { errors } from './errors.ts';
 import type { Library } from './library.ts';
-import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { digestOf, hexOf, OCI, parseDocument, plainManifest, variantsOf } from './manifests.ts';
 
 const PODMAN_STORAGE = '/var/lib/containers';

@@ -1,5 +1,5 @@
 /** The images feature inside the running agent. */
-import { missingSupport } from '#agent/lib/volumes/support.ts';
+import { missingSupport } from '#agent/features/deploy/volumes/public/support.ts';
 import { CONTAINERS_SKILL, containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
@@ -10,7 +10,7 @@ import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { Collector } from './collector.ts';
 import { bundle } from './contract.ts';
 import { Library, objectOf } from './library.ts';
-import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { LocalImages } from './local-images.ts';
 import { readAll } from './manifests.ts';
 import { TagChecks } from './tag-checks.ts';

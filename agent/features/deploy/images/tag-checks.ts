@@ -1,5 +1,5 @@
 /** What the mesh's tags stand for in their registries, for callers that ask often and cannot wait. */
-import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { TagCheck } from './contract.ts';

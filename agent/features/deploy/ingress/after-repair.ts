@@ -1,5 +1,5 @@
 /** Until a node follows a quorum repair, it does not know where the services have moved. Pure. */
-import type { Publication } from '#agent/lib/ingress/publication.ts';
+import type { Publication } from './public/publication.ts';
 import type { RepairAdvice } from '#mesh/node/state/repair-views.ts';
 
 export function isBehind(repairs: readonly RepairAdvice[], peer: string): boolean {

@@ -1,7 +1,7 @@
 /** HTTPS to an app whose HTTP port only redirects there, whatever `X-Forwarded-Proto` says. */
 import { connect, isIP, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { HTTPS_PORT, type Publication } from '#agent/lib/ingress/publication.ts';
+import { HTTPS_PORT, type Publication } from './public/publication.ts';
 import { fieldsOf, isSecure, type Request } from './http-messages.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Target } from './pool.ts';

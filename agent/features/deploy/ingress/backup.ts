@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
-import { publishSpec } from '#agent/lib/ingress/publish-spec.ts';
+import { publishSpec } from './public/publish-spec.ts';
 import { domainSettings, localSettings } from './https-records.ts';
 
 const savedName = z.object({ port: z.int(), on: z.array(z.string()), allow: publishSpec.shape.allow });

@@ -5,7 +5,7 @@ import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY } from '#core/time/time.ts';
-import { certificateSecret, DNS_SUFFIX, hostsOf, linksOf, type Publication } from '#agent/lib/ingress/publication.ts';
+import { certificateSecret, DNS_SUFFIX, hostsOf, linksOf, type Publication } from './public/publication.ts';
 import type { Directory } from './directory.ts';
 import type { KeyKind } from './https-records.ts';
 import type { MeshKeys } from './mesh-keys.ts';

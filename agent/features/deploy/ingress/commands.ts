@@ -5,7 +5,7 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parsePort } from '#core/terminal/address.ts';
-import { allowOption } from '#agent/lib/ingress/publish-options.ts';
+import { allowOption } from './public/publish-options.ts';
 import { httpsVerbs } from './https-commands.ts';
 
 const nameArgument: ArgumentSpec = { form: '<name>', text: 'such as web, for web.local' };

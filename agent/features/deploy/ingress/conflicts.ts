@@ -9,14 +9,7 @@ import type { Directory } from './directory.ts';
 import { errors } from './errors.ts';
 import { DNS_PORT, type Gateway } from './gateway.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import {
-  holderOf,
-  hostsOf,
-  HTTP_PORT,
-  isWebPort,
-  overlapOf,
-  type Publication,
-} from '#agent/lib/ingress/publication.ts';
+import { holderOf, hostsOf, HTTP_PORT, isWebPort, overlapOf, type Publication } from './public/publication.ts';
 
 const PROBED_NODES_MAX = 16;
 /** A probe starts up to three units, which is slow on a busy board. A command waits 15 s for its answer. */

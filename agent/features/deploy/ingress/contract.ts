@@ -6,8 +6,8 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
 import { domainSettings, httpsView, keyBundle, keyKind, localSettings } from './https-records.ts';
-import type { OccupiedPort, Publication } from '#agent/lib/ingress/publication.ts';
-import { publishedName, publishSpec } from '#agent/lib/ingress/publish-spec.ts';
+import type { OccupiedPort, Publication } from './public/publication.ts';
+import { publishedName, publishSpec } from './public/publish-spec.ts';
 
 const port = z.int().min(1).max(65_535);
 const dryRun = z.boolean().default(false);

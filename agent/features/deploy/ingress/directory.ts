@@ -14,8 +14,8 @@ import {
   type OccupiedPort,
   type Publication,
   publicationOf,
-} from '#agent/lib/ingress/publication.ts';
-import { publishedName, publishSpec } from '#agent/lib/ingress/publish-spec.ts';
+} from './public/publication.ts';
+import { publishedName, publishSpec } from './public/publish-spec.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Page } from './contract.ts';
 import { type DomainSettings, domainSettings, type KeyKind, keyKind, localSettings } from './https-records.ts';

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { AUTHORITATIVE_ANSWER, decode, encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { clientOf } from './port-proxy.ts';
-import { DNS_SUFFIX } from '#agent/lib/ingress/publication.ts';
+import { DNS_SUFFIX } from './public/publication.ts';
 
 const SERVER_FAILURE = 2;
 const NO_SUCH_NAME = 3;

@@ -14,7 +14,7 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { type Listener, Listeners } from './listeners.ts';
 import { MeshKeys } from './mesh-keys.ts';
 import { MulticastNames } from './multicast-names.ts';
-import type { Lan } from '#agent/lib/ingress/lans.ts';
+import type { Lan } from './public/lans.ts';
 import { isReserved, Networks } from './networks.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
@@ -28,7 +28,7 @@ import {
   isWebPort,
   type Port,
   type Publication,
-} from '#agent/lib/ingress/publication.ts';
+} from './public/publication.ts';
 import { Reachability } from './reachability.ts';
 import { WebServer } from './web-server.ts';
 

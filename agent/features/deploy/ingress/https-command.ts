@@ -2,9 +2,9 @@
 import { isIPv4 } from 'node:net';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { AUTHORITY_SECRET, DNS_SECRET } from '#agent/lib/ingress/https.ts';
-import { ensureLocalAuthority } from '#agent/lib/ingress/local-authority.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { AUTHORITY_SECRET, DNS_SECRET } from './public/https.ts';
+import { ensureLocalAuthority } from './public/local-authority.ts';
 import { qrLines } from '#agent/lib/qr/qr-code.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';

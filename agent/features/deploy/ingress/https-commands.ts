@@ -1,7 +1,7 @@
 /** The https commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
-import { DNS_PROVIDERS, RECORD_MODES } from '#agent/lib/ingress/https.ts';
+import { DNS_PROVIDERS, RECORD_MODES } from './public/https.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 

@@ -1,8 +1,8 @@
 /** The stored settings and state of mesh-wide HTTPS. */
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
-import { DNS_PROVIDERS, RECORD_MODES } from '#agent/lib/ingress/https.ts';
-import { domainName } from '#agent/lib/ingress/publish-spec.ts';
+import { DNS_PROVIDERS, RECORD_MODES } from './public/https.ts';
+import { domainName } from './public/publish-spec.ts';
 
 export const keyKind = z.enum(['local', 'domain']);
 export type KeyKind = z.infer<typeof keyKind>;

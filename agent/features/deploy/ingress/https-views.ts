@@ -1,6 +1,6 @@
 /** The state of mesh-wide HTTPS, and its problems. */
-import { TRUST_PATH } from '#agent/lib/ingress/https.ts';
-import { HTTPS_PORT } from '#agent/lib/ingress/publication.ts';
+import { TRUST_PATH } from './public/https.ts';
+import { HTTPS_PORT } from './public/publication.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Directory } from './directory.ts';

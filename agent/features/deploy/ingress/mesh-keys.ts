@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
-import { AUTHORITY_SECRET, DNS_SECRET } from '#agent/lib/ingress/https.ts';
+import { AUTHORITY_SECRET, DNS_SECRET } from './public/https.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';

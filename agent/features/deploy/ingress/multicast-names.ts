@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { encode } from 'dns-packet';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { decodePacket } from './dns.ts';
-import type { Lan } from '#agent/lib/ingress/lans.ts';
+import type { Lan } from './public/lans.ts';
 import { MDNS_PORT, Responder, TICK_MS } from './responder.ts';
 
 const GROUP = '224.0.0.251';

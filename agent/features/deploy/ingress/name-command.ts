@@ -1,15 +1,15 @@
 /** `robonet name`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { seal } from '#agent/lib/secrets/envelope.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { seal } from '#agent/features/security/secrets/public/envelope.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
-import { certificateSecret } from '#agent/lib/ingress/publication.ts';
-import { bareName } from '#agent/lib/ingress/publish-options.ts';
+import { certificateSecret } from './public/publication.ts';
+import { bareName } from './public/publish-options.ts';
 
 const COLUMNS = ['NAME', 'SERVICE', 'NODE', 'LINKS'].map((heading) => ({ heading }));
 const nameOf = (invocation: Invocation): string => bareName(invocation.argument(0) ?? '');

@@ -1,5 +1,5 @@
 /** This node's networks, and where it reaches the other members. */
-import { type Lan, lansOf } from '#agent/lib/ingress/lans.ts';
+import { type Lan, lansOf } from './public/lans.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { fixedInterfaces, inNetworks, isContainerInterface } from '#core/node/own-interfaces.ts';

@@ -2,7 +2,7 @@
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { inNetworks } from '#core/node/own-interfaces.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { type Backend, holderOf, type Publication } from '#agent/lib/ingress/publication.ts';
+import { type Backend, holderOf, type Publication } from './public/publication.ts';
 
 const POLL_MS = 50;
 /** A backend that refused a connection is tried last for this long. */

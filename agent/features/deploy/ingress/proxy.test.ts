@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { HttpProxy } from './http-proxy.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
-import { publicationOf } from '#agent/lib/ingress/publication.ts';
+import { publicationOf } from './public/publication.ts';
 import { Reachability } from './reachability.ts';
 
 async function listen(server) {

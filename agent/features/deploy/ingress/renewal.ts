@@ -1,7 +1,7 @@
 /** Runs on the nodes that can read the DNS token. One of them renews the certificate and keeps the address record. */
 import { X509Certificate } from 'node:crypto';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
-import { DNS_SECRET } from '#agent/lib/ingress/https.ts';
+import { DNS_SECRET } from './public/https.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';

@@ -15,8 +15,8 @@ import { keyKind } from './https-records.ts';
 import { httpsProblems, viewHttps } from './https-views.ts';
 import { Promises } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { certificateSecret, hostsOf } from '#agent/lib/ingress/publication.ts';
-import { DNS_SECRET } from '#agent/lib/ingress/https.ts';
+import { certificateSecret, hostsOf } from './public/publication.ts';
+import { DNS_SECRET } from './public/https.ts';
 import type { Renewal } from './renewal.ts';
 import { listNames, listProblems } from './views.ts';
 

@@ -1,5 +1,5 @@
 /** The page from which a device installs the local authority. It is served over HTTP, so it shows no fingerprint. */
-import { TRUST_PATH } from '#agent/lib/ingress/https.ts';
+import { TRUST_PATH } from './public/https.ts';
 
 export const CERTIFICATE_PATH = `${TRUST_PATH}/robonet.crt`;
 

@@ -4,7 +4,7 @@ import { DAY } from '#core/time/time.ts';
 import type { NameView } from './contract.ts';
 import type { Directory } from './directory.ts';
 import { DNS_PORT, type Gateway } from './gateway.ts';
-import { certificateSecret, chooseNode, hostsOf, type Publication } from '#agent/lib/ingress/publication.ts';
+import { certificateSecret, chooseNode, hostsOf, type Publication } from './public/publication.ts';
 
 const EXPIRY_WARNING_MS = 21 * DAY;
 

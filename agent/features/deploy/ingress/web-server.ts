@@ -2,8 +2,8 @@
 import { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer, type Server } from 'node:tls';
-import { TRUST_PATH } from '#agent/lib/ingress/https.ts';
-import { hostsOf, HTTP_PORT, HTTPS_PORT, type Publication } from '#agent/lib/ingress/publication.ts';
+import { TRUST_PATH } from './public/https.ts';
+import { hostsOf, HTTP_PORT, HTTPS_PORT, type Publication } from './public/publication.ts';
 import type { Certificates } from './certificates.ts';
 import type { Directory } from './directory.ts';
 import { isSecure, type Request, type Response, sendText } from './http-messages.ts';

@@ -1,6 +1,6 @@
 /** Which failures of a single node each service survives now, for `status`. */
 import type { Availability } from '#agent/platform/feature.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import { isSelected, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { hasVolumes } from './volume-link.ts';

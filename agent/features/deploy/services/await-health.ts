@@ -1,6 +1,6 @@
 /** Tells whether a service runs after `sentinel undo` has changed it. */
-import { patienceFor } from '#agent/lib/services/rollout-progress.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { patienceFor } from './public/rollout-progress.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { ServiceView } from './contract.ts';
 import type { Parts } from './parts.ts';

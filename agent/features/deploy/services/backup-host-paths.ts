@@ -1,7 +1,7 @@
 /** Reads and fills the host paths of a service as root. */
-import { errors } from '#agent/lib/services/errors.ts';
-import { dataPathsOf } from '#agent/lib/services/host-data.ts';
-import { TAR_OPTIONS } from '#agent/lib/volumes/tar-options.ts';
+import { errors } from './public/errors.ts';
+import { dataPathsOf } from './public/host-data.ts';
+import { TAR_OPTIONS } from '#agent/features/deploy/volumes/public/tar-options.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';

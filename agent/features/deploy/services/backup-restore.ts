@@ -1,11 +1,11 @@
 /** Restores a service from the command line: its files, its data, and then a deployment. */
 import { Readable } from 'node:stream';
-import type { DeploymentView } from '#agent/lib/services/deployment.ts';
-import { describePrivileges } from '#agent/lib/services/containers.ts';
-import { dataPathsOf } from '#agent/lib/services/host-data.ts';
-import { appSource, type AppSource } from '#agent/lib/services/source.ts';
-import { serviceName, type ServiceSpec } from '#agent/lib/services/spec.ts';
-import { isPrivileged } from '#agent/lib/services/versions.ts';
+import type { DeploymentView } from './public/deployment.ts';
+import { describePrivileges } from './public/containers.ts';
+import { dataPathsOf } from './public/host-data.ts';
+import { appSource, type AppSource } from './public/source.ts';
+import { serviceName, type ServiceSpec } from './public/spec.ts';
+import { isPrivileged } from './public/versions.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Restore, RestoreStep, StateItem } from '#agent/platform/contract/backup.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

@@ -1,7 +1,7 @@
 /** Apps and other services in a backup: the definition, its files and source, and on request its host paths. */
-import { bundlesOf, imagesOf } from '#agent/lib/services/containers.ts';
-import { dataPathsOf } from '#agent/lib/services/host-data.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import { bundlesOf, imagesOf } from './public/containers.ts';
+import { dataPathsOf } from './public/host-data.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import type { OptionalPart, StateItem } from '#agent/platform/contract/backup.ts';
 import type { Platform, StateKind } from '#agent/platform/feature.ts';
 import { packHostPath } from './backup-host-paths.ts';

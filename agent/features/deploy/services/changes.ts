@@ -1,12 +1,12 @@
 /** Accounts for changes of services: in the timeline, to Sentinel, and for undoing them. It keeps its own history, since a member can erase the replicated one. */
 import { DefinitionHistory } from '#agent/platform/definitions/definition-history.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import type { Change } from './history.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
 import { KEYS, type Records } from './records.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 
 export class Changes {
   readonly close: () => void;

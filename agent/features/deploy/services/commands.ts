@@ -9,8 +9,8 @@ import {
   parseCount,
 } from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
-import { publishOptions } from '#agent/lib/ingress/publish-options.ts';
-import { fieldOptions } from '#agent/lib/services/fields.ts';
+import { publishOptions } from '#agent/features/deploy/ingress/public/publish-options.ts';
+import { fieldOptions } from './public/fields.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';

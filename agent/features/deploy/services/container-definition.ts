@@ -9,9 +9,9 @@ import {
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { effectiveContainers, imagesOf, secretValuesOf } from '#agent/lib/services/containers.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { errors } from '#agent/lib/services/errors.ts';
+import { effectiveContainers, imagesOf, secretValuesOf } from './public/containers.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { errors } from './public/errors.ts';
 import type { Parts } from './parts.ts';
 import { rankNodes, withoutSecret } from './rank-nodes.ts';
 

@@ -1,8 +1,8 @@
 /** What the services feature offers to clients and other features. */
 import * as z from 'zod';
 import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
-import { deploymentPlan, deploymentView, deployRequest, versionPrefix } from '#agent/lib/services/deployment.ts';
-import { fileProblems, sourceView } from '#agent/lib/services/source.ts';
+import { deploymentPlan, deploymentView, deployRequest, versionPrefix } from './public/deployment.ts';
+import { fileProblems, sourceView } from './public/source.ts';
 import { digestSchema, containerName, containerSpec, imagePin } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINER_STATES } from '#agent/platform/workloads/containers.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
@@ -10,9 +10,9 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { terminalSize } from '#agent/platform/workloads/terminal.ts';
-import { errors } from '#agent/lib/services/errors.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
-import { serviceName, text, serviceSpec } from '#agent/lib/services/spec.ts';
+import { errors } from './public/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
+import { serviceName, text, serviceSpec } from './public/spec.ts';
 
 const replicaStatus = z.object({
   version: z.string(),

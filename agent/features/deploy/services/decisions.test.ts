@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Health } from './health.ts';
 import { rollbackVersion, withChange } from './history.ts';
 import { plan } from './plan.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 
 /** "a1" is version 1 on node a, up and healthy unless more words follow. `from=bc` lists the nodes that it has tried. */
 function replica(text) {

@@ -1,8 +1,8 @@
 /** Sets up the standing approval of unattended updates, and has a witness confirm each of them. */
-import { errors } from '#agent/lib/services/errors.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { isPrivileged } from '#agent/lib/services/versions.ts';
+import { errors } from './public/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { isPrivileged } from './public/versions.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { serviceSpec } from '#agent/lib/services/spec.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { serviceSpec } from './public/spec.ts';
+import { versionOf } from './public/versions.ts';
 import { confirmUpdate, witnessUpdate } from './delegate-updates.ts';
 import { Permissions } from './permissions.ts';
 import { removedVersion } from './removed-version.ts';

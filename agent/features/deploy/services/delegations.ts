@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { versionOf } from './public/versions.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { imagePin } from '#agent/platform/workloads/container-spec.ts';
 import type { Entry, Write } from '#mesh/store/types.ts';

@@ -1,6 +1,6 @@
 /** The node's side of edits in writable folders: comparing them for a plan, and merging them before a start. */
-import { SourceTree } from '#agent/lib/compose/source-tree.ts';
-import { ownerFilesOf } from '#agent/lib/services/containers.ts';
+import { SourceTree } from './public/compose/source-tree.ts';
+import { ownerFilesOf } from './public/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FileComparison, FolderListing } from './contract.ts';
 import { adoptFiles, compareFiles, mergeFiles, readManifest, recordSettled } from './owner-files.ts';

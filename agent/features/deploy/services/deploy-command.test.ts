@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { diffOf } from '#agent/lib/services/difference.ts';
+import { diffOf } from './public/difference.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
 import { judgeRollout } from './deployment-rollout.ts';
 

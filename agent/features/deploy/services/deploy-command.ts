@@ -1,22 +1,22 @@
 /** `robonet service run` and `update`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import { publishOf } from '#agent/lib/ingress/publish-options.ts';
-import { confirmAndApply, planDeployment, remarksOf } from '#agent/lib/services/deploy.ts';
-import type { Target } from '#agent/lib/services/deployment.ts';
-import { readFields, SERVICE_FIELDS, type ServiceField, shellWords } from '#agent/lib/services/fields.ts';
-import { canonical } from '#agent/lib/services/versions.ts';
+import { publishOf } from '#agent/features/deploy/ingress/public/publish-options.ts';
+import { confirmAndApply, planDeployment, remarksOf } from './public/deploy.ts';
+import type { Target } from './public/deployment.ts';
+import { readFields, SERVICE_FIELDS, type ServiceField, shellWords } from './public/fields.ts';
+import { canonical } from './public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { OptionName, Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { readEnvFiles } from '#agent/lib/services/env-file.ts';
-import { errors } from '#agent/lib/services/errors.ts';
-import { viewOf } from '#agent/lib/services/rollout-progress.ts';
-import { parseVolume, withVolumes } from '#agent/lib/services/volume-options.ts';
+import { MAIN_CONTAINER } from './public/containers.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { readEnvFiles } from './public/env-file.ts';
+import { errors } from './public/errors.ts';
+import { viewOf } from './public/rollout-progress.ts';
+import { parseVolume, withVolumes } from './public/volume-options.ts';
 
 const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['needs', { needs: '' }],

@@ -1,11 +1,11 @@
 /** The definition that a Compose source asks for. */
-import { errors } from '#agent/lib/compose/errors.ts';
-import { locate, privateText, readSource, refusal } from '#agent/lib/compose/read-source.ts';
-import { pendingDigest } from '#agent/lib/compose/translation/mounts.ts';
-import { isWebPort } from '#agent/lib/ingress/publication.ts';
-import { PRIVATE_VALUES } from '#agent/lib/services/containers.ts';
-import type { AppSource } from '#agent/lib/services/source.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import { errors } from './public/compose/errors.ts';
+import { locate, privateText, readSource, refusal } from './public/compose/read-source.ts';
+import { pendingDigest } from './public/compose/translation/mounts.ts';
+import { isWebPort } from '#agent/features/deploy/ingress/public/publication.ts';
+import { PRIVATE_VALUES } from './public/containers.ts';
+import type { AppSource } from './public/source.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

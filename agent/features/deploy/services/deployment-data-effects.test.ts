@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { serviceSpec } from './public/spec.ts';
 import { dataEffects } from './deployment-data-effects.ts';
 import { planRestoredData } from './rollback-data.ts';
 

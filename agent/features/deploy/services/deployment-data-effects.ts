@@ -1,9 +1,9 @@
 /** What a change means for an app's data. */
-import { effectiveContainers } from '#agent/lib/services/containers.ts';
-import type { Effect } from '#agent/lib/services/deployment.ts';
-import type { AppSource } from '#agent/lib/services/source.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { effectiveContainers } from './public/containers.ts';
+import type { Effect } from './public/deployment.ts';
+import type { AppSource } from './public/source.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { versionOf } from './public/versions.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Draft } from './deployment-draft.ts';
 import type { PlannedChange } from './deployment-effects.ts';

@@ -1,6 +1,6 @@
 /** What the parts of a plan share while it is made. */
-import type { DeploymentPlan, Effect } from '#agent/lib/services/deployment.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { DeploymentPlan, Effect } from './public/deployment.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Parts } from './parts.ts';

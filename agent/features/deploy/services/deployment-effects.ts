@@ -1,10 +1,10 @@
 /** What a person must know about a change, besides its fields. */
-import { containerChanges } from '#agent/lib/services/container-changes.ts';
-import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
-import type { Effect } from '#agent/lib/services/deployment.ts';
-import type { AppSource } from '#agent/lib/services/source.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { isPrivileged, versionOf, withdraws } from '#agent/lib/services/versions.ts';
+import { containerChanges } from './container-changes.ts';
+import { describePrivileges, describeProgram } from './public/containers.ts';
+import type { Effect } from './public/deployment.ts';
+import type { AppSource } from './public/source.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { isPrivileged, versionOf, withdraws } from './public/versions.ts';
 import { isSelected } from './nodes.ts';
 import type { Draft } from './deployment-draft.ts';
 

@@ -1,6 +1,6 @@
 /** Plans what happens to the writable folders beside a Compose file: the first copy, and later edits. */
-import { errors } from '#agent/lib/compose/errors.ts';
-import { ownerFilesOf } from '#agent/lib/services/containers.ts';
+import { errors } from './public/compose/errors.ts';
+import { ownerFilesOf } from './public/containers.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

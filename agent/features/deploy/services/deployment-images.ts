@@ -1,5 +1,5 @@
 /** Pins images to digests for a plan, and fetches them when it is applied. */
-import { errors } from '#agent/lib/services/errors.ts';
+import { errors } from './public/errors.ts';
 import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Draft, Step } from './deployment-draft.ts';

@@ -3,10 +3,10 @@
  * private values, and one that is lost before its commit has changed nothing that runs.
  */
 import { randomBytes } from 'node:crypto';
-import { failureOf } from '#agent/lib/approvals/approval.ts';
-import type { DeploymentView } from '#agent/lib/services/deployment.ts';
-import { errors } from '#agent/lib/services/errors.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { failureOf } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { DeploymentView } from './public/deployment.ts';
+import { errors } from './public/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';

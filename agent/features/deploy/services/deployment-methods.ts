@@ -1,6 +1,6 @@
 /** The API of deployments. */
-import type { Target } from '#agent/lib/services/deployment.ts';
-import { serviceSpec } from '#agent/lib/services/spec.ts';
+import type { Target } from './public/deployment.ts';
+import { serviceSpec } from './public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext, ApiHandlers } from '#agent/platform/contract/contract.ts';
 import type { Applied } from './contract.ts';

@@ -1,5 +1,5 @@
 /** Ends committed deployments. It runs on the leader and uses only replicated state, so it survives any node. */
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Parts } from './parts.ts';
 import { type Assignment, type Definition, KEYS } from './records.ts';

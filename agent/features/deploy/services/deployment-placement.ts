@@ -1,6 +1,6 @@
 /** Which nodes an app may run on. */
-import { errors } from '#agent/lib/compose/errors.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import { errors } from './public/compose/errors.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import { isBoundToNode, nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,9 +1,9 @@
 /** Makes the plan of a deployment. A dry run and the real command both come through here. */
-import { APP_LIMITS } from '#agent/lib/compose/parser/limits.ts';
-import { type DeploymentPlan, type DeployRequest, deployTarget } from '#agent/lib/services/deployment.ts';
-import { describeFields, fieldDiffs } from '#agent/lib/services/difference.ts';
-import type { AppSource } from '#agent/lib/services/source.ts';
-import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { APP_LIMITS } from './public/compose/parser/limits.ts';
+import { type DeploymentPlan, type DeployRequest, deployTarget } from './public/deployment.ts';
+import { describeFields, fieldDiffs } from './public/difference.ts';
+import type { AppSource } from './public/source.ts';
+import { serviceSpec } from './public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** How far a committed deployment has come, judged from its service. Pure. */
-import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
-import type { DeploymentView } from '#agent/lib/services/deployment.ts';
-import { errors } from '#agent/lib/services/errors.ts';
+import { MAIN_CONTAINER } from './public/containers.ts';
+import type { DeploymentView } from './public/deployment.ts';
+import { errors } from './public/errors.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { ServiceView } from './contract.ts';

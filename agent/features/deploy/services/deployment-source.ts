@@ -1,12 +1,12 @@
 /** Plans how a source and its read-only mounts are stored. */
 import { hash } from 'node:crypto';
-import type { Project } from '#agent/lib/compose/parser/project.ts';
-import { isWithin, type SourceTree } from '#agent/lib/compose/source-tree.ts';
-import type { App } from '#agent/lib/compose/translation/app.ts';
-import { seal } from '#agent/lib/secrets/envelope.ts';
-import type { Reader } from '#agent/lib/secrets/schemas.ts';
-import type { AppSource, SourceFile } from '#agent/lib/services/source.ts';
-import { canonical } from '#agent/lib/services/versions.ts';
+import type { Project } from './public/compose/parser/project.ts';
+import { isWithin, type SourceTree } from './public/compose/source-tree.ts';
+import type { App } from './public/compose/translation/app.ts';
+import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import type { Reader } from '#agent/features/security/secrets/public/schemas.ts';
+import type { AppSource, SourceFile } from './public/source.ts';
+import { canonical } from './public/versions.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { saveSource, sealLabel, type StoredSource } from './stored-source.ts';

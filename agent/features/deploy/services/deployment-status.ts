@@ -1,7 +1,7 @@
 /** The state of a deployment, on any node: from the node that prepares it, and after its commit from the store. */
-import type { DeploymentView } from '#agent/lib/services/deployment.ts';
-import { errors } from '#agent/lib/services/errors.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { DeploymentView } from './public/deployment.ts';
+import { errors } from './public/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Parts } from './parts.ts';
 import { listServices } from './views.ts';

@@ -1,18 +1,18 @@
 /** The definition that each kind of target asks for. The Compose parser loads only for a source. */
-import { editSource } from '#agent/lib/compose/edit-source.ts';
-import { bundlesOf, imagesOf } from '#agent/lib/services/containers.ts';
-import type { Target } from '#agent/lib/services/deployment.ts';
-import { errors } from '#agent/lib/services/errors.ts';
-import type { AppSource } from '#agent/lib/services/source.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { rolledBack, versionOf } from '#agent/lib/services/versions.ts';
+import { editSource } from './public/compose/edit-source.ts';
+import { bundlesOf, imagesOf } from './public/containers.ts';
+import type { Target } from './public/deployment.ts';
+import { errors } from './public/errors.ts';
+import type { AppSource } from './public/source.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { rolledBack, versionOf } from './public/versions.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { wholeSource } from './stored-source.ts';
 import type { Draft } from './deployment-draft.ts';
 import { movedTag, planImages } from './deployment-images.ts';
 import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
-import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
+import { INTERRUPTED_UPDATE } from './public/view.ts';
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 

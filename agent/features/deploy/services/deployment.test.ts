@@ -17,7 +17,7 @@ import { Registry } from './registry.ts';
 import { loadSource, unsealHere } from './stored-source.ts';
 
 // Volumes are then plain folders.
-vi.mock('#agent/lib/volumes/support.ts', async (original) => ({
+vi.mock('#agent/features/deploy/volumes/public/support.ts', async (original) => ({
   ...(await original()),
   missingSupport: () => 'no btrfs',
 }));

@@ -9,9 +9,9 @@ import {
   type Port,
   type Publication,
   publicationOf,
-} from '#agent/lib/ingress/publication.ts';
-import { portsOf } from '#agent/lib/services/versions.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+} from '#agent/features/deploy/ingress/public/publication.ts';
+import { portsOf } from './public/versions.ts';
+import type { ServiceSpec } from './public/spec.ts';
 
 /** The usual container ports of other protocols than plain HTTP: mail, DNS, TLS, databases, brokers, peers and games. */
 const NOT_HTTP = new Set([

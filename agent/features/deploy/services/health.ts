@@ -1,6 +1,6 @@
 /** Turns observations of one version of a replica into its state. Pure. */
 import type { ReplicaStatus } from './contract.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 
 interface Observation {
   /** 0 between an exit and the restart. */

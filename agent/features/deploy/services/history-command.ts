@@ -1,11 +1,11 @@
 /** `robonet service history`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { diffOf } from '#agent/lib/services/difference.ts';
+import { diffOf } from './public/difference.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { describeProgram } from '#agent/lib/services/containers.ts';
+import { describeProgram } from './public/containers.ts';
 
 const COLUMNS = ['SERVICE', 'TIME', 'ACTION', 'AUTHOR', 'VERSION', 'OUTCOME', 'CHANGE'].map((heading) => ({ heading }));
 

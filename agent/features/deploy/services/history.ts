@@ -1,8 +1,8 @@
 /** The list of a service's changes, and what a rollback returns to. Pure. */
 import type { Author } from '#agent/platform/authority/author.ts';
 import type { ChangeAction } from './contract.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Plan } from './plan.ts';
 
 export interface Change {

@@ -3,7 +3,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataFolder } from './contract.ts';
-import { errors } from '#agent/lib/services/errors.ts';
+import { errors } from './public/errors.ts';
 import type { Parts } from './parts.ts';
 
 /** `isExcluded`: --on rules the node out, as after the owner has moved the service back from it. */

@@ -13,11 +13,11 @@ import { isPairedManager, onlyAdmins } from '#agent/platform/definitions/protect
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { lansOf } from '#agent/lib/ingress/lans.ts';
-import { bundlesOf, effectiveContainers, imagesOf } from '#agent/lib/services/containers.ts';
+import { lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
+import { bundlesOf, effectiveContainers, imagesOf } from './public/containers.ts';
 import type { ExecOutput } from './contract.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { errors } from '#agent/lib/services/errors.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { errors } from './public/errors.ts';
 import type { ImageUse } from '#agent/features/deploy/images/contract.ts';
 import type { Parts } from './parts.ts';
 import { peersOf, type PlacedService } from './peers.ts';

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { MINUTE } from '#core/time/time.ts';
 import { dataFolder, type DataFolder, type NodeReport } from './contract.ts';
 import { leftBehind } from './left-data.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Parts } from './parts.ts';
 import type { Supervisor } from './supervisor.ts';
 

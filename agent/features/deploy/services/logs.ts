@@ -5,7 +5,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeLogLine } from './contract.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 
 interface Source {
   readonly aid: string;

@@ -7,10 +7,10 @@ import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { NodeReport } from './contract.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Records } from './records.ts';
-import { portsOf } from '#agent/lib/services/versions.ts';
+import { portsOf } from './public/versions.ts';
 import { hasVolumes, type VolumeLink } from './volume-link.ts';
 
 /** Undefined for a node that does not respond. */

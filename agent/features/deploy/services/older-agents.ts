@@ -1,7 +1,7 @@
 /** Refuses what a reachable agent of release 0.2 would get wrong. */
-import { errors } from '#agent/lib/services/errors.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { packSpec } from '#agent/lib/services/stored-spec.ts';
+import { errors } from './public/errors.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { packSpec } from './public/stored-spec.ts';
 import type { ExecOptions } from '#agent/platform/workloads/containers.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR } from '#core/time/time.ts';

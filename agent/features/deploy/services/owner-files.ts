@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import * as z from 'zod';
-import type { SourceTree } from '#agent/lib/compose/source-tree.ts';
+import type { SourceTree } from './public/compose/source-tree.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';

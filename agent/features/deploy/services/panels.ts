@@ -1,9 +1,9 @@
 /** Services on the web page. */
 import type { Action, Block, Cell, Panel, PanelRequest } from '#agent/platform/contract/panel.ts';
-import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
-import { logBlock, stateCell, stopOrStartAction, toneCell } from '#agent/lib/services/panel-parts.ts';
+import { describePrivileges, describeProgram } from './public/containers.ts';
+import { logBlock, stateCell, stopOrStartAction, toneCell } from './public/panel-parts.ts';
 import type { ServiceView } from './contract.ts';
-import { stateWord } from '#agent/lib/services/state-words.ts';
+import { stateWord } from './public/state-words.ts';
 
 export const panels: readonly Panel[] = [
   {

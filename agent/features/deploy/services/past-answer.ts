@@ -1,6 +1,6 @@
 /** Whether a service had trouble in a period. Pure. */
-import type { Line } from '#agent/lib/logs/line.ts';
-import { episodeWords, outagesOf } from '#agent/lib/logs/outages.ts';
+import type { Line } from '#agent/features/monitoring/logs/public/line.ts';
+import { episodeWords, outagesOf } from '#agent/features/monitoring/logs/public/outages.ts';
 import { listOf, mentions, momentWords, unknownFor } from '#agent/platform/contract/answers.ts';
 import type { Answer, TimeRange } from '#agent/platform/contract/vocabulary.ts';
 

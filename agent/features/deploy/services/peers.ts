@@ -1,9 +1,9 @@
 /** The names under which the containers of a service reach other services. Pure. */
-import { effectiveContainers } from '#agent/lib/services/containers.ts';
+import { effectiveContainers } from './public/containers.ts';
 import { namesOf } from '#agent/platform/workloads/container-arguments.ts';
 import { type ContainerSpec, isLoopback } from '#agent/platform/workloads/container-spec.ts';
 import type { Peer } from '#agent/platform/workloads/containers.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { ServiceSpec } from './public/spec.ts';
 
 const DNS_PORT = 53;
 

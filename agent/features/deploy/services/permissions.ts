@@ -7,9 +7,9 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { deviceRoleOf, isProtected, protect, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import type { Definition, Records } from './records.ts';
-import { isPrivileged, reachesBeyondItself, versionOf, withdraws } from '#agent/lib/services/versions.ts';
+import { isPrivileged, reachesBeyondItself, versionOf, withdraws } from './public/versions.ts';
 import { hasVolumes } from './volume-link.ts';
 import { Delegations } from './delegations.ts';
 

@@ -1,6 +1,6 @@
 /** One scheduling step for one service. Pure; docs/internals/services.md explains the rules. */
 import type { ReplicaStatus } from './contract.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 
 interface PlannedReplica {
   readonly node: string;

@@ -1,8 +1,8 @@
 /** What a node lacks to take over the existing services, and the approved operation that supplies it. */
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
-import { certificateSecret } from '#agent/lib/ingress/publication.ts';
-import { PRIVATE_VALUES } from '#agent/lib/services/containers.ts';
-import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { certificateSecret } from '#agent/features/deploy/ingress/public/publication.ts';
+import { PRIVATE_VALUES } from './public/containers.ts';
+import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -1,6 +1,6 @@
 /** `node prepare`: gives a node what the existing services need, with one approval. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/lib/approvals/run-operation.ts';
+import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

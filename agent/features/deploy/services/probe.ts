@@ -2,8 +2,8 @@
 import { get } from 'node:http';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { describeFailure, probePort } from '#mesh/transport/probe.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Assignment } from './records.ts';
 import type { Supervisor } from './supervisor.ts';
 

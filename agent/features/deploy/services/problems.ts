@@ -4,10 +4,10 @@ import { unapprovedUlimits } from '#agent/platform/workloads/container-spec.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { NodeReport } from './contract.ts';
 import { leftBehind, nextStepFor } from './left-data.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Parts } from './parts.ts';
 import type { Definition } from './records.ts';
-import { isPrivileged, versionOf } from '#agent/lib/services/versions.ts';
+import { isPrivileged, versionOf } from './public/versions.ts';
 
 /** Why a definition is not being rolled out, and what to do. */
 export function stallOf(

@@ -9,7 +9,7 @@ import {
   isWebPort,
   linksOf,
   type Publication,
-} from '#agent/lib/ingress/publication.ts';
+} from '#agent/features/deploy/ingress/public/publication.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -17,13 +17,13 @@ import { describePrincipal, type Principal } from '#agent/platform/contract/prin
 import { isProtected, onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeReport } from './contract.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { errors } from '#agent/lib/services/errors.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { errors } from './public/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { describePort, describeWebPorts, endpointsOf, httpPortOf, occupiedBy, publicationFor } from './endpoints.ts';
 import type { Nodes } from './nodes.ts';
 import type { Records } from './records.ts';
-import { isPrivileged, portsOf } from '#agent/lib/services/versions.ts';
+import { isPrivileged, portsOf } from './public/versions.ts';
 
 const STARTING_POLL_MS = 500;
 const WEB_PORTS = [HTTP_PORT, HTTPS_PORT].map((port) => describePort({ port, protocol: 'tcp' }));

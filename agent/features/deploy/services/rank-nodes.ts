@@ -1,8 +1,8 @@
 /** Where a service goes. Its replicas, the first holder of its volumes and the node of its host paths follow from it. */
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
-import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
+import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import type { Parts } from './parts.ts';
 import { hasVolumes } from './volume-link.ts';
 

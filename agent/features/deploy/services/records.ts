@@ -1,6 +1,6 @@
 /** The keys of services in the replicated store (docs/internals/services.md). Older agents ignore, and drop, the optional fields. */
 import * as z from 'zod';
-import { storedSpec } from '#agent/lib/services/stored-spec.ts';
+import { storedSpec } from './public/stored-spec.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
@@ -9,10 +9,10 @@ import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { changeAction, dataFolder, type DataFolder } from './contract.ts';
-import { serviceName, type ServiceSpec } from '#agent/lib/services/spec.ts';
-import { errors } from '#agent/lib/services/errors.ts';
+import { serviceName, type ServiceSpec } from './public/spec.ts';
+import { errors } from './public/errors.ts';
 import { type Change, rollbackVersion } from './history.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 
 export const KEYS = {
   definitions: 'trusted/definitions/',

@@ -1,8 +1,8 @@
 /** Creates, changes and removes services. Each change is one transaction that also extends the history. */
 import { randomUUID } from 'node:crypto';
-import type { DeployRequest, Effect, Target } from '#agent/lib/services/deployment.ts';
-import { diffOf } from '#agent/lib/services/difference.ts';
-import { packSpec, sizeProblemOf } from '#agent/lib/services/stored-spec.ts';
+import type { DeployRequest, Effect, Target } from './public/deployment.ts';
+import { diffOf } from './public/difference.ts';
+import { packSpec, sizeProblemOf } from './public/stored-spec.ts';
 import type { Author } from '#agent/platform/authority/author.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
@@ -13,12 +13,12 @@ import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
 import { checkPushers, withPins } from './container-definition.ts';
-import { describePrivileges, describeProgram, stopPeriodOf } from '#agent/lib/services/containers.ts';
+import { describePrivileges, describeProgram, stopPeriodOf } from './public/containers.ts';
 import type { Applied, ChangeAction } from './contract.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { errors } from '#agent/lib/services/errors.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { errors } from './public/errors.ts';
 import { type Change, withChange } from './history.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { checkAgents } from './older-agents.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
@@ -31,7 +31,7 @@ import {
   type Definition,
   KEYS,
 } from './records.ts';
-import { isPrivileged, reachesBeyondItself, rolledBack, versionOf } from '#agent/lib/services/versions.ts';
+import { isPrivileged, reachesBeyondItself, rolledBack, versionOf } from './public/versions.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, putFallback, removedVersion } from './removed-version.ts';
 import { replacedSources } from './replaced-sources.ts';

@@ -1,7 +1,7 @@
 /** An app that is removed, changed and deployed again on the same volumes is updated like one that kept running. */
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { packSpec } from '#agent/lib/services/stored-spec.ts';
-import { isPrivileged, versionOf, withdraws } from '#agent/lib/services/versions.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { packSpec } from './public/stored-spec.ts';
+import { isPrivileged, versionOf, withdraws } from './public/versions.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { Ending } from './history.ts';
 import type { Parts } from './parts.ts';

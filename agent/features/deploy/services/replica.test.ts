@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { SERVICE_LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS } from './public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Replica } from './replica.ts';
 import { idleUpdater } from '#test/kit/idle-updater.ts';

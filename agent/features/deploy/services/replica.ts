@@ -4,10 +4,10 @@ import { type AttachedVolumes, PARTLY_STOPPED } from '#agent/platform/workloads/
 import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { startPeriodOf } from '#agent/lib/services/containers.ts';
+import { startPeriodOf } from './public/containers.ts';
 import type { ReplicaStatus } from './contract.ts';
 import { Health } from './health.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { probe } from './probe.ts';
 import type { Assignment } from './records.ts';
 import type { ProcessState, Supervisor } from './supervisor.ts';

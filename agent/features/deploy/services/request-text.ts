@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { doubtAbout } from '#agent/features/deploy/images/contract.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
-import { describePrivileges, describeProgram } from '#agent/lib/services/containers.ts';
-import { describeField, fieldDiffs } from '#agent/lib/services/difference.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { isPrivileged, versionOf } from '#agent/lib/services/versions.ts';
+import { describePrivileges, describeProgram } from './public/containers.ts';
+import { describeField, fieldDiffs } from './public/difference.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { isPrivileged, versionOf } from './public/versions.ts';
 import {
   access,
   change,

@@ -1,8 +1,8 @@
 /** Reverts one node's changes to services: definitions and sources, then data. A service counts once it runs. */
 import type { UndoStep } from '#agent/features/deploy/volumes/contract.ts';
-import { fieldDiffs, labelOf } from '#agent/lib/services/difference.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { fieldDiffs, labelOf } from './public/difference.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { versionOf } from './public/versions.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { revertReport, type RevertReport, type RevertRequest } from '#agent/platform/contract/revert.ts';
 import { isFault } from '#core/errors/fault.ts';

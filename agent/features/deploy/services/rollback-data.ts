@@ -1,14 +1,14 @@
 /** Plans what a rollback does with the volumes. */
-import { errors } from '#agent/lib/services/errors.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { errors } from './public/errors.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { versionOf } from './public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { snapshotOf, snapshotsOf } from './version-history.ts';
 import { hasVolumes } from './volume-link.ts';
 import type { Draft } from './deployment-draft.ts';
 import { listServices } from './views.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { effectiveContainers } from '#agent/lib/services/containers.ts';
-import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { effectiveContainers } from './public/containers.ts';
+import { serviceSpec } from './public/spec.ts';
 import { containerGrants, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import { copyOf, endpointsOf, isolated } from './saved-service.ts';
 

@@ -1,8 +1,8 @@
 /** A service as a backup holds it, and the definitions that are derived from it. Pure. */
 import * as z from 'zod';
-import { renamedSecret } from '#agent/lib/secrets/app-secrets.ts';
-import { effectiveContainers } from '#agent/lib/services/containers.ts';
-import { serviceSpec, type ServiceSpec } from '#agent/lib/services/spec.ts';
+import { renamedSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
+import { effectiveContainers } from './public/containers.ts';
+import { serviceSpec, type ServiceSpec } from './public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import {
   containerGrants,

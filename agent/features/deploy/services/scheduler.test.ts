@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { Scheduler } from './scheduler.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 
 const spec = { command: ['postgres'], replicas: 1, needs: '', on: [], env: {}, secrets: {}, volumes: { data: {} } };
 const version = versionOf(spec);

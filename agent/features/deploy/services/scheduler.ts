@@ -1,16 +1,16 @@
 /** Assigns replicas to nodes. It acts on the leader of the log, and every write is a compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
-import { packSpec } from '#agent/lib/services/stored-spec.ts';
+import { packSpec } from './public/stored-spec.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Entry } from '#mesh/store/types.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
 import { rankNodes } from './rank-nodes.ts';
 import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 
 const REASON_CHARACTERS_MAX = 500;
 

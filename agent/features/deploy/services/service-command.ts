@@ -8,10 +8,10 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
+import { MAIN_CONTAINER } from './public/containers.ts';
 import type { ServiceView } from './contract.ts';
-import { conditionOfStop, stopAndWait } from '#agent/lib/services/stop-service.ts';
-import { portsOf } from '#agent/lib/services/versions.ts';
+import { conditionOfStop, stopAndWait } from './public/stop-service.ts';
+import { portsOf } from './public/versions.ts';
 
 const PORTS_SHOWN = 4;
 const COLUMNS = ['SERVICE', 'HEALTHY', 'NODE', 'PORT', 'VERSION', 'RESTARTS', 'STATE'].map((heading) => ({ heading }));

@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
-import { seal } from '#agent/lib/secrets/envelope.ts';
-import { envelope } from '#agent/lib/secrets/schemas.ts';
-import { errors } from '#agent/lib/services/errors.ts';
-import { appSource, sourceView, type SourceView } from '#agent/lib/services/source.ts';
+import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { envelope } from '#agent/features/security/secrets/public/schemas.ts';
+import { errors } from './public/errors.ts';
+import { appSource, sourceView, type SourceView } from './public/source.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isPairedManager, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';

@@ -1,6 +1,6 @@
 /** Runs assigned replicas on `platform.workloads`. */
 import type { ContainerGroup } from '#agent/platform/workloads/containers.ts';
-import { containerFingerprints } from '#agent/lib/services/container-changes.ts';
+import { containerFingerprints } from './container-changes.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import type {
   AttachedVolumes,
@@ -10,7 +10,7 @@ import type {
   ServiceWorkload,
   Workloads,
 } from '#agent/platform/workloads/workloads.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { currentPeers, prepareGroup, renewPeers } from './local-containers.ts';
 import type { Parts } from './parts.ts';
 import type { Assignment } from './records.ts';

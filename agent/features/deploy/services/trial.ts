@@ -1,9 +1,9 @@
 /** Decides whether a new version of containers works, before clients reach it. Pure. */
-import { containerChanges } from '#agent/lib/services/container-changes.ts';
+import { containerChanges } from './container-changes.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
-import { effectiveContainers, startPeriodOf } from '#agent/lib/services/containers.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import { effectiveContainers, startPeriodOf } from './public/containers.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ProcessState } from './supervisor.ts';
 
 export type Verdict = { readonly state: 'passed' } | { readonly state: 'waiting' | 'failed'; readonly detail: string };

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
-import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { serviceSpec } from './public/spec.ts';
 import { plan } from './plan.ts';
 import { Replica } from './replica.ts';
 import { Trial } from './trial.ts';

@@ -7,16 +7,16 @@ import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import type { Hold, PortHold } from '#agent/platform/workloads/port-hold.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { effectiveContainers } from '#agent/lib/services/containers.ts';
-import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
+import { effectiveContainers } from './public/containers.ts';
+import { INTERRUPTED_UPDATE } from './public/view.ts';
 import type { ReplicaStatus } from './contract.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
-import { SERVICE_LIMITS as LIMITS } from '#agent/lib/services/limits.ts';
+import type { ServiceSpec } from './public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Parts } from './parts.ts';
 import type { Assignment } from './records.ts';
 import type { ProcessState } from './supervisor.ts';
 import { Trial } from './trial.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 
 const STOPPED = `${INTERRUPTED_UPDATE}, because its node restarted or its volumes moved`;
 

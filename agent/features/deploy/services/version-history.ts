@@ -1,6 +1,6 @@
 /** A service's versions, each with the snapshot of its data. */
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VersionView } from './contract.ts';
 import type { Parts } from './parts.ts';

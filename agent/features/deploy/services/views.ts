@@ -8,7 +8,7 @@ import type { Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { stallOf } from './problems.ts';
 import type { Definition } from './records.ts';
-import { versionOf } from '#agent/lib/services/versions.ts';
+import { versionOf } from './public/versions.ts';
 
 export function listServices(parts: Parts, name: string | undefined): Promise<ServiceView[]> {
   const reports = parts.nodes.reports();

@@ -1,6 +1,6 @@
 /** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
-import { LOG_LIMITS } from '#agent/lib/logs/limits.ts';
-import { readAround, withCaveats } from '#agent/lib/logs/period.ts';
+import { LOG_LIMITS } from '#agent/features/monitoring/logs/public/limits.ts';
+import { readAround, withCaveats } from '#agent/features/monitoring/logs/public/period.ts';
 import {
   counted,
   droppedBefore,
@@ -43,7 +43,7 @@ import { dependantsOf, nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
 import { portsOf, portWords } from './port-answer.ts';
-import { stateWord, stoppedServices } from '#agent/lib/services/state-words.ts';
+import { stateWord, stoppedServices } from './public/state-words.ts';
 import { usageAnswer } from './usage-answer.ts';
 
 const SERVICE: NameType = {

@@ -5,7 +5,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
-import type { ServiceSpec } from '#agent/lib/services/spec.ts';
+import type { ServiceSpec } from './public/spec.ts';
 import { deliverFiles } from './deliver-files.ts';
 import type { Assignment, Records } from './records.ts';
 

@@ -9,8 +9,8 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { archiveOf, withProgress } from '#agent/lib/volumes/archive.ts';
-import { refused } from '#agent/lib/volumes/errors.ts';
+import { archiveOf, withProgress } from './public/archive.ts';
+import { refused } from './public/errors.ts';
 
 export async function importVolume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;

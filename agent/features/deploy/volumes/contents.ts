@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Demand } from './contract.ts';
-import { refused, unavailable } from '#agent/lib/volumes/errors.ts';
+import { refused, unavailable } from './public/errors.ts';
 import { createFolder, deleteFolders, missingFolders, setAside } from './folders.ts';
 import { localFolderOf, type LocalSet } from './local-set.ts';
 import { type VolumeKind, volumesOfKind } from './records.ts';
-import { missingSupport } from '#agent/lib/volumes/support.ts';
+import { missingSupport } from './public/support.ts';
 
 export function pathOf(set: LocalSet, name: string, kind: VolumeKind): string {
   return join(

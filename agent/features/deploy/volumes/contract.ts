@@ -5,7 +5,7 @@ import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ApiContext, Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
-import { errors } from '#agent/lib/volumes/errors.ts';
+import { errors } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { loss, mark, retention, serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
 

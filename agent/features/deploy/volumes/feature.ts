@@ -1,7 +1,7 @@
 /** Folders that follow their service to another node. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { missingSupport, REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { missingSupport, REPLICATION_SKILL } from './public/support.ts';
 import { findOldFolders } from './old-folders.ts';
 
 const SUPPORT_CHECK_MS = 60_000;

@@ -1,5 +1,5 @@
 /** Brings a snapshot that only another node has to the holder. */
-import { notFound } from '#agent/lib/volumes/errors.ts';
+import { notFound } from './public/errors.ts';
 import type { LocalSet } from './local-set.ts';
 import { snapshotsByNode } from './parts.ts';
 import { newestOf } from './snapshots.ts';

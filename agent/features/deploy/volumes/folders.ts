@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { TAR_OPTIONS } from '#agent/lib/volumes/tar-options.ts';
-import { notFound, refused } from '#agent/lib/volumes/errors.ts';
+import { TAR_OPTIONS } from './public/tar-options.ts';
+import { notFound, refused } from './public/errors.ts';
 
 /** Without systemd a volume is in the service's home, where the service could put a link in its place. */
 const IS_FOLDER = 'folder() { [ -d "$1" ] && [ ! -L "$1" ]; }\n';

@@ -9,7 +9,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { chooseStandbys } from './choices.ts';
 import { asidePathOf, isLiveLost, kindFor, openLive, pathOf, prepare } from './contents.ts';
 import type { Demand, Update } from './contract.ts';
-import { refused, unavailable } from '#agent/lib/volumes/errors.ts';
+import { refused, unavailable } from './public/errors.ts';
 import { fetchSnapshot } from './fetch.ts';
 import { deleteFolders, missingFolders, packFolder, replaceFolder, unpackBeside } from './folders.ts';
 import { handedOver } from './lease.ts';

@@ -8,7 +8,7 @@ import { Fence, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { Copy } from './copy.ts';
 import { describeDamage } from './describe.ts';
-import { refused } from '#agent/lib/volumes/errors.ts';
+import { refused } from './public/errors.ts';
 import { Lease, termsOf, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';

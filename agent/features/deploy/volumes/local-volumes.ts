@@ -8,7 +8,7 @@ import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { Report } from './contract.ts';
 import { Copy } from './copy.ts';
 import { describeDamage } from './describe.ts';
-import { notFound, refused } from '#agent/lib/volumes/errors.ts';
+import { notFound, refused } from './public/errors.ts';
 import { deleteFolders } from './folders.ts';
 import { Holder } from './holder.ts';
 import type { Versioned } from './lease.ts';

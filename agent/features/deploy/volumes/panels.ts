@@ -1,5 +1,5 @@
 /** Volumes on the web page. */
-import { describeCopies } from '#agent/lib/volumes/describe-copies.ts';
+import { describeCopies } from './public/describe-copies.ts';
 import type { Cell, Panel } from '#agent/platform/contract/panel.ts';
 import { describeLoss, describeState, lossesOf } from './describe.ts';
 

@@ -8,7 +8,7 @@ import type { Demand, Report } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Pool } from './pool.ts';
 import type { VolumeSet } from './records.ts';
-import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { REPLICATION_SKILL } from './public/support.ts';
 import type { PromiseServer } from './promise-server.ts';
 
 export interface Parts {

@@ -8,9 +8,9 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { isDiskFull } from '#core/node/full-disk.ts';
-import { unavailable } from '#agent/lib/volumes/errors.ts';
+import { unavailable } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { missingSupport } from '#agent/lib/volumes/support.ts';
+import { missingSupport } from './public/support.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { CONVERT, FORMAT, SECTOR_BYTES } from './pool-format.ts';
 

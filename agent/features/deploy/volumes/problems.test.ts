@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { REPLICATION_SKILL } from './public/support.ts';
 import { Problems } from './problems.ts';
 
 /** This node, `a`, holds the volume of `db`, and `b` is its standby. */

@@ -1,5 +1,5 @@
 /** What volumes add to the mesh-wide list of problems, and to a drain. */
-import { isInScheduledBackup } from '#agent/lib/volumes/scheduled-backup.ts';
+import { isInScheduledBackup } from './scheduled-backup.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';

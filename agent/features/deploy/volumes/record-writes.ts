@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
-import { refused } from '#agent/lib/volumes/errors.ts';
+import { refused } from './public/errors.ts';
 import { takenOver, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts, reportOf } from './parts.ts';

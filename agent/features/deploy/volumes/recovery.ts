@@ -1,6 +1,6 @@
 /** Offers the volumes that an earlier installation has left on a disk, and copies them into the mesh. */
 import * as z from 'zod';
-import { notFound, refused } from '#agent/lib/volumes/errors.ts';
+import { notFound, refused } from './public/errors.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';

@@ -1,6 +1,6 @@
 /** Everything that deletes data or shortens its history. Each request needs approval; the nodes then carry it out. */
 import * as z from 'zod';
-import { notFound, refused } from '#agent/lib/volumes/errors.ts';
+import { notFound, refused } from './public/errors.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { pathOf } from './contents.ts';
 import { describeRetention } from './describe.ts';

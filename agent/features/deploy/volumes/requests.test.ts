@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { HOUR } from '#core/time/time.ts';
 import { Removals } from './removals.ts';
 import { Requests } from './requests.ts';
-import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { REPLICATION_SKILL } from './public/support.ts';
 
 const NOW = 100_000;
 

@@ -4,7 +4,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { MINUTE } from '#core/time/time.ts';
-import { nextForOrphaned, notFound, refused } from '#agent/lib/volumes/errors.ts';
+import { nextForOrphaned, notFound, refused } from './public/errors.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf } from './parts.ts';

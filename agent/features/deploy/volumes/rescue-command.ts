@@ -2,9 +2,9 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
-import { refused } from '#agent/lib/volumes/errors.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import { refused } from './public/errors.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

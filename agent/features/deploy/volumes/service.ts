@@ -1,6 +1,6 @@
 /** The volumes feature inside the running agent. */
 import { join } from 'node:path';
-import { mayRunScheduledBackup } from '#agent/lib/volumes/scheduled-backup.ts';
+import { mayRunScheduledBackup } from './scheduled-backup.ts';
 import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';

@@ -4,7 +4,7 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { chooseSuccessor, type StandbyCopy } from './choices.ts';
-import { refused } from '#agent/lib/volumes/errors.ts';
+import { refused } from './public/errors.ts';
 import { takenOver, termsOf, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';

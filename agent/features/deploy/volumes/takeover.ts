@@ -1,8 +1,8 @@
 /** Continues the services of a node that its owner has declared switched off. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
-import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
-import { refused } from '#agent/lib/volumes/errors.ts';
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import { refused } from './public/errors.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Takeover } from './contract.ts';
 import { canMove } from './holder.ts';

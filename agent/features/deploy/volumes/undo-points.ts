@@ -1,5 +1,5 @@
 /** Keeps the state of a service's volumes from before a member changes them without a key, for `sentinel undo`. */
-import { refused } from '#agent/lib/volumes/errors.ts';
+import { refused } from './public/errors.ts';
 import type { ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';

@@ -1,7 +1,7 @@
 /** Finds and describes volumes. It reads the local copy of the store, so it needs no quorum. */
 import { isFault } from '#core/errors/fault.ts';
 import type { Inventory, SnapshotView, Usage, VolumeView } from './contract.ts';
-import { notFound } from '#agent/lib/volumes/errors.ts';
+import { notFound } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf, snapshotsByNode } from './parts.ts';
 import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';

@@ -1,5 +1,5 @@
 /** Sentences about volumes. */
-import { describeCopies } from '#agent/lib/volumes/describe-copies.ts';
+import { describeCopies } from './public/describe-copies.ts';
 import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/contract/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import {

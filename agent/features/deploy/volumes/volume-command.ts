@@ -1,8 +1,8 @@
 /** The volume commands, except `import` and `export`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { describeCopies } from '#agent/lib/volumes/describe-copies.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { describeCopies } from './public/describe-copies.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

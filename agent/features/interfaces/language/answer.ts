@@ -1,13 +1,13 @@
 /** The result of a read-only stage as one plain sentence, and the rows behind it. Pure. */
-import type { Conclusion } from '#agent/lib/plans/conclusion.ts';
-import { type Found, missingValuesOf, rowPasses } from '#agent/lib/plans/findings.ts';
-import { conditionsOf, type Graph, stepOf } from '#agent/lib/plans/graph.ts';
-import { named, type Verbs } from '#agent/lib/plans/verbs.ts';
-import { lacksPeers } from '#agent/lib/queries/compare.ts';
-import type { Question, Row } from '#agent/lib/queries/question.ts';
-import { cell } from '#agent/lib/queries/values.ts';
-import { OUTDATED } from '#agent/lib/queries/watch.ts';
-import type { ListedProblem } from '#agent/lib/status/verdict.ts';
+import type { Conclusion } from '#agent/features/work/workflows/public/plans/conclusion.ts';
+import { type Found, missingValuesOf, rowPasses } from '#agent/features/work/workflows/public/plans/findings.ts';
+import { conditionsOf, type Graph, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { named, type Verbs } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import { lacksPeers } from '#agent/features/work/queries/public/compare.ts';
+import type { Question, Row } from '#agent/features/work/queries/public/question.ts';
+import { cell } from '#agent/features/work/queries/public/values.ts';
+import { OUTDATED } from '#agent/features/work/queries/public/watch.ts';
+import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { describeNodes } from './describe.ts';
 import { filterWords, measureWords, predicateOf, valueWords } from './wording.ts';

@@ -1,6 +1,6 @@
 /** Sentences for voice, the web console and other clients. */
 import * as z from 'zod';
-import type { Graph } from '#agent/lib/plans/graph.ts';
+import type { Graph } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
 import type { Cell } from '#agent/platform/contract/vocabulary.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { graphId } from '#agent/lib/plans/graph.ts';
-import { scheduledGraph } from '#agent/lib/plans/graph-schema.ts';
+import { graphId } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { scheduledGraph } from '#agent/features/work/workflows/public/plans/graph-schema.ts';
 import { corpus, corpusLexicon, meaningOf } from '#test/kit/sentences.ts';
 import { Lexicon } from './lexicon.ts';
 import { readSentence } from './read-sentence.ts';

@@ -1,5 +1,5 @@
 /** Applies a correction ("no, I meant nas", "what about memory?") to the earlier part of a sentence, or to the previous one. Pure. */
-import { type Graph, stepOf, stepsOf } from '#agent/lib/plans/graph.ts';
+import { type Graph, stepOf, stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { changesSomething, planId, type PlanReading, type Reading } from './reading.ts';
 

@@ -1,5 +1,5 @@
 /** Removes greetings, thanks, hesitations and repeated words, and recognises polite requests. Pure. */
-import { phrases } from '#agent/lib/queries/question.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import { findWords, replaceAll, type Word } from './tokenize.ts';
 
 const ANYWHERE =

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
-import { phrases } from '#agent/lib/queries/question.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { commandsOf } from './nearest.ts';
 import { loadVocabularies } from './planner.ts';

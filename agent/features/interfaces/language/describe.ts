@@ -1,8 +1,8 @@
 /** What nodes answered to one query, as clauses of a sentence. Pure. */
-import { rankRows } from '#agent/lib/plans/findings.ts';
-import { named } from '#agent/lib/plans/verbs.ts';
-import type { Question, Row } from '#agent/lib/queries/question.ts';
-import { cell } from '#agent/lib/queries/values.ts';
+import { rankRows } from '#agent/features/work/workflows/public/plans/findings.ts';
+import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import type { Question, Row } from '#agent/features/work/queries/public/question.ts';
+import { cell } from '#agent/features/work/queries/public/values.ts';
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { measureWords } from './wording.ts';
 

@@ -1,5 +1,5 @@
 /** Decides what words with several meanings mean beside their neighbours: "running", "full", "cpu", "system", a service's name. Pure. */
-import type { Condition } from '#agent/lib/plans/graph.ts';
+import type { Condition } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Lexicon, Tag, Token } from './lexicon.ts';
 import { ask, spanOf } from './reading.ts';
 import { resemblesName } from './spelling.ts';

@@ -1,8 +1,8 @@
 /** Runs an action for `robonet do`: preview, confirmation, approval. */
 import { reportMissing } from '#agent/cli/gathered.ts';
-import { carryOut, preview, sayPlan, showPlan } from '#agent/lib/actions/run-action.ts';
-import { ERRANDS } from '#agent/lib/actions/errands.ts';
-import { named } from '#agent/lib/plans/verbs.ts';
+import { carryOut, preview, sayPlan, showPlan } from '#agent/features/work/actions/public/run-action.ts';
+import { ERRANDS } from '#agent/features/work/actions/public/errands.ts';
+import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

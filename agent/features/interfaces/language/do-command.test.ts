@@ -2,9 +2,9 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { Row } from '#agent/lib/queries/question.ts';
-import type { Outcome } from '#agent/lib/queries/outcome.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
+import type { Outcome } from '#agent/features/work/queries/public/outcome.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 

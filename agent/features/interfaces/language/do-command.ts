@@ -1,8 +1,8 @@
 /** `robonet do "a sentence"`: parse it, show the plan, and run it. */
 import { createInterface } from 'node:readline/promises';
-import { STRIKER_SKILL } from '#agent/lib/forge/names.ts';
+import { STRIKER_SKILL } from '#agent/features/work/forge/public/names.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { stepOf } from '#agent/lib/plans/graph.ts';
+import { stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -57,7 +57,7 @@ export async function doSentence(
   if (path !== undefined) {
     const fault = storageFault(reading);
     if (fault !== undefined) throw new Fault('RN-TASK-008', fault);
-    const { saveWorkflow } = await import('#agent/lib/workflows/save-plan.ts');
+    const { saveWorkflow } = await import('#agent/features/work/workflows/public/save-plan.ts');
     return saveWorkflow(
       path,
       { sentence, steps: asSchedule(graph, systemClock.wall()) },

@@ -1,15 +1,15 @@
 /** Errands that a sentence orders: by the same code as `robonet run` and `robonet file`, once they are shown and confirmed. */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { ErrandName } from '#agent/lib/actions/errands.ts';
+import type { ErrandName } from '#agent/features/work/actions/public/errands.ts';
 import type { AgentClient } from '#agent/api/client.ts';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
-import type { Party, TaskOrder } from '#agent/lib/tasks/task.ts';
-import { pushFile } from '#agent/lib/actions/push-file.ts';
-import { fetchFile } from '#agent/lib/files/fetch-file.ts';
+import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
+import type { Party, TaskOrder } from '#agent/features/work/tasks/public/task.ts';
+import { pushFile } from '#agent/features/work/actions/public/push-file.ts';
+import { fetchFile } from '#agent/features/work/files/public/fetch-file.ts';
 import { type Missing, reportMissing } from '#agent/cli/gathered.ts';
-import { runEverywhere } from '#agent/lib/tasks/run-all.ts';
-import { filesAt, given, interpreterOf, type LocalFile } from '#agent/lib/tasks/task-input.ts';
+import { runEverywhere } from '#agent/features/work/tasks/public/run-all.ts';
+import { filesAt, given, interpreterOf, type LocalFile } from '#agent/features/work/tasks/public/task-input.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

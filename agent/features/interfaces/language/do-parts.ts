@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
-import { stagesOf, stepWords } from '#agent/lib/plans/graph.ts';
+import { stagesOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { afterEarlierSteps, isFault } from '#core/errors/fault.ts';

@@ -2,10 +2,10 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
-import { type Graph, stepOf, stepWords } from '#agent/lib/plans/graph.ts';
-import { scheduledWorkflow } from '#agent/lib/workflows/from-plan.ts';
-import { localTime, planWords } from '#agent/lib/workflows/schedule-words.ts';
-import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
+import { type Graph, stepOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { scheduledWorkflow } from '#agent/features/work/workflows/public/from-plan.ts';
+import { localTime, planWords } from '#agent/features/work/workflows/public/schedule-words.ts';
+import type { Draft } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

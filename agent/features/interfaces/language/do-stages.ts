@@ -2,8 +2,8 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
-import { type Graph, stagesOf, stepOf, stepsOf, stepWords } from '#agent/lib/plans/graph.ts';
-import { executePlan } from '#agent/lib/workflows/execute-plan.ts';
+import { type Graph, stagesOf, stepOf, stepsOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { executePlan } from '#agent/features/work/workflows/public/execute-plan.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

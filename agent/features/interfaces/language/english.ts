@@ -1,5 +1,5 @@
 /** The words that belong to no query or action. */
-import { phrases, type Unit } from '#agent/lib/queries/question.ts';
+import { phrases, type Unit } from '#agent/features/work/queries/public/question.ts';
 import type { OperationName } from '#mesh/approvals/catalogue.ts';
 
 /** Function words and requests to display, which do not change what a question asks. Orders accept only a few of them. */

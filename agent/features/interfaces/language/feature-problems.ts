@@ -1,5 +1,5 @@
 /** An answer about a feature includes what `robonet status` reports about that feature, and about the things that the sentence names. */
-import { readCheckedStatus } from '#agent/lib/status/read-status.ts';
+import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import { mentions } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Answer } from '#agent/platform/contract/vocabulary.ts';

@@ -1,5 +1,5 @@
 /** A frame's word lists as look-up tables, and the function words that every frame accepts. Pure. */
-import { phrases } from '#agent/lib/queries/question.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import {
   type AnyFrame,
   type AnyProgress,

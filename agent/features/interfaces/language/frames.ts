@@ -1,5 +1,5 @@
 /** Chooses among the frames that features declare (agent/platform/contract/vocabulary.ts), and makes the plan. Pure. */
-import { phrases } from '#agent/lib/queries/question.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import type { NameType } from '#agent/platform/contract/vocabulary.ts';
 import {
   type Candidate,

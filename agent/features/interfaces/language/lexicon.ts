@@ -1,7 +1,7 @@
 /** Tags phrases with their meaning. Entries come from English (english.ts), the query declarations, and the names and skills of the mesh. */
-import type { Condition, Step } from '#agent/lib/plans/graph.ts';
-import { BUILT_IN, named, type Verbs } from '#agent/lib/plans/verbs.ts';
-import { type Comparison, phrases, type Question } from '#agent/lib/queries/question.ts';
+import type { Condition, Step } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import { type Comparison, phrases, type Question } from '#agent/features/work/queries/public/question.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import {
   ASPECTS,

@@ -1,7 +1,7 @@
 /** Loads the names of services, workflows and the like, without starting a feature that the mesh does not use. */
 import { once } from 'node:events';
-import { STRIKER_SKILL } from '#agent/lib/forge/names.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { STRIKER_SKILL } from '#agent/features/work/forge/public/names.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { NameType } from '#agent/platform/contract/vocabulary.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';

@@ -1,7 +1,7 @@
 /** Joins consecutive clauses about machines ("update attic", "reboot it") into stages. Pure. */
-import { termsFor } from '#agent/lib/actions/orderable.ts';
-import type { Graph } from '#agent/lib/plans/graph.ts';
-import { named } from '#agent/lib/plans/verbs.ts';
+import { termsFor } from '#agent/features/work/actions/public/orderable.ts';
+import type { Graph } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import { trim, type Utterance } from './courtesy.ts';
 import { has } from './disambiguate.ts';
 import type { Lexicon } from './lexicon.ts';

@@ -1,9 +1,9 @@
 /** Asks language models for the plan of a sentence that the grammar cannot parse. Their plans are type-checked, previewed and confirmed like any other. */
 import * as z from 'zod';
 import type { StrikerView } from '#agent/features/work/forge/contract.ts';
-import { isRemote, serves } from '#agent/lib/forge/models.ts';
-import { streamChat } from '#agent/lib/forge/server-client.ts';
-import { checkedGraph } from '#agent/lib/plans/graph-schema.ts';
+import { isRemote, serves } from '#agent/features/work/forge/public/models.ts';
+import { streamChat } from '#agent/features/work/forge/public/server-client.ts';
+import { checkedGraph } from '#agent/features/work/workflows/public/plans/graph-schema.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

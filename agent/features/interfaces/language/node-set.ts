@@ -1,7 +1,7 @@
 /** Finds the nodes that a set such as "the hottest node" selects now, for a call that takes their names. */
-import { stepOf } from '#agent/lib/plans/graph.ts';
-import { selectNodes } from '#agent/lib/plans/select.ts';
-import { planFault } from '#agent/lib/plans/type-check.ts';
+import { stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { selectNodes } from '#agent/features/work/workflows/public/plans/select.ts';
+import { planFault } from '#agent/features/work/workflows/public/plans/type-check.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -1,5 +1,5 @@
 /** Which words a question can do without, by their word class and their place in the sentence. Pure. */
-import { phrases } from '#agent/lib/queries/question.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import type { Said } from './fill-frame.ts';
 import { type CompiledFrame, FILLER_KEYS, GENERAL_KEYS, stemOf } from './frame-words.ts';
 import type { Known } from './reason.ts';

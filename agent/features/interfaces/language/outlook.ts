@@ -1,13 +1,13 @@
 /** Which nodes a plan selects now, and its cost and risk. No node is asked, and none of this is part of the plan's id. Pure. */
-import { riskOf } from '#agent/lib/actions/orderable.ts';
-import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/lib/plans/graph.ts';
-import { selectNodes } from '#agent/lib/plans/select.ts';
+import { riskOf } from '#agent/features/work/actions/public/orderable.ts';
+import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { selectNodes } from '#agent/features/work/workflows/public/plans/select.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { BUILT_IN, named, type Verbs } from '#agent/lib/plans/verbs.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 
 export interface Outlook {
   /** Before any condition is checked. If the plan changes nodes, only the nodes of those stages. */

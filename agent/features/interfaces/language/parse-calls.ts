@@ -1,5 +1,5 @@
 /** The calls of one clause: one, or one for each item of a list ("restart web and mqtt") or node of a set ("drain the pis"). Pure. */
-import { stepOf } from '#agent/lib/plans/graph.ts';
+import { stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { has } from './disambiguate.ts';
 import { isNameType } from './frame-words.ts';
 import type { Lexicon, Token } from './lexicon.ts';

@@ -1,5 +1,5 @@
 /** Splits words into clauses, gives each to the vocabulary that reads it, and joins them: "drain attic, then reboot it". Pure. */
-import { type Graph, stepOf, stepsOf } from '#agent/lib/plans/graph.ts';
+import { type Graph, stepOf, stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { has } from './disambiguate.ts';
 import { isNameType } from './frame-words.ts';
 import type { Lexicon } from './lexicon.ts';

@@ -1,8 +1,8 @@
 /** Turns comparisons ("less than 2 GB free"), levels ("low on memory") and superlatives ("the 3 busiest") into conditions and rankings. Pure. */
-import type { Condition } from '#agent/lib/plans/graph.ts';
-import { named } from '#agent/lib/plans/verbs.ts';
-import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
-import type { Column, Comparison, Question, Unit } from '#agent/lib/queries/question.ts';
+import type { Condition } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import { QUESTION_LIMITS } from '#agent/features/work/queries/public/limits.ts';
+import type { Column, Comparison, Question, Unit } from '#agent/features/work/queries/public/question.ts';
 import { type Context, has, isAbout, merge, questionOf } from './disambiguate.ts';
 import type { Scale } from './english.ts';
 import type { Aspect, Lexicon, Order, Token } from './lexicon.ts';

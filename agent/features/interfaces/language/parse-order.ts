@@ -1,7 +1,7 @@
 /** A clause that orders an action: it must match one of these templates as a whole. Pure. */
-import { wordsFault } from '#agent/lib/actions/orderable.ts';
-import type { Step } from '#agent/lib/plans/graph.ts';
-import { named } from '#agent/lib/plans/verbs.ts';
+import { wordsFault } from '#agent/features/work/actions/public/orderable.ts';
+import type { Step } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import { editDistance } from '#core/terminal/suggest.ts';
 import { SERVICES } from './english.ts';
 import type { Lexicon } from './lexicon.ts';

@@ -1,5 +1,12 @@
 /** Builds a set of nodes from names, needs and conditions joined by and, or, not and except. Every token must have a part in it. Pure. */
-import type { Alternative, Condition, Graph, QueryStep, Selector, Step } from '#agent/lib/plans/graph.ts';
+import type {
+  Alternative,
+  Condition,
+  Graph,
+  QueryStep,
+  Selector,
+  Step,
+} from '#agent/features/work/workflows/public/plans/graph.ts';
 import { disambiguate, has, merge, questionOf, retag } from './disambiguate.ts';
 import type { Lexicon, Rank, Token } from './lexicon.ts';
 import { parseMeasures, type Scope } from './parse-measures.ts';

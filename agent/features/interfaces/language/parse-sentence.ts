@@ -1,6 +1,6 @@
 /** A whole sentence: its time, its clauses, and what to notify about ("every night run a security scan and tell me if anything is odd"). Pure. */
-import { type Graph, type Step, stepOf, stepsOf } from '#agent/lib/plans/graph.ts';
-import { planFault } from '#agent/lib/plans/type-check.ts';
+import { type Graph, type Step, stepOf, stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { planFault } from '#agent/features/work/workflows/public/plans/type-check.ts';
 import { removeCourtesy, trim, type Utterance } from './courtesy.ts';
 import { has } from './disambiguate.ts';
 import type { Lexicon } from './lexicon.ts';

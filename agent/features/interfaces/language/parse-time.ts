@@ -1,7 +1,7 @@
 /** Finds when something is to happen: "every monday at 8:30", "in 10 minutes", "tomorrow at 6 am". Pure. */
-import type { Step } from '#agent/lib/plans/graph.ts';
-import { SCHEDULE_LIMITS } from '#agent/lib/plans/limits.ts';
-import { WEEKDAYS, type Weekday } from '#agent/lib/plans/timing.ts';
+import type { Step } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { SCHEDULE_LIMITS } from '#agent/features/work/workflows/public/plans/limits.ts';
+import { WEEKDAYS, type Weekday } from '#agent/features/work/workflows/public/plans/timing.ts';
 import { ask, type Span, spanOf } from './reading.ts';
 import { findWords, type Word } from './tokenize.ts';
 

@@ -1,7 +1,7 @@
 /** Reads a sentence with the words of this mesh: its members, its installed queries and its features' vocabularies. Runs in the agent and in the command. */
-import { conditionsOf, stepOf } from '#agent/lib/plans/graph.ts';
-import { BUILT_IN } from '#agent/lib/plans/verbs.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { conditionsOf, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { BUILT_IN } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';

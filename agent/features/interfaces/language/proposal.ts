@@ -1,11 +1,11 @@
 /** What a language model is told, and what is taken of its answer: a graph that passes the type check, or nothing. Pure. */
-import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
-import { checkedGraph } from '#agent/lib/plans/graph-schema.ts';
+import { type Graph, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { checkedGraph } from '#agent/features/work/workflows/public/plans/graph-schema.ts';
 import { describeIssue } from '#core/node/validation.ts';
 import { Lexicon, type Surroundings } from './lexicon.ts';
 import { readSentence } from './read-sentence.ts';
 import { tokenize } from './tokenize.ts';
-import { BUILT_IN, signaturesOf } from '#agent/lib/plans/verbs.ts';
+import { BUILT_IN, signaturesOf } from '#agent/features/work/workflows/public/plans/verbs.ts';
 
 /** What came of asking it. */
 export type Proposal =

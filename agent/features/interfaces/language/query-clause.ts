@@ -1,6 +1,6 @@
 /** Gives a clause about machines to the frame matcher, and builds the stage of the frame that wins. Pure. */
-import type { Verbs } from '#agent/lib/plans/verbs.ts';
-import { phrases } from '#agent/lib/queries/question.ts';
+import type { Verbs } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import { type Context, has, isAbout, retag } from './disambiguate.ts';
 import { type Said, saidOf } from './fill-frame.ts';
 import { type CompiledFrame, compileFrame } from './frame-words.ts';

@@ -2,8 +2,8 @@
  * The questions about machines, as frames. Their words are the terms that `parse-selection` finds, so "less than 2 GB
  * free" is one `#condition`. `#health` and `#measure` are the nouns of the query declarations.
  */
-import type { Step } from '#agent/lib/plans/graph.ts';
-import type { Question } from '#agent/lib/queries/question.ts';
+import type { Step } from '#agent/features/work/workflows/public/plans/graph.ts';
+import type { Question } from '#agent/features/work/queries/public/question.ts';
 
 export interface QueryFrame {
   readonly example: string;

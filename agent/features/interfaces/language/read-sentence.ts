@@ -1,5 +1,5 @@
 /** From a sentence to a plan, a question back, or a refusal (docs/internals/sentences.md). Pure, and the same on every node. */
-import type { Verbs } from '#agent/lib/plans/verbs.ts';
+import type { Verbs } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import { applyCorrection, correctionIn } from './correction.ts';
 import { COURTESY_WORDS, POLITE_WORDS, removeCourtesy, type Utterance } from './courtesy.ts';
 import { type CompiledFrame, FILLER_KEYS, stemOf, wordsOfFrame } from './frame-words.ts';

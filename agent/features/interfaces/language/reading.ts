@@ -1,5 +1,5 @@
 /** The possible results of parsing a sentence. */
-import { type Graph, graphId, stepOf } from '#agent/lib/plans/graph.ts';
+import { type Graph, graphId, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Answer, AnswerContext, AnyFrame, AnyProgress, Restatement } from '#agent/platform/contract/vocabulary.ts';
 
 export interface PlanReading {

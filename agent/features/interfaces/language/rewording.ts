@@ -2,8 +2,8 @@
  * The last attempt at a question without a plan: the synonyms and omissions of the lowest cost that give it one. Frames
  * and queries of the machines compete in one ranking. Pure.
  */
-import { stepOf } from '#agent/lib/plans/graph.ts';
-import { phrases } from '#agent/lib/queries/question.ts';
+import { stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import { type Said, saidOf } from './fill-frame.ts';
 import { GENERAL_KEYS, keyOf } from './frame-words.ts';
 import { matchesOf } from './frames.ts';

@@ -1,9 +1,9 @@
 /** Runs a confirmed plan inside the agent. The call returns once the first change is requested; later steps follow when it is done. */
-import { failureWords } from '#agent/lib/approvals/command-words.ts';
-import type { Conclusion } from '#agent/lib/plans/conclusion.ts';
-import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
-import { executePlan } from '#agent/lib/workflows/execute-plan.ts';
-import { scheduledWorkflow } from '#agent/lib/workflows/from-plan.ts';
+import { failureWords } from '#agent/features/cluster/approvals/public/command-words.ts';
+import type { Conclusion } from '#agent/features/work/workflows/public/plans/conclusion.ts';
+import { type Graph, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { executePlan } from '#agent/features/work/workflows/public/execute-plan.ts';
+import { scheduledWorkflow } from '#agent/features/work/workflows/public/from-plan.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller, ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';

@@ -1,7 +1,7 @@
 /** Sentences for clients that have no terminal, such as voice and the web console. Every inner call has the caller's role. */
-import { ERRANDS } from '#agent/lib/actions/errands.ts';
-import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/lib/plans/graph.ts';
-import { named } from '#agent/lib/plans/verbs.ts';
+import { ERRANDS } from '#agent/features/work/actions/public/errands.ts';
+import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import type { ApiCaller, ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,6 +1,6 @@
 /** The sentences to offer to a speech recogniser: a small subset of what the parser accepts, because every added phrase costs accuracy. Pure. */
-import { phrases } from '#agent/lib/queries/question.ts';
-import { BUILT_IN } from '#agent/lib/plans/verbs.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
+import { BUILT_IN } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import type { SpeechGrammar } from './contract.ts';
 import {
   type CompiledFrame,

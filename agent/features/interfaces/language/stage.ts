@@ -1,9 +1,9 @@
 /** The part of running one stage that the command and the agent share: query the nodes, then decide which of them an action goes to. */
-import { type Conclusion, concludeFrom } from '#agent/lib/plans/conclusion.ts';
-import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/lib/plans/graph.ts';
-import { selectNodes, selectorOf } from '#agent/lib/plans/select.ts';
-import type { Question } from '#agent/lib/queries/question.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { type Conclusion, concludeFrom } from '#agent/features/work/workflows/public/plans/conclusion.ts';
+import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { selectNodes, selectorOf } from '#agent/features/work/workflows/public/plans/select.ts';
+import type { Question } from '#agent/features/work/queries/public/question.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
-import { workflowOfPlan } from '#agent/lib/workflows/from-plan.ts';
+import { workflowOfPlan } from '#agent/features/work/workflows/public/from-plan.ts';
 import { lineOf } from '#test/kit/blind-sentences.ts';
 import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { faultOf, interpret } from './planner.ts';

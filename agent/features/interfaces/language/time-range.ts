@@ -1,5 +1,5 @@
 /** Spans of the past, in local time: "last night", "since Tuesday", "in the last 6 hours". Pure. */
-import { WEEKDAYS } from '#agent/lib/plans/timing.ts';
+import { WEEKDAYS } from '#agent/features/work/workflows/public/plans/timing.ts';
 import { momentWords } from '#agent/platform/contract/answers.ts';
 import type { TimeRange } from '#agent/platform/contract/vocabulary.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';

@@ -1,5 +1,5 @@
 /** Splits a sentence into normalised words: lower case, no contractions, numbers as digits, units apart from their numbers. Pure. */
-import { phrases } from '#agent/lib/queries/question.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import { UNITS } from './english.ts';
 import { ask, type Span, spanOf } from './reading.ts';
 

@@ -1,5 +1,5 @@
 /** `robonet verbs`: what nodes can be asked and ordered, as it is declared. */
-import { BUILT_IN, signaturesOf } from '#agent/lib/plans/verbs.ts';
+import { BUILT_IN, signaturesOf } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
 export function listVerbs({ output }: VerbContext): undefined {

@@ -1,6 +1,6 @@
 /** Matches one clause against the vocabularies of the features, with its reading by the machines' vocabulary as a rival. Pure. */
-import { conditionsOf, type Graph, stepOf, stepsOf } from '#agent/lib/plans/graph.ts';
-import { phrases } from '#agent/lib/queries/question.ts';
+import { conditionsOf, type Graph, stepOf, stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 import type { NameType } from '#agent/platform/contract/vocabulary.ts';
 import type { Utterance } from './courtesy.ts';
 import { type Said, saidOf } from './fill-frame.ts';

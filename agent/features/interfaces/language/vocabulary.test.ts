@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { features } from '#agent/features.ts';
-import { loadCatalog } from '#agent/lib/config/catalog.ts';
-import { BUILT_IN } from '#agent/lib/plans/verbs.ts';
-import type { Question } from '#agent/lib/queries/question.ts';
+import { loadCatalog } from '#agent/features/cluster/config/public/catalog.ts';
+import { BUILT_IN } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import type { Question } from '#agent/features/work/queries/public/question.ts';
 import { namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { corpusLexicon, meaningOf } from '#test/kit/sentences.ts';
 import { Lexicon } from './lexicon.ts';

@@ -1,6 +1,6 @@
 /** A plan that waits is stored as a schedule that runs once, and one with calls as a workflow with a trigger. Pure. */
-import type { Graph, StoredGraph, WaitStep } from '#agent/lib/plans/graph.ts';
-import { nextTime, WEEKDAYS } from '#agent/lib/plans/timing.ts';
+import type { Graph, StoredGraph, WaitStep } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { nextTime, WEEKDAYS } from '#agent/features/work/workflows/public/plans/timing.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { type Millis, MINUTE } from '#core/time/time.ts';

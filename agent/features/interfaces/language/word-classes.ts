@@ -1,5 +1,5 @@
 /** Classes of everyday English words that no vocabulary needs to list. */
-import { phrases } from '#agent/lib/queries/question.ts';
+import { phrases } from '#agent/features/work/queries/public/question.ts';
 
 /** A pattern for any phrase of the list. The longest one matches. */
 export const anyOf = (list: string): string =>

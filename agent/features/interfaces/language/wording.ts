@@ -1,9 +1,16 @@
 /** Conditions, values and plans in plain English. Pure. */
-import { type Condition, type Graph, stagesOf, stepOf, stepsOf, waitWords } from '#agent/lib/plans/graph.ts';
-import { timingWords } from '#agent/lib/plans/timing.ts';
-import { named, type Verbs } from '#agent/lib/plans/verbs.ts';
-import type { Row } from '#agent/lib/queries/question.ts';
-import { cell } from '#agent/lib/queries/values.ts';
+import {
+  type Condition,
+  type Graph,
+  stagesOf,
+  stepOf,
+  stepsOf,
+  waitWords,
+} from '#agent/features/work/workflows/public/plans/graph.ts';
+import { timingWords } from '#agent/features/work/workflows/public/plans/timing.ts';
+import { named, type Verbs } from '#agent/features/work/workflows/public/plans/verbs.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
+import { cell } from '#agent/features/work/queries/public/values.ts';
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 
 const COMPARISONS = {

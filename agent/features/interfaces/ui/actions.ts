@@ -1,6 +1,6 @@
 /** Runs the action behind a button, with the same signing as the commands. */
-import { shortId } from '#agent/lib/approvals/approval.ts';
-import { failureWords } from '#agent/lib/approvals/command-words.ts';
+import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
+import { failureWords } from '#agent/features/cluster/approvals/public/command-words.ts';
 import type { UnaryMethod } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionResult, Values } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

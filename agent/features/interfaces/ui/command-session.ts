@@ -1,9 +1,9 @@
 /** `robonet ui`'s connection to the mesh: the same one that the operator's commands use. */
 import type { AgentClient, SentCall } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
-import { signIfAdmin } from '#agent/lib/approvals/approval.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { answerRequest } from '#agent/features/cluster/approvals/public/answer-command.ts';
+import { signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Principal, Role } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';

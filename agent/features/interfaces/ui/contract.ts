@@ -1,6 +1,6 @@
 /** Turns the mesh's own web page on, and pairs devices with it. */
 import * as z from 'zod';
-import { publishedName } from '#agent/lib/ingress/publish-spec.ts';
+import { publishedName } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
 import { DEVICE_ROLES } from './device-roles.ts';

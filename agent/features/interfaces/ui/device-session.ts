@@ -1,8 +1,8 @@
 /** Calls the agent's API in-process, as a paired device. */
 import type { SentCall } from '#agent/api/client.ts';
-import { compareOrder } from '#agent/lib/approvals/intent.ts';
-import { sign } from '#agent/lib/approvals/signing.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { compareOrder } from '#agent/features/cluster/approvals/public/intent.ts';
+import { sign } from '#agent/features/cluster/approvals/public/signing.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal, Role } from '#agent/platform/contract/principal.ts';

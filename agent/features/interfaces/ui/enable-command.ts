@@ -1,9 +1,9 @@
 /** `robonet ui enable` and `disable`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { ensureLocalAuthority } from '#agent/lib/ingress/local-authority.ts';
-import { bareName } from '#agent/lib/ingress/publish-options.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { ensureLocalAuthority } from '#agent/features/deploy/ingress/public/local-authority.ts';
+import { bareName } from '#agent/features/deploy/ingress/public/publish-options.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

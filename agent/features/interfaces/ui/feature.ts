@@ -22,6 +22,7 @@ export const ui: Feature = {
     'status',
     'tasks',
     'volumes',
+    'workflows',
   ],
   commands,
   contract: () => import('./contract.ts'),

@@ -1,8 +1,8 @@
 /** Loads the panels of all features and turns their blocks into what the browser gets. */
 import { createHash } from 'node:crypto';
 import { authorize } from '#agent/api/roles.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import { readCheckedStatus } from '#agent/lib/status/read-status.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
+import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ApiCaller, ApiMethodSpec } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';

@@ -2,10 +2,10 @@
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
-import { checkedOperator, recordOperator } from '#agent/lib/approvals/operators.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { TRUST_PATH } from '#agent/lib/ingress/https.ts';
+import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import { checkedOperator, recordOperator } from '#agent/features/cluster/approvals/public/operators.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { TRUST_PATH } from '#agent/features/deploy/ingress/public/https.ts';
 import { qrLines } from '#agent/lib/qr/qr-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

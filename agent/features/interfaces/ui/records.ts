@@ -1,6 +1,6 @@
 /** The approved keys of the web page in the replicated store. */
 import * as z from 'zod';
-import { publishedName } from '#agent/lib/ingress/publish-spec.ts';
+import { publishedName } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import { DEVICE_ROLES } from './device-roles.ts';
 
 /** Under `approved/page`. While it is off, it only keeps apps from the name, under which browsers hold their keys. */

@@ -1,5 +1,5 @@
 /** The sentence box: a plan first, and then a run of exactly that plan. */
-import { stepsOf, stepWords } from '#agent/lib/plans/graph.ts';
+import { stepsOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { awaitRequest } from './actions.ts';
 import { errors } from './errors.ts';

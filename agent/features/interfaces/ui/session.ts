@@ -1,6 +1,6 @@
 /** How the page's server acts for one person: with the key of `robonet ui`, or as a paired device. */
 import type { ClientOptions, SentCall } from '#agent/api/client.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Role } from '#agent/platform/contract/principal.ts';
 import type { Browser } from './jobs.ts';

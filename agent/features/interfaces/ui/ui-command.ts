@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { currentAdmin } from '#agent/lib/approvals/signing.ts';
+import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { hasToken, newToken } from '#agent/platform/http/guards.ts';
 import { serveHttp } from '#agent/platform/http/server.ts';

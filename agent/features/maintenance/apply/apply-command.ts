@@ -1,16 +1,22 @@
 /** Checks the whole file and shows the difference, then applies the settings, packages, files, services, apps, workflows and removals, in this order. */
 import { dirname, resolve } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { composeRequest } from '#agent/lib/compose/load.ts';
-import { invalid, loadCatalog } from '#agent/lib/config/catalog.ts';
-import { previewChange, resultLines, submitChange } from '#agent/lib/config/submit-change.ts';
-import { describePrivileges } from '#agent/lib/services/containers.ts';
-import { applyPlan, type CommandRequest, planDeployment, remarksOf, textsOf } from '#agent/lib/services/deploy.ts';
-import type { DeploymentPlan } from '#agent/lib/services/deployment.ts';
-import { readEnvFiles } from '#agent/lib/services/env-file.ts';
-import { reportRollout, viewOf } from '#agent/lib/services/rollout-progress.ts';
-import { stopAndWait } from '#agent/lib/services/stop-service.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { composeRequest } from '#agent/features/deploy/services/public/compose/load.ts';
+import { invalid, loadCatalog } from '#agent/features/cluster/config/public/catalog.ts';
+import { previewChange, resultLines, submitChange } from '#agent/features/cluster/config/public/submit-change.ts';
+import { describePrivileges } from '#agent/features/deploy/services/public/containers.ts';
+import {
+  applyPlan,
+  type CommandRequest,
+  planDeployment,
+  remarksOf,
+  textsOf,
+} from '#agent/features/deploy/services/public/deploy.ts';
+import type { DeploymentPlan } from '#agent/features/deploy/services/public/deployment.ts';
+import { readEnvFiles } from '#agent/features/deploy/services/public/env-file.ts';
+import { reportRollout, viewOf } from '#agent/features/deploy/services/public/rollout-progress.ts';
+import { stopAndWait } from '#agent/features/deploy/services/public/stop-service.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -21,7 +27,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
-import { errors } from '#agent/lib/config/errors.ts';
+import { errors } from '#agent/features/cluster/config/public/errors.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import { planMachines, provideMachines } from './machines.ts';
 import { type MeshFile, readMeshFile } from './mesh-file.ts';

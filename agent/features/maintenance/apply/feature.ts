@@ -1,6 +1,6 @@
 /** `robonet apply`: a mesh's settings, packages, files, services, apps and workflows from one file. */
 import { agentSilent, notApproved, reasonOption } from '#agent/cli/options.ts';
-import { rolloutOptions } from '#agent/lib/config/options.ts';
+import { rolloutOptions } from '#agent/features/cluster/config/public/options.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';

@@ -1,8 +1,8 @@
 /** The file of `robonet apply`, read into configuration edits, definitions and paths. */
 import * as z from 'zod';
-import type { Setting } from '#agent/lib/config/catalog.ts';
+import type { Setting } from '#agent/features/cluster/config/public/catalog.ts';
 import type { ChangeRequest } from '#agent/features/cluster/config/contract.ts';
-import { serviceName, type ServiceSpec, serviceSpec } from '#agent/lib/services/spec.ts';
+import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import {
   fileKeyOf,
   readFields,
@@ -10,9 +10,9 @@ import {
   type ServiceField,
   shellWords,
   VALUE_KINDS,
-} from '#agent/lib/services/fields.ts';
+} from '#agent/features/deploy/services/public/fields.ts';
 import { isMap } from '#agent/platform/config/values.ts';
-import { MAIN_CONTAINER } from '#agent/lib/services/containers.ts';
+import { MAIN_CONTAINER } from '#agent/features/deploy/services/public/containers.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { imageReference } from '#agent/platform/workloads/container-spec.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';

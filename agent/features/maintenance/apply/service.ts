@@ -3,7 +3,7 @@ import { hash, randomBytes } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import * as z from 'zod';
-import { PLACING_FUNCTIONS } from '#agent/lib/actions/placing-script.ts';
+import { PLACING_FUNCTIONS } from '#agent/features/work/actions/public/placing-script.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';

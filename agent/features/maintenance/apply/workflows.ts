@@ -1,8 +1,8 @@
 /** Plans and saves the workflows of an apply file. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { invalid } from '#agent/lib/config/catalog.ts';
-import { AUTO_UPDATE_PREFIX, isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
-import { readWorkflowFile, type WorkflowFile } from '#agent/lib/workflows/workflow-file.ts';
+import { invalid } from '#agent/features/cluster/config/public/catalog.ts';
+import { AUTO_UPDATE_PREFIX, isScheduleName } from '#agent/features/work/workflows/public/schedule-draft.ts';
+import { readWorkflowFile, type WorkflowFile } from '#agent/features/work/workflows/public/workflow-file.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
 export interface WorkflowChange {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
+import { INTERRUPTED_UPDATE } from '#agent/features/deploy/services/public/view.ts';
 import { DAY } from '#core/time/time.ts';
 import { reportLateFailures, updateApp } from './app-update.ts';
 import { Schedules } from './schedules.ts';

@@ -1,5 +1,5 @@
 /** One unattended update of an app. It is an ordinary deployment, so a version that fails is undone with its data. */
-import { INTERRUPTED_UPDATE } from '#agent/lib/services/view.ts';
+import { INTERRUPTED_UPDATE } from '#agent/features/deploy/services/public/view.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Containers, ImagePin } from '#agent/platform/workloads/container-spec.ts';

@@ -1,7 +1,7 @@
 /** `robonet auto-update`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

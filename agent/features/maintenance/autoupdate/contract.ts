@@ -1,6 +1,6 @@
 /** What the autoupdate feature offers to clients. */
 import * as z from 'zod';
-import { serviceName } from '#agent/lib/services/spec.ts';
+import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';

@@ -1,7 +1,7 @@
 /** This node's update: drain, install, reboot if needed, check. Each phase is saved, so the next agent continues it. */
 import { existsSync, readdirSync } from 'node:fs';
 import * as z from 'zod';
-import { nextAfter } from '#agent/lib/workflows/timing.ts';
+import { nextAfter } from '#agent/features/work/workflows/public/timing.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { MAINTENANCE_SKILL } from '#agent/platform/peers/selection.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';

@@ -1,5 +1,5 @@
 /** Each schedule is a saved workflow with one step, and an approval for what that step may do. */
-import { AUTO_UPDATE_PREFIX } from '#agent/lib/workflows/schedule-draft.ts';
+import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

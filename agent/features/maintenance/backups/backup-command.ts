@@ -1,9 +1,9 @@
 /** `store backup` from this computer. */
 import { mkdir } from 'node:fs/promises';
 import { clientFor } from '#agent/cli/connection.ts';
-import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
-import { counted } from '#agent/lib/objects/wording.ts';
+import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
+import { counted } from '#agent/features/storage/objects/public/wording.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

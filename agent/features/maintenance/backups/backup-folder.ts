@@ -3,8 +3,8 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
-import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
-import type { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
+import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DataFiles, NONCE_BYTES } from './data-files.ts';
 import {

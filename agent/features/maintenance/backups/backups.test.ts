@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, r
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { startAgents } from '#test/kit/agents.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { DataFiles } from './data-files.ts';

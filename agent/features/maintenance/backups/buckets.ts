@@ -1,6 +1,6 @@
 /** The S3 buckets in a backup, inside the agent. Public access is left out, so that a restore publishes nothing. */
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
-import { changeSetting, MARKERS, settingOf } from '#agent/lib/s3/bucket-settings.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
+import { changeSetting, MARKERS, settingOf } from '#agent/features/storage/s3/public/bucket-settings.ts';
 import type { Bucket } from './generations.ts';
 
 const SETTINGS = ['versioning', 'tags', 'cors', 'expiry'] as const;

@@ -1,6 +1,14 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved, parseCount } from '#agent/cli/options.ts';
-import { acceptRisk, asOf, notFound, recursive, someFailed, tooFew, versionId } from '#agent/lib/objects/options.ts';
+import {
+  acceptRisk,
+  asOf,
+  notFound,
+  recursive,
+  someFailed,
+  tooFew,
+  versionId,
+} from '#agent/features/storage/objects/public/options.ts';
 import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -219,9 +227,10 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
     )
       throw new Fault('RN-CLI-001', '--app, --generation, --missing, --key-file and --on need --from FOLDER');
     const time = invocation.number('asOf');
-    if (time !== undefined) return (await import('#agent/lib/objects/as-of.ts')).restoreAsOf(invocation, context, time);
+    if (time !== undefined)
+      return (await import('#agent/features/storage/objects/public/as-of.ts')).restoreAsOf(invocation, context, time);
     if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', '--mirror needs --as-of TIME');
-    return (await import('#agent/lib/objects/restore.ts')).restore(invocation, context);
+    return (await import('#agent/features/storage/objects/public/restore.ts')).restore(invocation, context);
   },
 });
 

@@ -3,10 +3,10 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './storage/errors.ts';
-import { serviceName } from '#agent/lib/services/spec.ts';
+import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
+import { key as publicKey } from '#agent/features/security/secrets/public/schemas.ts';
 import { exported, optionalParts, savedBlob } from './state/manifest.ts';
 import { isRemoteAddress, parseAddress } from './storage/address.ts';
 

@@ -1,7 +1,7 @@
 /** The content of a backup's versions, in sealed blocks. A version is one file, or that file cut into parts. */
 import { randomBytes } from 'node:crypto';
-import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
-import type { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
+import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Entry } from './generations.ts';
 import type { Content, Storage } from './storage/storage.ts';

@@ -1,7 +1,7 @@
 /** The disk under a backup folder: whether it is mounted, and that one run at a time writes to it. */
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { dirname, sep } from 'node:path';
-import { localFault } from '#agent/lib/objects/transfer.ts';
+import { localFault } from '#agent/features/storage/objects/public/transfer.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ifExists } from './storage/local-storage.ts';

@@ -1,10 +1,10 @@
 /** `store drill`: has a node start an isolated copy of each app from the backup. */
 import * as z from 'zod';
 import { clientFor } from '#agent/cli/connection.ts';
-import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
-import { joinParts } from '#agent/lib/services/parts-stream.ts';
-import { serviceSpec } from '#agent/lib/services/spec.ts';
+import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
+import { joinParts } from '#agent/features/deploy/services/public/parts-stream.ts';
+import { serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

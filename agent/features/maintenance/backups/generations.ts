@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { keptAttributes } from '#agent/features/storage/objects/contract.ts';
-import { objectInfo } from '#agent/lib/objects/object-info.ts';
-import { keptSettings } from '#agent/lib/s3/settings-schema.ts';
+import { objectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { keptSettings } from '#agent/features/storage/s3/public/settings-schema.ts';
 import { DAY } from '#core/time/time.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 

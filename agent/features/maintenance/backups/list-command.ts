@@ -1,7 +1,7 @@
 /** `store backups`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
-import { rethrowLocal } from '#agent/lib/objects/transfer.ts';
+import { rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,10 +1,16 @@
 /** Restores the objects and buckets of one generation. */
 import { isDeepStrictEqual } from 'node:util';
 import { clientFor } from '#agent/cli/connection.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { asFolder } from '#agent/lib/objects/names.ts';
-import { counting, patient, rethrowLocal, transfer, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { asFolder } from '#agent/features/storage/objects/public/names.ts';
+import {
+  counting,
+  patient,
+  rethrowLocal,
+  transfer,
+  type TransferReport,
+} from '#agent/features/storage/objects/public/transfer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,9 +1,9 @@
 /** Opens a backup for reading, with this mesh's key or a recovery key. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { isInFuture } from '#agent/lib/objects/history.ts';
-import { readRecoveryFile, type RecoveryFile } from '#agent/lib/objects/recovery-file.ts';
-import { rethrowLocal } from '#agent/lib/objects/transfer.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { isInFuture } from '#agent/features/storage/objects/public/history.ts';
+import { readRecoveryFile, type RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
+import { rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

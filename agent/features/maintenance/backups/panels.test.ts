@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { isInScheduledBackup } from '#agent/lib/volumes/scheduled-backup.ts';
+import { isInScheduledBackup } from '#agent/features/deploy/volumes/scheduled-backup.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { DAY } from '#core/time/time.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';

@@ -1,5 +1,5 @@
 /** Backups on the web page. */
-import { hostPathWarnings } from '#agent/lib/services/host-data.ts';
+import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import type {
   Action,
   ActionContext,

@@ -2,15 +2,15 @@
 import { createPrivateKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import {
   ownRecoveryFile,
   readRecoveryFile,
   type RecoveryFile,
   saveRecoveryFile,
-} from '#agent/lib/objects/recovery-file.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
-import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
+} from '#agent/features/storage/objects/public/recovery-file.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
+import { publicKeyOf } from '#agent/features/security/secrets/public/envelope.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

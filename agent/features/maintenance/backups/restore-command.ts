@@ -3,9 +3,14 @@ import { isatty } from 'node:tty';
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { finish, finishDryRun, rethrowLocal, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import {
+  finish,
+  finishDryRun,
+  rethrowLocal,
+  type TransferReport,
+} from '#agent/features/storage/objects/public/transfer.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,6 +1,6 @@
 /** The store's retention in a backup. A change needs the voters' approval, so a restore only names the commands. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit } from '#core/terminal/duration.ts';

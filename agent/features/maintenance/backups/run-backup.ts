@@ -1,11 +1,16 @@
 /** One run of a backup: plan a generation, verify and repair, copy, finish the generation, prune. */
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
-import { writtenAt } from '#agent/lib/objects/history.ts';
-import { latestUnder, objectsUnder } from '#agent/lib/objects/names.ts';
-import { type Advance, counting, transfer, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
+import { writtenAt } from '#agent/features/storage/objects/public/history.ts';
+import { latestUnder, objectsUnder } from '#agent/features/storage/objects/public/names.ts';
+import {
+  type Advance,
+  counting,
+  transfer,
+  type TransferReport,
+} from '#agent/features/storage/objects/public/transfer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

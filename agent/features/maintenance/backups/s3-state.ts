@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { KeptAttributes } from '#agent/features/storage/objects/contract.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
-import { patient, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import { patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

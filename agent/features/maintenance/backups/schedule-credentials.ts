@@ -1,8 +1,8 @@
 /** Gives the nodes the credentials of a scheduled remote target. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import type { RecoveryFile } from '#agent/lib/objects/recovery-file.ts';
-import { seal } from '#agent/lib/secrets/envelope.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
+import { seal } from '#agent/features/security/secrets/public/envelope.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

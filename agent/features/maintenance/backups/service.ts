@@ -1,7 +1,7 @@
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
-import { authorOf } from '#agent/lib/objects/author.ts';
+import { authorOf } from '#agent/features/storage/objects/public/author.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { type AppBackup, lastRestore, type Place } from './contract.ts';
@@ -17,7 +17,7 @@ import { appBackupOf, coverageOf, drillProblem, restoreProblem } from './coverag
 import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/exporter.ts';
 import { isRemoteAddress } from './storage/address.ts';
 import { holdLock } from './target-lock.ts';
-import { dataPathsOf } from '#agent/lib/services/host-data.ts';
+import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 
 const CHECK_MS = 10 * SECOND;
 

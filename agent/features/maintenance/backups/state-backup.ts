@@ -1,6 +1,6 @@
 /** Copies the features' state into the backup's folder `mesh`: the blobs, and then the manifest. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { withProgress } from '#agent/lib/volumes/archive.ts';
+import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -1,6 +1,6 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { VERSIONS_PER_CALL } from './contract.ts';

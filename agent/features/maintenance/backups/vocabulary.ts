@@ -1,5 +1,5 @@
 /** Sentences about backups of the object store. */
-import { FILE } from '#agent/lib/objects/file-names.ts';
+import { FILE } from '#agent/features/storage/objects/public/file-names.ts';
 import { counted, isWithin, listOf, momentWords, withLead } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import {

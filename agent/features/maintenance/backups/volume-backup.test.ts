@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { chunksOf } from './archive-chunks.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { chooseGeneration } from './open-backup.ts';

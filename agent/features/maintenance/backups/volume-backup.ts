@@ -3,8 +3,8 @@
  * archive: its name is `SERVICE/VOLUME`, its version a keyed hash of its content, and its ETag the snapshot.
  */
 import type { AgentClient } from '#agent/api/client.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
-import { withProgress } from '#agent/lib/volumes/archive.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
+import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import type { Inventory as MeshVolumes } from '#agent/features/deploy/volumes/contract.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

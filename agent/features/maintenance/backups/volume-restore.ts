@@ -1,9 +1,14 @@
 /** Restores volumes from a backup, by importing their archives. */
-import { nextForOrphaned } from '#agent/lib/volumes/errors.ts';
+import { nextForOrphaned } from '#agent/features/deploy/volumes/public/errors.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { localFault, patient, rethrowLocal, type TransferReport } from '#agent/lib/objects/transfer.ts';
-import { withProgress } from '#agent/lib/volumes/archive.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import {
+  localFault,
+  patient,
+  rethrowLocal,
+  type TransferReport,
+} from '#agent/features/storage/objects/public/transfer.ts';
+import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,8 +1,8 @@
 /** Offers this node's release to members and downloads theirs. The chunked calls remain for version 1 agents and API clients. */
 import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
-import { Peers, type TaskMesh } from '#agent/lib/tasks/peers.ts';
+import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
+import { Peers, type TaskMesh } from '#agent/features/work/tasks/public/peers.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { concat } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

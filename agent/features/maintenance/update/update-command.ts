@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { CONFIG_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
-import { REPORT_CHARACTERS_MAX } from '#agent/lib/onboarding/limits.ts';
+import { REPORT_CHARACTERS_MAX } from '#agent/features/cluster/onboarding/public/limits.ts';
 import { isThisProgram } from '#agent/service/executable.ts';
 import { fetchFirst } from './fetch.ts';
 import { bringRelease, keptRelease, releaseInUse } from './kept.ts';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { planRollout } from './rollout-plan.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { answering } from '#agent/cli/connection.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { isServiceRunning, restartService } from '#agent/service/service.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

@@ -1,6 +1,6 @@
 /** Recognises, after the nodes are back, that the whole mesh was down. Pure. */
-import { clockProblems } from '#agent/lib/status/clocks.ts';
-import type { Check } from '#agent/lib/status/verdict.ts';
+import { clockProblems } from '#agent/features/cluster/status/public/clocks.ts';
+import type { Check } from '#agent/features/cluster/status/public/verdict.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';

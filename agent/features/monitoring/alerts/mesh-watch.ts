@@ -1,5 +1,5 @@
 /** Which node coordinates alerts, and what it observes: the membership as it sees it, and the other nodes' reports. */
-import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { hasFailedFeature } from '#agent/platform/health/health.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';

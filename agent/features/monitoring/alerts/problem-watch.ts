@@ -1,6 +1,6 @@
 /** Turns the mesh-wide list of problems into conditions for alert rules. Only the coordinator asks the members. */
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
-import type { Check, Located } from '#agent/lib/status/verdict.ts';
+import type { Check, Located } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Observation } from './engine.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';

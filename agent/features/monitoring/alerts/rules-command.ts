@@ -1,7 +1,7 @@
 /** `robonet alerts rules`, `apply` and `test`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { isPluginMetric } from '#agent/lib/metrics/catalog.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { isPluginMetric } from '#agent/features/monitoring/metrics/public/catalog.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';

@@ -1,6 +1,11 @@
 /** Reads the YAML file of rules and receivers. */
 import * as z from 'zod';
-import { describeMetric, METRIC_NAMES, type PluginMetric, type Unit } from '#agent/lib/metrics/catalog.ts';
+import {
+  describeMetric,
+  METRIC_NAMES,
+  type PluginMetric,
+  type Unit,
+} from '#agent/features/monitoring/metrics/public/catalog.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
 import { parseDuration } from '#core/terminal/duration.ts';

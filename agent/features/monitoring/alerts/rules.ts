@@ -9,7 +9,7 @@ import {
   type Parts,
   type Reading,
   type SeriesName,
-} from '#agent/lib/metrics/catalog.ts';
+} from '#agent/features/monitoring/metrics/public/catalog.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';

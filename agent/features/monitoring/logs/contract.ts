@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { level, line } from '#agent/lib/logs/line.ts';
+import { level, line } from './public/line.ts';
 import { errors } from './errors.ts';
-import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
+import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 
 const unreachable = z.array(z.string()).describe('names of the nodes that did not answer');
 const period = { from: z.number().optional(), to: z.number().optional() };

@@ -8,7 +8,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Scan } from './contract.ts';
 import { gather, measureClock } from './gather.ts';
-import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
+import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 import { keyOf, matches } from './lines.ts';
 
 type Item = OutputOf<Api['logs.follow']>;

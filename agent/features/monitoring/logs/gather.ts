@@ -3,9 +3,9 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Line } from '#agent/lib/logs/line.ts';
+import type { Line } from './public/line.ts';
 import type { Scan } from './contract.ts';
-import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
+import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 import { inOrder, keyOf, matches } from './lines.ts';
 
 const CLOCK_PROBES = 4;

@@ -5,7 +5,7 @@ import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
+import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 
 const POLL_MS = 1_000;
 const RESPONSE_MS = 20_000;

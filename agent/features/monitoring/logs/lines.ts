@@ -1,6 +1,6 @@
 /** Masks, matches and orders log lines. Pure. */
 import { isLogged } from '#core/log/log.ts';
-import type { Line } from '#agent/lib/logs/line.ts';
+import type { Line } from './public/line.ts';
 import type { Scan } from './contract.ts';
 
 /** Credentials that the secret store does not know, in the forms that commands and URLs give them. */

@@ -4,9 +4,9 @@ import { setImmediate } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Loop } from '#agent/platform/health/health.ts';
 import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
-import type { Line } from '#agent/lib/logs/line.ts';
+import type { Line } from './public/line.ts';
 import type { Scan } from './contract.ts';
-import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
+import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 import { matches } from './lines.ts';
 
 const MIGRATIONS = [

@@ -11,7 +11,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { pad, printable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
-import type { Line } from '#agent/lib/logs/line.ts';
+import type { Line } from './public/line.ts';
 import { mergeShared } from './lines.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 

@@ -2,8 +2,8 @@
 import { formatLocal } from '#agent/cli/moment.ts';
 import { counted, listOf, momentWords, unknownFor } from '#agent/platform/contract/answers.ts';
 import type { Answer, TimeRange } from '#agent/platform/contract/vocabulary.ts';
-import { START_MS, type Outage, textOf, outagesOf, episodeWords } from '#agent/lib/logs/outages.ts';
-import type { Line } from '#agent/lib/logs/line.ts';
+import { START_MS, type Outage, textOf, outagesOf, episodeWords } from './public/outages.ts';
+import type { Line } from './public/line.ts';
 import { mergeShared } from './lines.ts';
 
 const ROWS_MAX = 50;

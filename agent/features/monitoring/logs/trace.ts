@@ -6,7 +6,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Scan, Step } from './contract.ts';
 import { errors } from './errors.ts';
 import { askAll, gather } from './gather.ts';
-import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
+import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 
 /** A task that another mesh asked for has the first digits of the request's id. */
 const TASK_DIGITS = 16;

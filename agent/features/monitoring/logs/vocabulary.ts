@@ -12,9 +12,9 @@ import {
 import { timelineAnswer } from './timeline-answer.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { MINUTE } from '#core/time/time.ts';
-import type { Line } from '#agent/lib/logs/line.ts';
-import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
-import { readAround, unloggedCaveats, unloggedNodes, withCaveats } from '#agent/lib/logs/period.ts';
+import type { Line } from './public/line.ts';
+import { LOG_LIMITS as LIMITS } from './public/limits.ts';
+import { readAround, unloggedCaveats, unloggedNodes, withCaveats } from './public/period.ts';
 
 const day = { type: 'range', fallback: 'in the last 24 hours' } as const;
 const nodes = { type: 'nodes' } as const;

@@ -6,7 +6,7 @@ import type { Platform, Sample } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { ConditionKind } from '#mesh/node/state/views.ts';
-import type { MetricName, Parts, Values } from '#agent/lib/metrics/catalog.ts';
+import type { MetricName, Parts, Values } from './public/catalog.ts';
 import { type DeviceCounters, type Filesystem, Machine, type MachineSnapshot } from './machine.ts';
 
 export interface Snapshot extends MachineSnapshot {

@@ -5,7 +5,7 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
-import type { Parts, Reading, Values } from '#agent/lib/metrics/catalog.ts';
+import type { Parts, Reading, Values } from './public/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 
 /** By metric name (catalog.ts). A metric that the machine has no sensor for is absent. */

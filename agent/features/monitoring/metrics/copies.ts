@@ -4,7 +4,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Reading } from '#agent/lib/metrics/catalog.ts';
+import type { Reading } from './public/catalog.ts';
 import type { HistoryStore } from './history-store.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { packRows, unpackRows } from './rows.ts';

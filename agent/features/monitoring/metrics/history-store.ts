@@ -5,7 +5,7 @@ import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { Reading } from '#agent/lib/metrics/catalog.ts';
+import type { Reading } from './public/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { packRows, unpackRows } from './rows.ts';
 

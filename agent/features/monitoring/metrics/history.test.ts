@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
 import { measureHistoryWrites } from '#test/kit/history-writes.ts';
 import { stateIn } from '#test/kit/state.ts';
-import { METRIC_NAMES } from '#agent/lib/metrics/catalog.ts';
+import { METRIC_NAMES } from './public/catalog.ts';
 import { drawBars } from './chart.ts';
 import { HistoryStore } from './history-store.ts';
 import { METRICS_LIMITS } from './limits.ts';

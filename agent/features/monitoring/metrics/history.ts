@@ -3,7 +3,7 @@ import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { Reading } from '#agent/lib/metrics/catalog.ts';
+import type { Reading } from './public/catalog.ts';
 import type { History } from './contract.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { unpackRows } from './rows.ts';

@@ -16,7 +16,7 @@ import {
   isSeriesOf,
   METRIC_NAMES,
   type SeriesName,
-} from '#agent/lib/metrics/catalog.ts';
+} from './public/catalog.ts';
 import { drawBars, NO_DATA } from './chart.ts';
 import type { History } from './contract.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';

@@ -2,7 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { isPluginMetric, type Reading } from '#agent/lib/metrics/catalog.ts';
+import { isPluginMetric, type Reading } from './public/catalog.ts';
 import { detailsOf, partsOf, type Snapshot, valuesBetween } from './collector.ts';
 import type { MetricsInterface } from './contract.ts';
 import type { Copies } from './copies.ts';

@@ -3,7 +3,7 @@
  * of plugins follow the last row: NaN in place of a time, at which older agents stop, their names on lines, a zero byte, and a float32 for
  * each row and name.
  */
-import { isPluginMetric, METRIC_NAMES, type Reading, type WritableValues } from '#agent/lib/metrics/catalog.ts';
+import { isPluginMetric, METRIC_NAMES, type Reading, type WritableValues } from './public/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { pluginMetricsIn } from './series.ts';
 

@@ -6,7 +6,7 @@ import {
   type Reading,
   type Values,
   type WritableValues,
-} from '#agent/lib/metrics/catalog.ts';
+} from './public/catalog.ts';
 import type { History } from './contract.ts';
 
 /** A late timer skips a sample or two; that is no outage. */

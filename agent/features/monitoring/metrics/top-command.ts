@@ -6,7 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { Palette } from '#core/terminal/palette.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { formatValue, type MetricName } from '#agent/lib/metrics/catalog.ts';
+import { formatValue, type MetricName } from './public/catalog.ts';
 import type { NodeMetrics } from './contract.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { nameWorkloads } from './workloads.ts';

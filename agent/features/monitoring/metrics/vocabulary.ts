@@ -11,7 +11,7 @@ import {
 import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
-import { formatValue, METRIC_NAMES, type MetricName, METRICS } from '#agent/lib/metrics/catalog.ts';
+import { formatValue, METRIC_NAMES, type MetricName, METRICS } from './public/catalog.ts';
 import type { History } from './contract.ts';
 
 const MEASURES = {

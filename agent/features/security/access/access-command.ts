@@ -1,6 +1,6 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

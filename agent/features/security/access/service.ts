@@ -1,4 +1,4 @@
-import { recordIfUnsigned } from '#agent/lib/members/unsigned-admissions.ts';
+import { recordIfUnsigned } from '#agent/features/cluster/members/public/unsigned-admissions.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/lib/approvals/run-operation.ts';
+import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

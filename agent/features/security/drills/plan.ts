@@ -1,5 +1,5 @@
 /** The blast radius of a drill and its promised times. Pure. */
-import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';

@@ -1,4 +1,4 @@
-import { envelope } from '#agent/lib/secrets/schemas.ts';
+import { envelope } from './public/schemas.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { change, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 

@@ -1,6 +1,6 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -10,10 +10,10 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import type { SecretView } from './contract.ts';
-import { seal } from '#agent/lib/secrets/envelope.ts';
+import { seal } from './public/envelope.ts';
 import { errors } from './errors.ts';
-import { appOfSecret, howToReplace } from '#agent/lib/secrets/app-secrets.ts';
-import { readValue } from '#agent/lib/secrets/read-value.ts';
+import { appOfSecret, howToReplace } from './public/app-secrets.ts';
+import { readValue } from './public/read-value.ts';
 
 export async function set(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;

@@ -1,8 +1,8 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { requireQuorum } from '#agent/lib/approvals/quorum.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { requireQuorum } from '#agent/features/cluster/approvals/public/quorum.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,8 +1,8 @@
 /** Bans the machines that a node admitted without a key. The client does it, because it signs the approvals. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { removeVote } from '#agent/lib/voters/hand-over.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,5 +1,5 @@
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -9,7 +9,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { approvedLists, folderRetention } from './approved-records.ts';
 import { settings } from './contract.ts';
 import type { Environment, Member, Policy } from './engine/environment.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import { storeMembers } from './layout.ts';
 import type { LocalDisk } from './local-disk.ts';
 import { Transport } from './transport.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { PendingWrite } from '#mesh/driver/store/store.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 
 export const KEYS = { lists: 'approved/free/', retention: 'approved/retention/' } as const;
 

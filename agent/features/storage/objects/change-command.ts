@@ -1,18 +1,18 @@
 /** `store rm` and `store restore`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { currentAdmin } from '#agent/lib/approvals/signing.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
-import { errors, notFound } from '#agent/lib/objects/errors.ts';
-import { counted } from '#agent/lib/objects/wording.ts';
-import { asFolder, latestUnder } from '#agent/lib/objects/names.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
+import { errors, notFound } from './public/errors.ts';
+import { counted } from './public/wording.ts';
+import { asFolder, latestUnder } from './public/names.ts';
+import { patient } from './public/transfer.ts';
 
 const DELETIONS_AT_ONCE = 16;
 

@@ -5,8 +5,8 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Change } from './engine/record-log.ts';
 import type { Unlocked } from './engine/storage-node.ts';
-import { writerOf } from '#agent/lib/objects/version.ts';
-import { counted } from '#agent/lib/objects/wording.ts';
+import { writerOf } from './public/version.ts';
+import { counted } from './public/wording.ts';
 
 /** One author's purges, or restores, within this time make one event. */
 const BATCH_MS = 1_000;

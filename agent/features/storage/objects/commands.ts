@@ -2,7 +2,7 @@ import { agentSilent } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
-import { acceptRisk, name, notFound, recursive, tooFew, versionId } from '#agent/lib/objects/options.ts';
+import { acceptRisk, name, notFound, recursive, tooFew, versionId } from './public/options.ts';
 import { spaceVerbs } from './space-commands.ts';
 import { transferVerbs } from './transfer-commands.ts';
 

@@ -12,7 +12,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { bytesOf } from '#core/node/local-path.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import type { ObjectInfo } from './public/object-info.ts';
 import { hasContentOf } from './etag.ts';
 
 /** A file that changed this recently could change again without getting a new change time. */

@@ -4,9 +4,9 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
-import { metadata, count, objectInfo } from '#agent/lib/objects/object-info.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { metadata, count, objectInfo } from './public/object-info.ts';
+import { errors } from './public/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import { DISK_STATES, shortage, REQUESTS } from './engine/protocol.ts';
 
 const prefix = z

@@ -12,7 +12,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { patient, progressLine, rethrowLocal } from '#agent/lib/objects/transfer.ts';
+import { patient, progressLine, rethrowLocal } from './public/transfer.ts';
 
 export async function disk(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);

@@ -11,7 +11,7 @@ import {
   scrubReport,
   storeStatus,
 } from './contract.ts';
-import { objectInfo } from '#agent/lib/objects/object-info.ts';
+import { objectInfo } from './public/object-info.ts';
 
 const transfer = {
   done: z.array(objectInfo),

@@ -9,12 +9,12 @@ import { Fault } from '#core/errors/fault.ts';
 import { waitForLock } from '#core/node/process-lock.ts';
 import { bytesOf, ignoreUnsupported, statIfExists } from '#core/node/local-path.ts';
 import type { ContentCheck } from './content-check.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
+import type { ObjectInfo } from './public/object-info.ts';
+import { errors } from './public/errors.ts';
 import { hasContentOf } from './etag.ts';
-import { type Attributes, attributesOf, isLink } from '#agent/lib/objects/file-attributes.ts';
+import { type Attributes, attributesOf, isLink } from './public/file-attributes.ts';
 import { isSameTime } from './file-attributes.ts';
-import type { Advance } from '#agent/lib/objects/transfer.ts';
+import type { Advance } from './public/transfer.ts';
 
 /** Set-user-ID and set-group-ID would apply to whoever downloads the file. */
 const FILE_MODE_BITS = 0o777;

@@ -1,8 +1,8 @@
 /** Compares a local file with an object's ETag: the MD5 of the content, or of the MD5s of its parts followed by their number. */
 import { createHash, hash } from 'node:crypto';
 import { lstat, open, readlink } from 'node:fs/promises';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { OBJECT_LIMITS } from '#agent/lib/objects/limits.ts';
+import type { ObjectInfo } from './public/object-info.ts';
+import { OBJECT_LIMITS } from './public/limits.ts';
 
 /** An ETag does not state the size of its parts. These are the defaults of `store put`, the AWS CLI, rclone, s3cmd and MinIO's clients. */
 const PART_SIZES = [OBJECT_LIMITS.partBytes, ...[8, 5, 15, 16].map((mebibytes) => mebibytes * 2 ** 20)];

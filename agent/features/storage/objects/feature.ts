@@ -1,7 +1,7 @@
 /** Replicated, encrypted and versioned storage of files. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { isStoreInUse, KEY_RECORD } from '#agent/lib/objects/usage.ts';
+import { isStoreInUse, KEY_RECORD } from './public/usage.ts';
 
 export const objects: Feature = {
   name: 'objects',

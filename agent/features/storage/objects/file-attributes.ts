@@ -5,8 +5,8 @@
  * `FOLDER/` stands for a folder that is empty or has changed since.
  */
 import type { Stats } from 'node:fs';
-import { type Attributes, parse, attributesOf, isFolderMarker } from '#agent/lib/objects/file-attributes.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import { type Attributes, parse, attributesOf, isFolderMarker } from './public/file-attributes.ts';
+import type { ObjectInfo } from './public/object-info.ts';
 
 /** Deeper objects describe only their nearest parents. */
 const PARENTS_MAX = 32;

@@ -1,5 +1,5 @@
 /** Stored files on the web page. */
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import type { ObjectInfo } from './public/object-info.ts';
 import type { Action, Block, Cell, LabelledLink, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
 import { redundancy } from './wording.ts';
 

@@ -2,7 +2,7 @@
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { lengthOf } from './engine/protocol.ts';
-import type { Pieces } from '#agent/lib/objects/sealed-record.ts';
+import type { Pieces } from './public/sealed-record.ts';
 
 const PREFIX_BYTES = 8;
 const FRAME_BYTES_MAX = 4 * 1024 * 1024;

@@ -5,12 +5,12 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { requestFreeing } from './approved-records.ts';
 import type { FreeRequest, FreeResult } from './contract.ts';
-import type { Entry } from '#agent/lib/objects/catalog-entry.ts';
+import type { Entry } from './public/catalog-entry.ts';
 import type { Unlocked } from './engine/storage-node.ts';
-import { SYSTEM_PREFIX } from '#agent/lib/objects/version.ts';
+import { SYSTEM_PREFIX } from './public/version.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { ObjectStore } from './object-store.ts';
-import { counted } from '#agent/lib/objects/wording.ts';
+import { counted } from './public/wording.ts';
 
 /** Purges within this time share one request. */
 const BATCH_MS = 300;

@@ -10,9 +10,9 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { printable } from '#core/terminal/table.ts';
-import { stateAt } from '#agent/lib/objects/as-of.ts';
+import { stateAt } from './public/as-of.ts';
 import { ContentCheck } from './content-check.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import type { ObjectInfo } from './public/object-info.ts';
 import {
   asidePath,
   checkFolders,
@@ -25,12 +25,12 @@ import {
   setFolderAttributes,
   updateAttributes,
 } from './download.ts';
-import { errors, notFound } from '#agent/lib/objects/errors.ts';
-import { type Attributes, attributesOf, isFolderMarker, isLink } from '#agent/lib/objects/file-attributes.ts';
+import { errors, notFound } from './public/errors.ts';
+import { type Attributes, attributesOf, isFolderMarker, isLink } from './public/file-attributes.ts';
 import { folderAttributes } from './file-attributes.ts';
 import { deleteExtra, isRetained, type MirrorSource } from './local-mirror.ts';
 import { readTree } from './local-tree.ts';
-import { asFolder, foldersOf, historyUnder, objectsUnder } from '#agent/lib/objects/names.ts';
+import { asFolder, foldersOf, historyUnder, objectsUnder } from './public/names.ts';
 import { ReadOnlyFolders } from './read-only-folders.ts';
 import { SimilarNames } from './similar-names.ts';
 import {
@@ -42,7 +42,7 @@ import {
   rethrowLocal,
   transfer,
   type TransferReport,
-} from '#agent/lib/objects/transfer.ts';
+} from './public/transfer.ts';
 
 /** A file that is `newer`, or `unstored` because the store lacks its content, is kept under another name. */
 type LocalState = 'current' | 'replaceable' | 'newer' | 'unstored';

@@ -2,9 +2,9 @@
 import type { Problem, Sample } from '#agent/platform/feature.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
-import { counted } from '#agent/lib/objects/wording.ts';
+import { counted } from './public/wording.ts';
 
 /** Damage stays a problem for this long after it was found. */
 const DAMAGE_SHOWN_MS = 7 * 86_400_000;

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { STATE_FILE_MODE, writeAll } from '#core/node/disk.ts';
 import type { JournalFile } from './engine/environment.ts';
-import { syncFolder } from '#agent/lib/objects/sync-folder.ts';
+import { syncFolder } from './public/sync-folder.ts';
 
 const { O_CREAT, O_RDWR, O_TRUNC } = constants;
 

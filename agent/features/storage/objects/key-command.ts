@@ -2,9 +2,9 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { readKey, readText, parseKey } from '#agent/lib/objects/read-key.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
-import { grouped, ownRecoveryFile, recoveryLines } from '#agent/lib/objects/recovery-file.ts';
+import { readKey, readText, parseKey } from './public/read-key.ts';
+import { patient } from './public/transfer.ts';
+import { grouped, ownRecoveryFile, recoveryLines } from './public/recovery-file.ts';
 /** A comment to earlier releases, and to a restore from a backup, which needs only the first key. */
 const DATA_KEY_LABEL = '# data key:';
 

@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
+import { errors } from './public/errors.ts';
 import type { StorageNode } from './engine/storage-node.ts';
-import { KEY_BYTES, StoreKey } from '#agent/lib/objects/store-key.ts';
+import { KEY_BYTES, StoreKey } from './public/store-key.ts';
 import { ignoreFault, type StoreKeys } from './store-keys.ts';
 
 /** Whether a node that has been removed had this key. */

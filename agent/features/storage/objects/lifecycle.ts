@@ -7,15 +7,15 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { agentEnvironment } from './agent-environment.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { errors } from './public/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import { StorageNode, type Unlocked } from './engine/storage-node.ts';
-import { KEY_BYTES, StoreKey } from '#agent/lib/objects/store-key.ts';
+import { KEY_BYTES, StoreKey } from './public/store-key.ts';
 import { storeMembers } from './layout.ts';
 import { LocalDisk } from './local-disk.ts';
 import { ignoreFault, keyId, StoreKeys } from './store-keys.ts';
 import { StoreLocation } from './store-location.ts';
-import { KEY_RECORD } from '#agent/lib/objects/usage.ts';
+import { KEY_RECORD } from './public/usage.ts';
 
 export interface Engine {
   readonly node: StorageNode;

@@ -6,11 +6,11 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import type { Listing } from './contract.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { notFound } from '#agent/lib/objects/errors.ts';
+import type { ObjectInfo } from './public/object-info.ts';
+import { notFound } from './public/errors.ts';
 import { redundancy } from './wording.ts';
-import { asFolder, latestUnder } from '#agent/lib/objects/names.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
+import { asFolder, latestUnder } from './public/names.ts';
+import { patient } from './public/transfer.ts';
 
 export async function list(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);

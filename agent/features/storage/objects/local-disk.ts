@@ -9,12 +9,12 @@ import { STATE_FILE_MODE, STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { FULL_BYTES, isDiskFull } from '#core/node/full-disk.ts';
 import { MIGRATIONS } from './engine/database.ts';
 import type { Disk } from './engine/environment.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import { lengthOf } from './engine/protocol.ts';
-import type { Pieces } from '#agent/lib/objects/sealed-record.ts';
+import type { Pieces } from './public/sealed-record.ts';
 import { LocalJournalFile } from './journal-file.ts';
 import { BALLAST, CHUNKS, chunksIn, INDEX, JOURNAL, sizeOfFile, WRITE_AHEAD_LOG } from './store-files.ts';
-import { syncFolder } from '#agent/lib/objects/sync-folder.ts';
+import { syncFolder } from './public/sync-folder.ts';
 
 /** Errors that mean the copy is gone. Others, such as too many open files, say nothing about it. */
 const LOST = new Set(['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN']);

@@ -5,13 +5,13 @@ import { basename, dirname, join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { bytesOf, namesIn } from '#core/node/local-path.ts';
 import type { ContentCheck } from './content-check.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import type { ObjectInfo } from './public/object-info.ts';
 import { ignoreUnreadable, versionOfPartial } from './download.ts';
 import type { LocalEntry, LocalTree } from './local-tree.ts';
 import { countFiles, refuseIfEmptied } from './mirror.ts';
-import { foldersOf } from '#agent/lib/objects/names.ts';
+import { foldersOf } from './public/names.ts';
 import type { ReadOnlyFolders } from './read-only-folders.ts';
-import { localFault, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import { localFault, type TransferReport } from './public/transfer.ts';
 
 export interface MirrorSource {
   readonly prefix: string;

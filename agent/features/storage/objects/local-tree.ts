@@ -4,8 +4,8 @@ import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { bytesOf, namesIn } from '#core/node/local-path.ts';
-import { asFolder } from '#agent/lib/objects/names.ts';
-import { localFault, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import { asFolder } from './public/names.ts';
+import { localFault, type TransferReport } from './public/transfer.ts';
 
 export interface LocalEntry {
   readonly path: string;

@@ -3,7 +3,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { MovePlan } from './contract.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
+import { errors } from './public/errors.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { snapshots } from './snapshots.ts';
 import { StoreCopy } from './store-files.ts';

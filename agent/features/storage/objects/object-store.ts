@@ -1,15 +1,15 @@
 /** The operations on stored objects, for the API and for other features. Callers validate names. */
 import { createHash } from 'node:crypto';
 import { Fault } from '#core/errors/fault.ts';
-import { type ObjectPage, type UploadId, type Part, AMENDMENTS } from '#agent/lib/objects/store-types.ts';
+import { type ObjectPage, type UploadId, type Part, AMENDMENTS } from './public/store-types.ts';
 import { type KeptAttributes, keptAttributes, type Location } from './contract.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import type { Entry, Page } from '#agent/lib/objects/catalog-entry.ts';
+import type { ObjectInfo } from './public/object-info.ts';
+import type { Entry, Page } from './public/catalog-entry.ts';
 import type { PageRequest } from './engine/catalog.ts';
-import { errors, notFound } from '#agent/lib/objects/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { errors, notFound } from './public/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import type { Unlocked } from './engine/storage-node.ts';
-import { type Summary, SYSTEM_PREFIX, UPLOADS_PREFIX, writerOf } from '#agent/lib/objects/version.ts';
+import { type Summary, SYSTEM_PREFIX, UPLOADS_PREFIX, writerOf } from './public/version.ts';
 import type { Author, PutOptions, WriteOptions } from './engine/writer.ts';
 
 export type Body = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;

@@ -17,10 +17,10 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { ContentCheck } from './content-check.ts';
 import { contract, type KeptAttributes } from './contract.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import type { ObjectInfo } from './public/object-info.ts';
 import { versionOfPartial } from './download.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { errors } from './public/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import { redundancy } from './wording.ts';
 import {
   type Described,
@@ -30,11 +30,11 @@ import {
   metadataOf,
   nextSequence,
 } from './file-attributes.ts';
-import { isFolderMarker } from '#agent/lib/objects/file-attributes.ts';
+import { isFolderMarker } from './public/file-attributes.ts';
 import { type LocalEntry, readTree } from './local-tree.ts';
 import { countFiles, deletedLocally, refuseIfEmptied, replacedByOtherKind } from './mirror.ts';
-import { removeObjects } from '#agent/lib/objects/remove-objects.ts';
-import { asFolder, foldersOf, objectsUnder } from '#agent/lib/objects/names.ts';
+import { removeObjects } from './public/remove-objects.ts';
+import { asFolder, foldersOf, objectsUnder } from './public/names.ts';
 import {
   type Advance,
   finish,
@@ -43,7 +43,7 @@ import {
   rethrowLocal,
   transfer,
   type TransferReport,
-} from '#agent/lib/objects/transfer.ts';
+} from './public/transfer.ts';
 
 const READ_BYTES = 256 * 1024;
 

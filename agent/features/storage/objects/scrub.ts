@@ -2,7 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { ScrubReport } from './contract.ts';
-import type { Entry } from '#agent/lib/objects/catalog-entry.ts';
+import type { Entry } from './public/catalog-entry.ts';
 import type { ScrubProgress } from './engine/repair.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import { snapshots } from './snapshots.ts';

@@ -1,5 +1,5 @@
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
-import { authorOf } from '#agent/lib/objects/author.ts';
+import { authorOf } from './public/author.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { revertReport } from '#agent/platform/contract/revert.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -11,8 +11,8 @@ import { policyOf } from './agent-environment.ts';
 import { lastFreedAt, requestRetention } from './approved-records.ts';
 import { ChangeReports } from './change-reports.ts';
 import { settings } from './contract.ts';
-import { errors, notFound } from '#agent/lib/objects/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { errors, notFound } from './public/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import { planRevert, revert, shownName, withoutPurged } from './engine/revert.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import type { Author } from './engine/writer.ts';
@@ -34,7 +34,7 @@ import { ObjectStore } from './object-store.ts';
 import { scrubMesh, scrubNode } from './scrub.ts';
 import { DATA_KEYS } from './store-keys.ts';
 import { serveRequests } from './transport.ts';
-import { KEY_RECORD } from '#agent/lib/objects/usage.ts';
+import { KEY_RECORD } from './public/usage.ts';
 import { summary } from './wording.ts';
 
 /** A node looks for its disk this often. */

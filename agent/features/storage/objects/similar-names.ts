@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { namesIn, statIfExists } from '#core/node/local-path.ts';
 import { KeyedLock } from '#agent/platform/control/concurrency.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
+import { errors } from './public/errors.ts';
 
 /** Without case, Unicode composition, and the dots and spaces that end a part. */
 const folded = (name: string): string =>

@@ -1,6 +1,6 @@
 /** `store prune`, `retention` and `purged`. */
-import { approved } from '#agent/lib/approvals/approval.ts';
-import { runOperation } from '#agent/lib/approvals/run-operation.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -10,8 +10,8 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit, formatRelative, parseDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { patient } from '#agent/lib/objects/transfer.ts';
-import { counted } from '#agent/lib/objects/wording.ts';
+import { patient } from './public/transfer.ts';
+import { counted } from './public/wording.ts';
 
 const KINDS = [
   ['oldVersions', 'old-versions', 'old version'],

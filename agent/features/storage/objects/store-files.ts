@@ -3,7 +3,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, open, opendir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { STATE_FILE_MODE, STATE_FOLDER_MODE } from '#core/node/disk.ts';
-import { syncFolder } from '#agent/lib/objects/sync-folder.ts';
+import { syncFolder } from './public/sync-folder.ts';
 
 export const INDEX = 'index.sqlite';
 export const WRITE_AHEAD_LOG = `${INDEX}-wal`;

@@ -8,7 +8,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { KeyRing } from './engine/key-ring.ts';
 import { storeMembers } from './layout.ts';
-import { KEY_BYTES, StoreKey } from '#agent/lib/objects/store-key.ts';
+import { KEY_BYTES, StoreKey } from './public/store-key.ts';
 
 const KEY_TIMEOUT_MS = 5_000;
 const DATA_KEY_FILE = /^key-([0-9a-f]{16})$/;

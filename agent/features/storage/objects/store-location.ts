@@ -7,7 +7,7 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { MovePlan } from './contract.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
+import { errors } from './public/errors.ts';
 import { networkMountOnTheWay } from './network-mount.ts';
 import { removeStoreFiles, sizeOfStore } from './store-files.ts';
 

@@ -1,7 +1,7 @@
 import { agentSilent } from '#agent/cli/options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
-import { acceptRisk, asOf, name, notFound, someFailed, tooFew, versionId } from '#agent/lib/objects/options.ts';
+import { acceptRisk, asOf, name, notFound, someFailed, tooFew, versionId } from './public/options.ts';
 
 const emptied = [EXIT.badInput, '--mirror found the source empty, or less than half of it'] as const;
 

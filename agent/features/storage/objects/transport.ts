@@ -8,7 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { releaseBlock } from '#core/node/block-pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import { type Input, type Message, type Method, type Output, REQUESTS } from './engine/protocol.ts';
 import type { StorageNode } from './engine/storage-node.ts';
 import { FrameReader, FrameWriter } from './frames.ts';

@@ -27,8 +27,8 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Listing, ScrubReport, StoreStatus } from './contract.ts';
-import { currentNames, deletedNames, FILE } from '#agent/lib/objects/file-names.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import { currentNames, deletedNames, FILE } from './public/file-names.ts';
+import type { ObjectInfo } from './public/object-info.ts';
 import { redundancy, refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
 
 /** Without the word "store", only a listed file is deleted: any other name may be that of a local file. */

@@ -1,8 +1,8 @@
 /** Phrases that commands, sentences and the panel share. */
 import { formatBytes } from '#core/terminal/size.ts';
-import { counted } from '#agent/lib/objects/wording.ts';
+import { counted } from './public/wording.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import type { ObjectInfo } from './public/object-info.ts';
 
 export const STATE_WORDS: Readonly<Record<NodeStatus['state'], string>> = {
   ok: 'ok',

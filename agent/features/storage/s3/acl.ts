@@ -1,9 +1,9 @@
 /** The two ACLs that exist: private, and readable without a key. A public bucket can be listed, and a public object downloaded. */
 import { amend, amended } from './attributes.ts';
-import { changeSetting, settingOf } from '#agent/lib/s3/bucket-settings.ts';
+import { changeSetting, settingOf } from './public/bucket-settings.ts';
 import { isPublicAcl, OWNER } from './ownership.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
-import { notImplemented } from '#agent/lib/s3/s3-error.ts';
+import { notImplemented } from './public/s3-error.ts';
 import { find } from './versions.ts';
 import { childrenOf, type Fields, readXml, textOf } from './xml.ts';
 

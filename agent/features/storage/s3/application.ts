@@ -2,7 +2,7 @@
 import { releaseBlock } from '#core/node/block-pool.ts';
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
@@ -10,7 +10,7 @@ import { corsHeaders } from './cors.ts';
 import type { Key, KeyFinder } from './credentials.ts';
 import { isBucketName, type Reply, S3Request, xmlReply } from './request.ts';
 import { dispatch } from './routes.ts';
-import { S3Error, toS3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error, toS3Error } from './public/s3-error.ts';
 import { authenticate } from './signature.ts';
 import { parseTarget } from './target.ts';
 import { renderXml } from './xml.ts';

@@ -1,9 +1,9 @@
 /** What S3 knows about a version besides its metadata. Versions are immutable, so a later change of tags or ACL is a record of its own. */
 import * as z from 'zod';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { AMENDMENTS } from '#agent/lib/objects/store-types.ts';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
-import { tagList } from '#agent/lib/s3/settings-schema.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { AMENDMENTS } from '#agent/features/storage/objects/public/store-types.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
+import { tagList } from './public/settings-schema.ts';
 
 export type Tags = z.infer<typeof tagList>;
 

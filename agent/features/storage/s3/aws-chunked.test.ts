@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { createRng } from '#core/random/random.ts';
 import { ChunkedDecoder } from './aws-chunked.ts';
 import { CHECKSUMS } from './checksums.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 import { authenticate } from './signature.ts';
 import { parseTarget } from './target.ts';
 

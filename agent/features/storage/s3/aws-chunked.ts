@@ -1,6 +1,6 @@
 /** Decodes the `aws-chunked` content encoding: `SIZE[;chunk-signature=…]`, the data, and after the last chunk any trailers. */
 import { createHash, hash } from 'node:crypto';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 import type { Signed } from './signature.ts';
 
 const LINE_BYTES_MAX = 512;

@@ -1,10 +1,10 @@
 /** A bucket is a top-level folder of the store. One that was created over S3 also exists while it is empty. */
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
-import { changeSetting, MARKERS, removeSettings, settingOf } from '#agent/lib/s3/bucket-settings.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
+import { changeSetting, MARKERS, removeSettings, settingOf } from './public/bucket-settings.ts';
 import { checkAccess, reaches } from './credentials.ts';
 import { isPublicAcl, OWNER } from './ownership.ts';
 import { isBucketName, type Reply, type S3Request, xmlReply } from './request.ts';
-import { notImplemented, S3Error } from '#agent/lib/s3/s3-error.ts';
+import { notImplemented, S3Error } from './public/s3-error.ts';
 import { childrenOf, readXml, textOf } from './xml.ts';
 
 const ALL = Number.MAX_SAFE_INTEGER - 1;

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import type { StoredChecksum } from './attributes.ts';
-import { notImplemented, S3Error } from '#agent/lib/s3/s3-error.ts';
+import { notImplemented, S3Error } from './public/s3-error.ts';
 import type { Fields } from './xml.ts';
 
 const PREFIX = 'x-amz-checksum-';

@@ -2,7 +2,7 @@ import { agentSilent } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { listenOptions } from '#agent/platform/http/options.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
-import { S3_PORT } from '#agent/lib/s3/limits.ts';
+import { S3_PORT } from './public/limits.ts';
 
 export const commands: readonly CommandGroup[] = [
   {

@@ -4,7 +4,7 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
-import { S3_LIMITS } from '#agent/lib/s3/limits.ts';
+import { S3_LIMITS } from './public/limits.ts';
 
 export const errors = defineErrors({
   'RN-S3-001': {

@@ -1,10 +1,10 @@
 /** Which web pages may use a bucket from a browser. CORS grants no access: such requests still need a signature or a public object. */
 import type { IncomingMessage } from 'node:http';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
-import { changeSetting, settingOf } from '#agent/lib/s3/bucket-settings.ts';
-import type { CorsRule } from '#agent/lib/s3/settings-schema.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
+import { changeSetting, settingOf } from './public/bucket-settings.ts';
+import type { CorsRule } from './public/settings-schema.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 import { childrenOf, numberOf, readXml, textOf } from './xml.ts';
 
 const METHODS = ['GET', 'HEAD', 'PUT', 'POST', 'DELETE'];

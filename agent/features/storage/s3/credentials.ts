@@ -1,6 +1,6 @@
 /** What an access key may do. */
-import type { Objects } from '#agent/lib/objects/interface.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import type { Objects } from '#agent/features/storage/objects/public/interface.ts';
+import { S3Error } from './public/s3-error.ts';
 
 /** Requests may be signed for any region. This is the one that clients assume. */
 export const REGION = 'us-east-1';

@@ -1,10 +1,10 @@
 /** A bucket's lifecycle configuration. `expiry.ts` applies it. */
 import { randomUUID } from 'node:crypto';
 import type { XmlElement } from '@rgrove/parse-xml';
-import { changeSetting, settingOf } from '#agent/lib/s3/bucket-settings.ts';
-import type { ExpiryRule } from '#agent/lib/s3/settings-schema.ts';
+import { changeSetting, settingOf } from './public/bucket-settings.ts';
+import type { ExpiryRule } from './public/settings-schema.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
-import { notImplemented, S3Error } from '#agent/lib/s3/s3-error.ts';
+import { notImplemented, S3Error } from './public/s3-error.ts';
 import { tagFields, tagsIn } from './tags.ts';
 import { childrenOf, type Fields, numberOf, readXml, textOf } from './xml.ts';
 

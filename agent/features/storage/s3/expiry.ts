@@ -1,13 +1,13 @@
 /** Applies the buckets' expiry rules. It only deletes and purges, so the store's retention and grace period still hold. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { OBJECT_LIMITS } from '#agent/lib/objects/limits.ts';
-import { AMENDMENTS } from '#agent/lib/objects/store-types.ts';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { OBJECT_LIMITS } from '#agent/features/storage/objects/public/limits.ts';
+import { AMENDMENTS } from '#agent/features/storage/objects/public/store-types.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import { DAY } from '#core/time/time.ts';
 import { amended } from './attributes.ts';
-import { MARKERS, settingOf } from '#agent/lib/s3/bucket-settings.ts';
-import type { ExpiryRule } from '#agent/lib/s3/settings-schema.ts';
+import { MARKERS, settingOf } from './public/bucket-settings.ts';
+import type { ExpiryRule } from './public/settings-schema.ts';
 import { remove } from './versions.ts';
 
 /** `cutoff` is that of `state.retention`: the time must have passed by this node's running time as well as by its clock. */

@@ -1,7 +1,7 @@
 /** Headers that would change the outcome, and that no operation supports. Other unknown headers are ignored, as S3 does. */
 import { CHECKSUMS } from './checksums.ts';
 import { OWNER } from './ownership.ts';
-import { notImplemented } from '#agent/lib/s3/s3-error.ts';
+import { notImplemented } from './public/s3-error.ts';
 
 /** Each name's start, with the values that ask for what the store does anyway. */
 const UNSUPPORTED: Readonly<Record<string, readonly string[]>> = {

@@ -1,11 +1,11 @@
 /** ListObjects in both versions, and ListObjectVersions. */
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { OBJECT_LIMITS } from '#agent/lib/objects/limits.ts';
-import type { ObjectPage } from '#agent/lib/objects/store-types.ts';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { OBJECT_LIMITS } from '#agent/features/storage/objects/public/limits.ts';
+import type { ObjectPage } from '#agent/features/storage/objects/public/store-types.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import { OWNER } from './ownership.ts';
 import { checkLength, type Reply, type S3Request, xmlReply } from './request.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 import { encode } from './target.ts';
 import { versionIdOf } from './versions.ts';
 import type { Fields } from './xml.ts';

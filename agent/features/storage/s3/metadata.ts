@@ -1,8 +1,8 @@
 /** Between HTTP headers and an object's metadata. Standard headers are stored as `http:NAME`, which no header name can collide with. */
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { OBJECT_LIMITS } from '#agent/lib/objects/limits.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { OBJECT_LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import type { S3Request } from './request.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 import { versionHeaders } from './versions.ts';
 
 export const STORED_HEADERS = [

@@ -1,9 +1,9 @@
 /** Multipart uploads. Parts are stored like objects, so an upload can continue on any node. */
 import { hash, randomBytes } from 'node:crypto';
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import { OBJECT_LIMITS } from '#agent/lib/objects/limits.ts';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
-import type { Part, UploadId } from '#agent/lib/objects/store-types.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { OBJECT_LIMITS } from '#agent/features/storage/objects/public/limits.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
+import type { Part, UploadId } from '#agent/features/storage/objects/public/store-types.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { type Attributes, attributesOf, type StoredChecksum } from './attributes.ts';
 import {
@@ -17,13 +17,13 @@ import {
   joinChecksums,
   statedChecksum,
 } from './checksums.ts';
-import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
+import { S3_LIMITS as LIMITS } from './public/limits.ts';
 import { keyEncoder } from './listings.ts';
 import { metadataOf } from './metadata.ts';
 import { copySource, givenAttributes } from './objects.ts';
 import { OWNER } from './ownership.ts';
 import { checkKey, type Reply, type S3Request, xmlReply } from './request.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 import { versionHeaders, versionIdOf, writeVersion } from './versions.ts';
 import { childrenOf, readXml, textOf } from './xml.ts';
 

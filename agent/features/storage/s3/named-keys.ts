@@ -1,7 +1,7 @@
 /** Keys for single programs. No secret is stored: it derives from the store's key and from the key's limits, so changing the record gives another secret. */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import type { Objects } from '#agent/lib/objects/interface.ts';
+import type { Objects } from '#agent/features/storage/objects/public/interface.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
@@ -11,8 +11,8 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors, type KeyView } from './contract.ts';
 import type { Credentials, Key } from './credentials.ts';
-import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3_LIMITS as LIMITS } from './public/limits.ts';
+import { S3Error } from './public/s3-error.ts';
 
 const record = z.object({
   id: z.string(),

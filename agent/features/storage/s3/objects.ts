@@ -1,15 +1,15 @@
 /** Reading, writing, copying and deleting objects. */
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { amended, type Attributes, attributesOf, partsOf, type StoredChecksum } from './attributes.ts';
 import { askedAlgorithm, BodyChecksum, checksumElement, checksumFields, checksumHeaders } from './checksums.ts';
 import { checkAccess } from './credentials.ts';
-import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
+import { S3_LIMITS as LIMITS } from './public/limits.ts';
 import { metadataOf, objectHeaders } from './metadata.ts';
 import { isPublicAcl } from './ownership.ts';
 import { checkKey, isBucketName, type Reply, type S3Request, xmlReply } from './request.ts';
 import { mayUseReserve } from './restic.ts';
-import { notImplemented, S3Error, toS3Error } from '#agent/lib/s3/s3-error.ts';
+import { notImplemented, S3Error, toS3Error } from './public/s3-error.ts';
 import { tagsOfHeader } from './tags.ts';
 import { parseTarget } from './target.ts';
 import { find, remove, versionHeaders, versionIdOf, writeVersion } from './versions.ts';

@@ -1,5 +1,5 @@
 /** All buckets and objects have one owner. */
-import { notImplemented } from '#agent/lib/s3/s3-error.ts';
+import { notImplemented } from './public/s3-error.ts';
 
 export const OWNER = { ID: 'robonet', DisplayName: 'robonet' };
 

@@ -1,13 +1,13 @@
 /** An authenticated request, with its verified body, and the reply to it. */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { OBJECT_LIMITS } from '#agent/lib/objects/limits.ts';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import { OBJECT_LIMITS } from '#agent/features/storage/objects/public/limits.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import { ChunkedDecoder } from './aws-chunked.ts';
 import { BodyChecksum, CHECKSUMS } from './checksums.ts';
 import type { Key } from './credentials.ts';
-import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
-import { notImplemented, S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3_LIMITS as LIMITS } from './public/limits.ts';
+import { notImplemented, S3Error } from './public/s3-error.ts';
 import { type Signed, UNSIGNED_PAYLOAD } from './signature.ts';
 import type { Target } from './target.ts';
 import { type Fields, renderXml } from './xml.ts';

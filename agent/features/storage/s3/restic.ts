@@ -1,5 +1,5 @@
 /** restic must write before it can restore or prune, so on a full store those writes may use the disks' reserve. */
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 
 const REPOSITORY_FILE = /^(.+\/)(locks|index|data\/[0-9a-f]{2})\/[0-9a-f]{64}$/;
 /** Data is repacked only this long after `restic forget`, so that later backups do not use up the reserve. */

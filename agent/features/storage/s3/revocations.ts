@@ -2,7 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
+import { S3_LIMITS as LIMITS } from './public/limits.ts';
 
 const RETRY_MS = 100;
 

@@ -18,7 +18,7 @@ import {
 } from './multipart.ts';
 import { copyObject, deleteObject, deleteObjects, getObject, getObjectAttributes, putObject } from './objects.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
-import { notImplemented } from '#agent/lib/s3/s3-error.ts';
+import { notImplemented } from './public/s3-error.ts';
 import { changeBucketTags, changeObjectTags, getBucketTags, getObjectTags } from './tags.ts';
 
 interface Route {

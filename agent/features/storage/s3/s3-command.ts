@@ -7,7 +7,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatHostPort } from '#core/terminal/address.ts';
 import { renderPairs } from '#core/terminal/table.ts';
 import { type Credentials, REGION } from './credentials.ts';
-import { S3_PORT } from '#agent/lib/s3/limits.ts';
+import { S3_PORT } from './public/limits.ts';
 
 /** For AWS tools, restic and rclone. */
 export function shellVariables(url: string | undefined, { accessKeyId, secretAccessKey }: Credentials): string[] {

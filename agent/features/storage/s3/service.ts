@@ -1,15 +1,15 @@
 import { randomInt } from 'node:crypto';
 import * as z from 'zod';
-import type { Objects } from '#agent/lib/objects/interface.ts';
+import type { Objects } from '#agent/features/storage/objects/public/interface.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { LOOPBACK } from '#agent/platform/http/options.ts';
 import { type Credentials, deriveCredentials, type Key, type KeyFinder, REGION } from './credentials.ts';
 import { CredentialHolders } from './holders.ts';
-import { S3_LIMITS, S3_PORT } from '#agent/lib/s3/limits.ts';
+import { S3_LIMITS, S3_PORT } from './public/limits.ts';
 import { NamedKeys } from './named-keys.ts';
 import { RevocationCheck } from './revocations.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 
 const EXPOSED: Problem = {
   code: 'S3_CREDENTIALS',

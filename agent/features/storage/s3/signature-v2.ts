@@ -2,7 +2,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Key, KeyFinder } from './credentials.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 import type { Target } from './target.ts';
 
 /** The parameters that the signature covers. It includes all that select another operation on an object. */

@@ -3,8 +3,8 @@ import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { assert } from '#core/errors/assert.ts';
 import type { Credentials, Key, KeyFinder } from './credentials.ts';
-import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3_LIMITS as LIMITS } from './public/limits.ts';
+import { S3Error } from './public/s3-error.ts';
 import { authenticateUrlV2, verifyV2 } from './signature-v2.ts';
 import { encode, type Target } from './target.ts';
 

@@ -1,10 +1,10 @@
 /** Tags of objects and buckets. */
 import type { XmlElement } from '@rgrove/parse-xml';
 import { amend, amended, type Tags } from './attributes.ts';
-import { changeSetting, settingOf } from '#agent/lib/s3/bucket-settings.ts';
-import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
+import { changeSetting, settingOf } from './public/bucket-settings.ts';
+import { S3_LIMITS as LIMITS } from './public/limits.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 import { find, versionIdOf } from './versions.ts';
 import { childrenOf, type Fields, readXml, textOf } from './xml.ts';
 

@@ -1,5 +1,5 @@
 /** The path and query of a request. */
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 
 export interface Target {
   /** Decoded. `..` is ordinary text here, as in S3. */

@@ -1,10 +1,10 @@
 /** S3's view of versions. While versioning is suspended, a write is the `null` version and purges the one before, which its holders keep for the grace period. */
-import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
-import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import { type Attributes, attributesOf } from './attributes.ts';
-import { settingOf } from '#agent/lib/s3/bucket-settings.ts';
+import { settingOf } from './public/bucket-settings.ts';
 import { requireBucket } from './buckets.ts';
-import { S3Error } from '#agent/lib/s3/s3-error.ts';
+import { S3Error } from './public/s3-error.ts';
 
 const bucketOf = (name: string): string => name.slice(0, name.indexOf('/'));
 const isNull = (store: ObjectStore, object: ObjectInfo): boolean => attributesOf(store, object).isNull === true;

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Outcome } from '#agent/lib/queries/outcome.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { Outcome } from '#agent/features/work/queries/public/outcome.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, type Printed, startFakeAgent } from '#test/kit/fake-agent.ts';
-import type { ActAnswer, ActRequest } from '#agent/lib/actions/request.ts';
+import type { ActAnswer, ActRequest } from './public/request.ts';
 
 const NAMES = ['attic', 'cellar', 'shed'];
 const HEAT = [45, 83.2, 71];
@@ -104,7 +104,7 @@ describe('a verb that changes machines', () => {
 
   it('names what has not come back', async () => {
     await robonet('reboot', '--all', '--dry-run');
-    const { approved } = await import('#agent/lib/approvals/approval.ts');
+    const { approved } = await import('#agent/features/cluster/approvals/public/approval.ts');
     const { createClient } = await import('#agent/api/client.ts');
     await agent.stop();
     agent = await startFakeAgent({

@@ -1,6 +1,6 @@
 /** The commands that change machines: they show a preview, request approval, and report each node's result. */
-import { sayPlan, preview, showPlan, carryOut } from '#agent/lib/actions/run-action.ts';
-import type { ActionName } from '#agent/lib/actions/registry.ts';
+import { sayPlan, preview, showPlan, carryOut } from './public/run-action.ts';
+import type { ActionName } from './public/registry.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';

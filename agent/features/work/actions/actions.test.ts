@@ -12,7 +12,7 @@ import { NO_STREAMS } from '#test/kit/streams.ts';
 import { Actions } from './actions.ts';
 import { type Machine, type ProcessResult, thisMachine } from './machine.ts';
 import { quorumFault } from './power.ts';
-import { ACTIONS } from '#agent/lib/actions/registry.ts';
+import { ACTIONS } from './public/registry.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'actions-'));
 afterAll(() => {

@@ -14,8 +14,8 @@ import { placeFile } from './placing.ts';
 import { updatePackages } from './packages.ts';
 import type { Performer, Ready } from './performer.ts';
 import { reboot, shutdown, shutDownWithMesh } from './power.ts';
-import { wordsFault } from '#agent/lib/actions/orderable.ts';
-import { type ActionName, actionOf, ACTIONS } from '#agent/lib/actions/registry.ts';
+import { wordsFault } from './public/orderable.ts';
+import { type ActionName, actionOf, ACTIONS } from './public/registry.ts';
 import { restartService } from './services.ts';
 
 /** Asks for an action's preview. Requires T2, because a preview reveals weak points. */

@@ -4,7 +4,7 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import { putVerb } from './file-commands.ts';
-import { type Action, type ActionName, ACTIONS } from '#agent/lib/actions/registry.ts';
+import { type Action, type ActionName, ACTIONS } from './public/registry.ts';
 
 const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['examples']>>>> = {
   reboot: [

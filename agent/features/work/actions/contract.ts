@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
-import type { ActAnswer } from '#agent/lib/actions/request.ts';
+import type { ActAnswer } from './public/request.ts';
 
 /** For a feature that has verified an approval of its own. */
 export interface LocalActions {

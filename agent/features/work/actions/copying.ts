@@ -5,7 +5,7 @@
 import { lstatSync, readdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { StagingArea, Transfers } from '#agent/features/work/files/contract.ts';
-import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
+import { FILE_LIMITS as LIMITS } from '#agent/features/work/files/public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';

@@ -1,7 +1,7 @@
 /** Approved changes to machines, such as reboots. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { ACTIONS } from '#agent/lib/actions/registry.ts';
+import { ACTIONS } from './public/registry.ts';
 
 export const actions: Feature = {
   name: 'actions',

@@ -2,14 +2,14 @@
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { pushFile } from '#agent/lib/actions/push-file.ts';
-import { placeOf, unusable } from '#agent/lib/files/command-support.ts';
+import { pushFile } from './public/push-file.ts';
+import { placeOf, unusable } from '#agent/features/work/files/public/command-support.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { writeBundle } from '#agent/lib/actions/bundle.ts';
+import { writeBundle } from './public/bundle.ts';
 
 export async function putFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { node, path } = placeOf(invocation.arguments.at(-1));

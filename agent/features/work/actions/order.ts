@@ -9,11 +9,11 @@ import { wordsText } from '#mesh/approvals/order-text.ts';
 import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { ActRequest, ActAnswer } from '#agent/lib/actions/request.ts';
+import type { ActRequest, ActAnswer } from './public/request.ts';
 import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
-import { ACTION_LIMITS as LIMITS } from '#agent/lib/actions/limits.ts';
-import { wordsFault } from '#agent/lib/actions/orderable.ts';
-import { type Action, type ActionName, actionOf, ACTIONS } from '#agent/lib/actions/registry.ts';
+import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
+import { wordsFault } from './public/orderable.ts';
+import { type Action, type ActionName, actionOf, ACTIONS } from './public/registry.ts';
 
 type Mesh = Pick<MeshNode, 'status' | 'request' | 'act' | 'policy'>;
 

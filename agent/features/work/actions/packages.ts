@@ -9,7 +9,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { hasPackageLists } from '#core/node/package-lists.ts';
 import { SECOND } from '#core/time/time.ts';
-import { ACTION_LIMITS as LIMITS } from '#agent/lib/actions/limits.ts';
+import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
 import { lastLine, type Machine } from './machine.ts';
 import { pause, type Performer } from './performer.ts';
 

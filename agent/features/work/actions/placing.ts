@@ -7,7 +7,7 @@ import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { StagingArea } from '#agent/features/work/files/contract.ts';
-import { PLACING_FUNCTIONS } from '#agent/lib/actions/placing-script.ts';
+import { PLACING_FUNCTIONS } from './public/placing-script.ts';
 import { lastLine, type Machine, type ProcessResult } from './machine.ts';
 import type { Performer } from './performer.ts';
 

@@ -9,7 +9,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
-import { ACTION_LIMITS as LIMITS } from '#agent/lib/actions/limits.ts';
+import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
 import { lastLine, type Machine } from './machine.ts';
 import { pause, type Performer, type Ready } from './performer.ts';
 

@@ -2,7 +2,7 @@
 import type { Platform, Service, WireHandler } from '#agent/platform/feature.ts';
 import { Actions } from './actions.ts';
 import { order } from './order.ts';
-import { ACTIONS } from '#agent/lib/actions/registry.ts';
+import { ACTIONS } from './public/registry.ts';
 
 export async function start({
   node,

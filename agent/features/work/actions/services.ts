@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import { ACTION_LIMITS as LIMITS } from '#agent/lib/actions/limits.ts';
+import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
 import { lastLine, type Machine } from './machine.ts';
 import { pause, type Performer, type Ready } from './performer.ts';
 

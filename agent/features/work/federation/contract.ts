@@ -1,6 +1,6 @@
 /** What the federation feature offers to clients and other features. */
 import * as z from 'zod';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { address, nothing, requestNumber } from '#agent/platform/contract/inputs.ts';
 import type { AskedView, FederationView, SiteView } from '#mesh/driver/federation.ts';

@@ -1,6 +1,6 @@
 /** What the federation commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { siteCapability } from '#agent/lib/status/documents.ts';
+import { siteCapability } from '#agent/features/cluster/status/public/documents.ts';
 import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
 import {
   aid,

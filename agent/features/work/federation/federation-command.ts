@@ -1,8 +1,8 @@
 /** `robonet federation`: other meshes, their rights here, and requests to them. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
-import { SITE_LIMIT } from '#agent/lib/tasks/sites.ts';
+import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import { SITE_LIMIT } from '#agent/features/work/tasks/public/sites.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -5,7 +5,7 @@ import {
   decodeSiteOutcome,
   encodeSiteCommand,
   encodeSiteOutcome,
-} from '#agent/lib/tasks/site-codec.ts';
+} from '#agent/features/work/tasks/public/site-codec.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';

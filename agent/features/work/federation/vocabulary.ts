@@ -1,5 +1,5 @@
 /** Sentences about other meshes. */
-import { federatedWords } from '#agent/lib/status/federated.ts';
+import { federatedWords } from '#agent/features/cluster/status/public/federated.ts';
 import { listing } from '#agent/platform/contract/answers.ts';
 import {
   ABOUT_STATE,

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { StagingArea } from './staging-area.ts';
-import { FILE_LIMITS } from '#agent/lib/files/limits.ts';
+import { FILE_LIMITS } from './public/limits.ts';
 import type { Transfers } from './transfers.ts';
 
 export type { StagingArea, Transfers };

@@ -17,13 +17,13 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { thisMachine } from '#agent/features/work/actions/machine.ts';
 import { placeFile } from '#agent/features/work/actions/placing.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { StagingArea } from './staging-area.ts';
-import { FILE_LIMITS } from '#agent/lib/files/limits.ts';
+import { FILE_LIMITS } from './public/limits.ts';
 import { withPublicFile } from './public-file.ts';
 import { Transfers } from './transfers.ts';
 

@@ -9,12 +9,12 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { type Copy, type Saved, fetchFile, save } from '#agent/lib/files/fetch-file.ts';
-import { placeOf, unusable } from '#agent/lib/files/command-support.ts';
-import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
-import { notRegular } from '#agent/lib/files/local-file.ts';
+import { type Copy, type Saved, fetchFile, save } from './public/fetch-file.ts';
+import { placeOf, unusable } from './public/command-support.ts';
+import { FILE_LIMITS as LIMITS } from './public/limits.ts';
+import { notRegular } from './public/local-file.ts';
 import { type Entry, matches } from './listing.ts';
-import { Retry } from '#agent/lib/files/retry.ts';
+import { Retry } from './public/retry.ts';
 
 const WILDCARD = /[*?][^/]*$/;
 

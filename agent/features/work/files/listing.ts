@@ -3,7 +3,7 @@ import { lstat, readdir, readlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path/posix';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { hostPath } from './host-path.ts';
-import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
+import { FILE_LIMITS as LIMITS } from './public/limits.ts';
 import { EVERYBODY_ENTERS, EVERYBODY_READS, KERNEL, wordsFor } from './public-file.ts';
 
 const LINKS_MAX = 40;

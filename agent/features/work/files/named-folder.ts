@@ -2,7 +2,7 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
-import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
+import { FILE_LIMITS as LIMITS } from './public/limits.ts';
 
 export interface ListedFile {
   readonly name: string;

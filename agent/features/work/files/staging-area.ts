@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
+import { FILE_LIMITS as LIMITS } from './public/limits.ts';
 
 /** An uploaded chunk. An empty one asks for the current length. */
 export interface Piece {

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { writeLocalFile } from '#agent/lib/files/local-file.ts';
+import { writeLocalFile } from './public/local-file.ts';
 import { startAgents } from '#test/kit/agents.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });

@@ -10,10 +10,10 @@ import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StagingArea, Piece } from './staging-area.ts';
-import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
+import { FILE_LIMITS as LIMITS } from './public/limits.ts';
 import { LISTED_NAME, type ListedFile, listFolder } from './named-folder.ts';
 import { fileChanged, type FileRange, readPiece, versionOf, withPublicFile } from './public-file.ts';
-import { Retry } from '#agent/lib/files/retry.ts';
+import { Retry } from './public/retry.ts';
 
 const count = z.int().min(0);
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);

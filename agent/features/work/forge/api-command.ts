@@ -5,7 +5,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { localUser } from './command-input.ts';
-import { ENDPOINT_PORT } from '#agent/lib/forge/names.ts';
+import { ENDPOINT_PORT } from './public/names.ts';
 
 const LISTEN_OPTIONS = ['listen', 'tls', 'tlsCert', 'tlsKey'] as const;
 

@@ -12,8 +12,8 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { localUser, readText } from './command-input.ts';
 import type { Answer, Question } from './contract.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 import { requestOf } from './question.ts';
 
 const LIMIT_NAMES: Readonly<Record<string, string>> = {

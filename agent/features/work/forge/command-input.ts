@@ -2,7 +2,7 @@
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
+import { errors } from './public/errors.ts';
 
 export function readText(path: string, bytesMax: number): string {
   const file = readTextFile(path, bytesMax);

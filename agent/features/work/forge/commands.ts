@@ -7,7 +7,7 @@ import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command
 import { parsePort } from '#core/terminal/address.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
-import { ENDPOINT_PORT } from '#agent/lib/forge/names.ts';
+import { ENDPOINT_PORT } from './public/names.ts';
 
 const parseAmount = (text: string): Parsed<number> =>
   /^\d+(?:\.\d+)?$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a number`);

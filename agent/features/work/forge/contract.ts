@@ -3,10 +3,10 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
-import { count, modelReport } from '#agent/lib/forge/model-report.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
-import { answerPart, chatRequest, embeddingRequest, embeddingResponse, toolCall } from '#agent/lib/forge/messages.ts';
+import { count, modelReport } from './public/model-report.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
+import { answerPart, chatRequest, embeddingRequest, embeddingResponse, toolCall } from './public/messages.ts';
 
 export const strikerName = z
   .string()

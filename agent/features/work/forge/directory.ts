@@ -7,8 +7,8 @@ import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StrikerList, StrikerReport, StrikerView } from './contract.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
-import { STRIKER_SKILL } from '#agent/lib/forge/names.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
+import { STRIKER_SKILL } from './public/names.ts';
 import { keyOf, rankAfter, recoveredRank } from './routing.ts';
 
 /** An older report is refreshed in the background, so that a request does not wait for it. */

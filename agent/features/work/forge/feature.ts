@@ -2,7 +2,7 @@
 import type { Feature } from '#agent/platform/feature.ts';
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import { commands } from './commands.ts';
-import { ENDPOINT_NAME, STRIKERS_FILE } from '#agent/lib/forge/names.ts';
+import { ENDPOINT_NAME, STRIKERS_FILE } from './public/names.ts';
 
 export const forge: Feature = {
   name: 'forge',

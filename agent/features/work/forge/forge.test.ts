@@ -4,7 +4,7 @@ import OpenAI from 'openai';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { startModelServer } from '#test/kit/model-server.ts';
-import { FORGE_LIMITS } from '#agent/lib/forge/limits.ts';
+import { FORGE_LIMITS } from './public/limits.ts';
 
 const SENTENCE = 'The mesh has five healthy nodes.';
 const messages = [{ role: 'user', content: 'Hello' }];

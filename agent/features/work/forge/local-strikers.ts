@@ -3,10 +3,10 @@ import * as z from 'zod';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type StrikerConfig, strikerConfig, type StrikerReport } from './contract.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
-import { isNamed, serves } from '#agent/lib/forge/models.ts';
-import { STRIKER_SKILL, STRIKERS_FILE } from '#agent/lib/forge/names.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
+import { isNamed, serves } from './public/models.ts';
+import { STRIKER_SKILL, STRIKERS_FILE } from './public/names.ts';
 import { Striker, within } from './striker.ts';
 
 export class LocalStrikers {

@@ -10,7 +10,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { StrikerConfig } from './contract.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
+import { errors } from './public/errors.ts';
 
 const SOCKET = '\0robonet-model-files';
 

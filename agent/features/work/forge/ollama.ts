@@ -1,17 +1,12 @@
 /** Ollama's own API. Its OpenAI API hides which models are remote and which context is loaded, and truncates long input without saying so. */
 import * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { ModelReport } from '#agent/lib/forge/model-report.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
-import {
-  type ChatRequest,
-  type EmbeddingRequest,
-  type EmbeddingResponse,
-  textLength,
-} from '#agent/lib/forge/messages.ts';
-import { isRemote as isRemoteModel } from '#agent/lib/forge/models.ts';
-import { fetchIfOffered, jsonOf, type Server } from '#agent/lib/forge/server-client.ts';
+import type { ModelReport } from './public/model-report.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
+import { type ChatRequest, type EmbeddingRequest, type EmbeddingResponse, textLength } from './public/messages.ts';
+import { isRemote as isRemoteModel } from './public/models.ts';
+import { fetchIfOffered, jsonOf, type Server } from './public/server-client.ts';
 
 /** The smallest context that Ollama loads by default, unless the model was trained with less. */
 const CONTEXT_TOKENS_MIN = 2_048;

@@ -11,16 +11,10 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
 import type { Answer, ChatEvent } from './contract.ts';
 import type { Directory } from './directory.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
-import {
-  type ChatRequest,
-  chatRequest,
-  COMPLETION,
-  completionRequest,
-  embeddingRequest,
-} from '#agent/lib/forge/messages.ts';
-import { isNamed } from '#agent/lib/forge/models.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
+import { type ChatRequest, chatRequest, COMPLETION, completionRequest, embeddingRequest } from './public/messages.ts';
+import { isNamed } from './public/models.ts';
 import { chatOf, type ResponseEvent, responsesRequest, ResponseWriter } from './responses-api.ts';
 import type { Router, Routing } from './router.ts';
 

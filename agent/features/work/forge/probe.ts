@@ -5,12 +5,12 @@ import { networkInterfaces } from 'node:os';
 import * as z from 'zod';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { ModelReport } from '#agent/lib/forge/model-report.ts';
+import type { ModelReport } from './public/model-report.ts';
 import type { StrikerConfig } from './contract.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Ollama } from './ollama.ts';
-import { fetchJson, streamChat } from '#agent/lib/forge/server-client.ts';
+import { fetchJson, streamChat } from './public/server-client.ts';
 
 const size = z.number().positive().nullish().catch(null);
 const modelList = z.object({

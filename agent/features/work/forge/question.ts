@@ -1,5 +1,5 @@
 import type { Question } from './contract.ts';
-import type { ChatRequest } from '#agent/lib/forge/messages.ts';
+import type { ChatRequest } from './public/messages.ts';
 
 export function requestOf({ prompt, system, model, maxTokens, temperature }: Question): ChatRequest {
   const messages = [

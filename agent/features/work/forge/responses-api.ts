@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import type { Answer, ChatEvent } from './contract.ts';
-import type { ChatRequest } from '#agent/lib/forge/messages.ts';
+import type { ChatRequest } from './public/messages.ts';
 
 const part = z.union([
   z.object({ type: z.enum(['input_text', 'output_text']), text: z.string() }),

@@ -5,15 +5,15 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Answer, ChatEvent, RequestOptions, StrikerView, Work, WorkerEvent } from './contract.ts';
 import type { Directory } from './directory.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 import {
   type AnswerPart,
   type ChatRequest,
   type EmbeddingRequest,
   type EmbeddingResponse,
   textLength,
-} from '#agent/lib/forge/messages.ts';
+} from './public/messages.ts';
 import { type Candidate, keyOf, type Needs, route } from './routing.ts';
 import type { Usage } from './usage.ts';
 

@@ -2,11 +2,11 @@
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { ModelReport } from '#agent/lib/forge/model-report.ts';
+import type { ModelReport } from './public/model-report.ts';
 import type { StrikerList, StrikerView } from './contract.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
-import { defaultOf, isNamed, isRemote } from '#agent/lib/forge/models.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
+import { defaultOf, isNamed, isRemote } from './public/models.ts';
 
 /** Assumed for a model that has not answered yet. */
 const TOKENS_PER_SECOND_DEFAULT = 10;

@@ -9,7 +9,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { nameFrom, readText } from './command-input.ts';
 import type { StrikerView } from './contract.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
+import { errors } from './public/errors.ts';
 import { STRIKER_COLUMNS, strikerRows, USAGE_COLUMNS, usageRow } from './tables.ts';
 
 export async function add(invocation: Invocation, context: VerbContext): Promise<undefined> {

@@ -2,22 +2,22 @@
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { ModelReport } from '#agent/lib/forge/model-report.ts';
+import type { ModelReport } from './public/model-report.ts';
 import type { StrikerConfig, StrikerReport, Work, WorkerEvent } from './contract.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 import {
   type ChatRequest,
   COMPLETION,
   type EmbeddingRequest,
   type EmbeddingResponse,
   embeddingResponse,
-} from '#agent/lib/forge/messages.ts';
-import { canBeDefault, defaultOf, isNamed, isRemote, type Purpose, serves } from '#agent/lib/forge/models.ts';
-import { serviceOf } from '#agent/lib/forge/names.ts';
+} from './public/messages.ts';
+import { canBeDefault, defaultOf, isNamed, isRemote, type Purpose, serves } from './public/models.ts';
+import { serviceOf } from './public/names.ts';
 import { Ollama } from './ollama.ts';
 import { corrections, measureSpeed, probe, type ServerFacts, SpeedMeter } from './probe.ts';
-import { fetchJson, streamChat } from '#agent/lib/forge/server-client.ts';
+import { fetchJson, streamChat } from './public/server-client.ts';
 import { remoteFault } from './routing.ts';
 import { Slots, type Ticket } from './slots.ts';
 

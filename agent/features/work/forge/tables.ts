@@ -1,7 +1,7 @@
 /** Rows for the terminal, the web page and sentences. */
-import type { ModelReport } from '#agent/lib/forge/model-report.ts';
+import type { ModelReport } from './public/model-report.ts';
 import type { StrikerView, UsageRow } from './contract.ts';
-import { isRemote, serves } from '#agent/lib/forge/models.ts';
+import { isRemote, serves } from './public/models.ts';
 
 export const STRIKER_COLUMNS = ['Node', 'Striker', 'State', 'Model', 'Context', 'Tokens/s', 'Busy', 'Rank'];
 export const USAGE_COLUMNS = ['User', 'Node', 'Requests', 'Prompt tokens', 'Answer tokens', 'Wh'];

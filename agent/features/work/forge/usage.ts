@@ -6,8 +6,8 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { contract, type UsageReport, type UsageRow } from './contract.ts';
-import { errors } from '#agent/lib/forge/errors.ts';
-import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
+import { errors } from './public/errors.ts';
+import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 
 const MIGRATIONS = [
   'CREATE TABLE usage (day INTEGER, user TEXT, node TEXT, requests INTEGER, promptTokens INTEGER, completionTokens INTEGER, joules REAL, PRIMARY KEY (day, user, node))',

@@ -1,6 +1,6 @@
 /** Installs, upgrades, rolls back and removes plugins, by changing their records in the store. */
 import { randomBytes } from 'node:crypto';
-import { QUESTIONS } from '#agent/lib/queries/registry.ts';
+import { QUESTIONS } from '#agent/features/work/queries/public/registry.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';

@@ -1,5 +1,5 @@
 /** The plugins feature inside the running agent. */
-import type { Question } from '#agent/lib/queries/question.ts';
+import type { Question } from '#agent/features/work/queries/public/question.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

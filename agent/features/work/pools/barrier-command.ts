@@ -6,7 +6,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { CALL_MS_MAX } from './command-input.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 export async function wait(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;

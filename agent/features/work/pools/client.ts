@@ -10,7 +10,7 @@ import type { JobRequest, JobView, SubmitOptions } from './contract.ts';
 import type { CoordinatorLink } from './coordinator-link.ts';
 import { errors } from './errors.ts';
 import { jobKey } from './job.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { jobId, type JobStatus, submission, weightOf } from './messages.ts';
 import { ResultWatcher } from './result-watcher.ts';
 

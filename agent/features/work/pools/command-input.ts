@@ -1,13 +1,13 @@
 /** What the pool commands read from their options and standard input. */
 import { readFileSync } from 'node:fs';
 import { variablesOf } from '#agent/cli/workload-options.ts';
-import { filesAt } from '#agent/lib/tasks/task-input.ts';
+import { filesAt } from '#agent/features/work/tasks/public/task-input.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Deployment } from './contract.ts';
 import { errors } from './errors.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { readLines } from './lines.ts';
 
 /** Longer than the agent waits for a coordinator, so that its error arrives first. */

@@ -9,7 +9,7 @@ import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import { JOB_STATES } from './job-states.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 const parseRetries = (text: string): Parsed<number> =>
   /^\d{1,3}$/.test(text) && Number(text) <= LIMITS.retriesMax

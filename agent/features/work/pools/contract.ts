@@ -1,12 +1,12 @@
 /** What the pools feature offers to clients and other features. */
 import * as z from 'zod';
-import { privileges } from '#agent/lib/tasks/order.ts';
+import { privileges } from '#agent/features/work/tasks/public/order.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
 import { JOB_STATES } from './job-states.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import {
   concurrency,
   coordinatorMessage,

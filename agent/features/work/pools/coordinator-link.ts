@@ -7,7 +7,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { errors } from './errors.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { COORDINATOR, COORDINATOR_KEY } from './records.ts';
 
 export const RETRY_MS = 100;

@@ -5,7 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { batchesOf, Channel } from './channel.ts';
 import { Coordinator, type Subscriber } from './coordinator.ts';
 import { errors } from './errors.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { type CoordinatorMessage, type JobStatus, weightOf } from './messages.ts';
 import type { PoolWorker, WorkerEvent } from './pool-worker.ts';
 import { COORDINATOR, COORDINATOR_KEY } from './records.ts';

@@ -13,7 +13,7 @@ import { errors, reusedIdFault } from './errors.ts';
 import { bytesOf, hasOtherInput, inputDigestOf, type Job, jobKey, splitKey } from './job.ts';
 import { Journal } from './journal.ts';
 import type { JobState } from './job-states.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import type { Hello, JobStatus, Submission, WorkerMessage } from './messages.ts';
 import { PoolWorker, type WorkerConnection } from './pool-worker.ts';
 import { Pool } from './pool.ts';

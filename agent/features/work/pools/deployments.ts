@@ -14,7 +14,7 @@ import { checkTemplate } from './arguments.ts';
 import type { Deployment } from './contract.ts';
 import { errors } from './errors.ts';
 import { commandExecutor } from './executors.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { LineExecutor } from './line-executor.ts';
 import { launchInSandbox } from './processes.ts';
 import { deploymentsIn, isTemporary, subjectOf } from './records.ts';

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { commandFor } from './arguments.ts';
 import type { RunningJob } from './contract.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import type { Launch, Process } from './processes.ts';
 import { type Executor, OUTPUT_TOO_LARGE, type Result } from './worker.ts';
 

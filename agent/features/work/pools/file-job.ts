@@ -6,15 +6,15 @@ import { open } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { dirname, posix } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
-import { type ResultFile, ResultFiles, type ResultSink } from '#agent/lib/tasks/result-files.ts';
-import { filesAt, given, type LocalFile, sendInput } from '#agent/lib/tasks/task-input.ts';
-import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
+import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
+import { type ResultFile, ResultFiles, type ResultSink } from '#agent/features/work/tasks/public/result-files.ts';
+import { filesAt, given, type LocalFile, sendInput } from '#agent/features/work/tasks/public/task-input.ts';
+import { TranscriptReader } from '#agent/features/work/tasks/public/transcript.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { commandFor, expand } from './arguments.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { OUTPUT_TOO_LARGE, type Result } from './worker.ts';
 
 /** Moves each file to its path with its mode, and makes the folders of the results. */

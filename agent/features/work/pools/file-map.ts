@@ -9,7 +9,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { Channel } from './channel.ts';
 import type { JobView } from './contract.ts';
 import { type FileJob, runFileJob } from './file-job.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { readLines } from './lines.ts';
 import type { Failure } from './messages.ts';
 import type { Result } from './worker.ts';

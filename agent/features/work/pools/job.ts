@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import * as z from 'zod';
 import type { Priority, Ticket } from '#mesh/queue/job.ts';
 import type { JobState } from './job-states.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { failure, jobOptions, type JobStatus } from './messages.ts';
 
 /** The whole state of a job. Its latest record replaces all earlier ones. */

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { collectAll } from '#agent/runtime/heap-care.ts';
 import { eventually, startAgents, type TestAgent, type TestAgents } from '#test/kit/agents.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 let mesh: TestAgents;
 let agent: TestAgent;

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import { JOB_STATES } from './job-states.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 export const name = z
   .string()

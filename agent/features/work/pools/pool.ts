@@ -2,7 +2,7 @@
 import { JobQueue } from '#mesh/queue/queue.ts';
 import type { PoolView } from './contract.ts';
 import { inputDigestOf, Job, type JobRecord, type Outcome, splitKey } from './job.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import type { Failure, Report } from './messages.ts';
 import { type PoolWorker, workerViews } from './pool-worker.ts';
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Readable, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { secretMask } from '#agent/lib/tasks/secret-mask.ts';
+import { secretMask } from '#agent/features/work/tasks/public/secret-mask.ts';
 import { spawnConfined, type Spawned } from '#agent/platform/sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '#agent/platform/sandbox/limits.ts';
 import { inProcessGroup } from '#agent/platform/sandbox/process-group.ts';
@@ -10,7 +10,7 @@ import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import type { Launch as LaunchWorkload } from '#agent/platform/workloads/workloads.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Deployment } from './contract.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 export interface Exit {
   /** Null if it was killed, or did not start. */

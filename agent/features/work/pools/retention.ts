@@ -1,6 +1,6 @@
 /** Counts the bytes of all jobs, and decides which results are deleted. Pure. Times are monotonic, so no wall clock expires a result. */
 import { bytesOf, type Job } from './job.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { isTemporary } from './records.ts';
 
 interface Group {

@@ -14,7 +14,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 interface Running {
   readonly token: number;

@@ -10,7 +10,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { SemaphoreView } from './contract.ts';
 import { errors } from './errors.ts';
 import { splitKey } from './job.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { byArrival, WaitList } from './wait-list.ts';
 
 const PREFIX = 'semaphores/';

@@ -15,7 +15,7 @@ import type { JobRequest } from './contract.ts';
 import { errors, reusedIdFault } from './errors.ts';
 import { inputDigestOf } from './job.ts';
 import { countOf, exitCodeOf, preview } from './job-text.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { parseJson } from './lines.ts';
 import { runInOrder } from './ordered-run.ts';
 

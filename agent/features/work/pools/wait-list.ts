@@ -5,7 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Lease } from '#mesh/driver/store/store.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { errors } from './errors.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 export class WaitList<Value> {
   readonly lease: Lease;

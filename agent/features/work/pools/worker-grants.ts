@@ -1,6 +1,6 @@
 /** The grants that the voters approved for workers on this node. A deployment in the store is untrusted, so it gets only what is recorded here. */
 import * as z from 'zod';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { findAccount } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';

@@ -1,6 +1,6 @@
 /** Measures a worker's speed, and gives it less work when it becomes slow or wrong. Pure. */
 import { formatDuration } from '#core/terminal/duration.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 /** A job is slow if it takes this many times as long as on other workers and as it used to here. A machine that was always slow is healthy. */
 const SLOW = { thanPeers: 6, thanUsual: 4, msMin: 200 };

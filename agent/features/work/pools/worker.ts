@@ -6,7 +6,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { Channel } from './channel.ts';
-import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
+import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import type { CoordinatorMessage, Hello, Lease, Report, WorkerMessage } from './messages.ts';
 
 const RECONNECT_MS = 250;

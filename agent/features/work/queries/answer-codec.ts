@@ -6,9 +6,9 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
-import type { AnswerRows } from '#agent/lib/queries/answer-rows.ts';
-import type { Question, Row, Value } from '#agent/lib/queries/question.ts';
+import { QUESTION_LIMITS as LIMITS } from './public/limits.ts';
+import type { AnswerRows } from './public/answer-rows.ts';
+import type { Question, Row, Value } from './public/question.ts';
 
 const values = z.union([z.string().max(LIMITS.valueCharactersMax), z.number(), z.null()]);
 const schema = z.strictObject({

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import type { TaskView } from '#agent/lib/tasks/task.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
+import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 import { outputFrom, outputsFrom } from '#test/kit/streams.ts';
-import type { Outcome } from '#agent/lib/queries/outcome.ts';
+import type { Outcome } from './public/outcome.ts';
 
 let agent: FakeAgent;
 afterEach(() => agent.stop());

@@ -1,12 +1,12 @@
 /** `robonet ask QUESTION`: shows the nodes' answers, grouped when equal, or only the anomalies. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
-import { anomaliesOf } from '#agent/lib/queries/compare.ts';
-import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
-import type { Question } from '#agent/lib/queries/question.ts';
-import { anomalyLines, answerLines } from '#agent/lib/queries/answer-lines.ts';
-import type { Outcome } from '#agent/lib/queries/outcome.ts';
-import { questionOf, QUESTIONS } from '#agent/lib/queries/registry.ts';
+import { anomaliesOf } from './public/compare.ts';
+import { QUESTION_LIMITS } from './public/limits.ts';
+import type { Question } from './public/question.ts';
+import { anomalyLines, answerLines } from './public/answer-lines.ts';
+import type { Outcome } from './public/outcome.ts';
+import { questionOf, QUESTIONS } from './public/registry.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';

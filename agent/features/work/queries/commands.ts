@@ -4,7 +4,7 @@ import { noSuitableNode } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
-import { QUESTIONS } from '#agent/lib/queries/registry.ts';
+import { QUESTIONS } from './public/registry.ts';
 
 export const commands: readonly CommandGroup[] = [
   {

@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
-import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
-import type { Question } from '#agent/lib/queries/question.ts';
-import type { Outcome } from '#agent/lib/queries/outcome.ts';
+import { QUESTION_LIMITS } from './public/limits.ts';
+import type { Question } from './public/question.ts';
+import type { Outcome } from './public/outcome.ts';
 import type { QuerySource } from './questions.ts';
 
 export const contract = {

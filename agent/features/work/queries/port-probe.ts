@@ -3,7 +3,7 @@
  * sent nothing.
  */
 import { probePort } from '#mesh/transport/probe.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from './public/limits.ts';
 
 const SSH = 'SSH-';
 const GREETING = 'SSH-2.0-robonet_knocks\r\n';

@@ -6,11 +6,11 @@ import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from './public/limits.ts';
 import { compareWith, PROBE_METHOD } from './port-scanner.ts';
 import { type AskedMesh, Questions } from './questions.ts';
-import type { Outcome } from '#agent/lib/queries/outcome.ts';
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Outcome } from './public/outcome.ts';
+import type { Row } from './public/question.ts';
 
 const servers: Server[] = [];
 afterEach(async () => {

@@ -11,14 +11,14 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { AnswerRows } from '#agent/lib/queries/answer-rows.ts';
+import type { AnswerRows } from './public/answer-rows.ts';
 import { shortIpv6 } from './answers/listeners.ts';
 import { LISTENS_ON } from './answers/ports.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
 import { SingleFlight } from './single-flight.ts';
 import { answersAt } from './port-probe.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
-import type { Row } from '#agent/lib/queries/question.ts';
+import { QUESTION_LIMITS as LIMITS } from './public/limits.ts';
+import type { Row } from './public/question.ts';
 
 /** A member asks to be probed from here. Requires T1. */
 export const PROBE_METHOD = 'ports.knock?';

@@ -13,9 +13,9 @@ import { statusReaders } from '#test/kit/status-readers.ts';
 import { packAnswer, unpackAnswer } from './answer-codec.ts';
 import { processes } from './answers/others.ts';
 import { failedLogins, openPorts, sshSettings } from './answers/security.ts';
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Row } from './public/question.ts';
 import { type AskedMesh, Questions } from './questions.ts';
-import { questionOf, QUESTIONS } from '#agent/lib/queries/registry.ts';
+import { questionOf, QUESTIONS } from './public/registry.ts';
 
 const NAMES = ['attic', 'cellar', 'shed', 'stairs'] as const;
 let folder = '';

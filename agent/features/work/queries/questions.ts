@@ -11,8 +11,8 @@ import { nearest } from '#core/terminal/suggest.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Outcome } from '#agent/lib/queries/outcome.ts';
-import type { AnswerRows } from '#agent/lib/queries/answer-rows.ts';
+import type { Outcome } from './public/outcome.ts';
+import type { AnswerRows } from './public/answer-rows.ts';
 import { packAnswer, unpackAnswer } from './answer-codec.ts';
 import type { Answerer, HealthSource } from './answers/answer.ts';
 import { disk, inventory, load, memory, temperature } from './answers/machine.ts';
@@ -24,9 +24,9 @@ import { addresses, services } from './answers/system.ts';
 import { security } from './answers/security.ts';
 import { SingleFlight } from './single-flight.ts';
 import { PROBE_METHOD, PortScanner } from './port-scanner.ts';
-import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
-import type { Question, Row } from '#agent/lib/queries/question.ts';
-import { type QuestionName, questionOf, QUESTIONS } from '#agent/lib/queries/registry.ts';
+import { QUESTION_LIMITS } from './public/limits.ts';
+import type { Question, Row } from './public/question.ts';
+import { type QuestionName, questionOf, QUESTIONS } from './public/registry.ts';
 
 const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = {
   inventory,

@@ -2,7 +2,7 @@
  * Shares a slow computation among concurrent callers, and caches the result for as long as it took. Constant requests therefore keep this machine busy at most
  * half of the time.
  */
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from './public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 
 export class SingleFlight<Value> {

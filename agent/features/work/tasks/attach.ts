@@ -1,12 +1,12 @@
 /** A client's connection to a task: its whole output and its standard input. */
 import { PassThrough } from 'node:stream';
 import { isFault } from '#core/errors/fault.ts';
-import type { TaskOutput } from '#agent/lib/tasks/task-output.ts';
+import type { TaskOutput } from './public/task-output.ts';
 import { coalesce } from './coalesce.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import type { Peers } from '#agent/lib/tasks/peers.ts';
-import { isOver, type Task, type TaskView } from '#agent/lib/tasks/task.ts';
-import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import type { Peers } from './public/peers.ts';
+import { isOver, type Task, type TaskView } from './public/task.ts';
+import { TranscriptReader } from './public/transcript.ts';
 
 export interface SharedOutput {
   readonly id: string;

@@ -1,7 +1,7 @@
 /** A message between nodes costs about as much as 100 KiB of its content, and programs write 4 to 10 KiB at a time. */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 
 /** Joins chunks that follow each other quickly into full messages. No byte waits longer than `coalesceMs`, and the source is read one chunk ahead. */
 export async function* coalesce(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -8,7 +8,7 @@ import { type ArgumentSpec, dryRunOption, type OptionSpec, under } from '#core/n
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
-import { parseShare } from '#agent/lib/tasks/waves.ts';
+import { parseShare } from './public/waves.ts';
 
 const taskArgument: ArgumentSpec = {
   form: '<task>',

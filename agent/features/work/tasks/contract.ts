@@ -6,17 +6,17 @@ import type { SiteView } from '#mesh/driver/federation.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
 import type { SharedOutput, TaskResult } from './attach.ts';
-import type { TaskOutput } from '#agent/lib/tasks/task-output.ts';
+import type { TaskOutput } from './public/task-output.ts';
 import type { DrainAccount } from './drain-account.ts';
 import type { SkillProvider } from './execution.ts';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
-import { MESSAGES } from '#agent/lib/tasks/messages.ts';
-import { orderFields, type Privileges, privileges, skillGrant } from '#agent/lib/tasks/order.ts';
+import { TASK_LIMITS } from './public/limits.ts';
+import { MESSAGES } from './public/messages.ts';
+import { orderFields, type Privileges, privileges, skillGrant } from './public/order.ts';
 import type { PlacementView } from './placement.ts';
-import type { SiteOutcome } from '#agent/lib/tasks/site-codec.ts';
+import type { SiteOutcome } from './public/site-codec.ts';
 import type { SiteRequest } from './site-command.ts';
-import type { Cancelled, TaskView } from '#agent/lib/tasks/task.ts';
-import type { RunAllAnswer } from '#agent/lib/tasks/run-all-request.ts';
+import type { Cancelled, TaskView } from './public/task.ts';
+import type { RunAllAnswer } from './public/run-all-request.ts';
 import type { RunAnswer, TaskReading } from './tasks.ts';
 
 /** The progress of draining a node. */

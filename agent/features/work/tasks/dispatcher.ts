@@ -14,13 +14,13 @@ import { type QueueEvent, type QueueInput, WorkQueue } from '#mesh/queue/machine
 import type { Choice } from '#mesh/routing/choose.ts';
 import { follow, giveUp } from './follower.ts';
 import type { Launcher } from './launcher.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { isUnanswered, notAnswered, type Peers } from '#agent/lib/tasks/peers.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { isUnanswered, notAnswered, type Peers } from './public/peers.ts';
 import { fitting } from './placement.ts';
 import { type Asked, QueueFile, type Submitter } from './queue-file.ts';
 import type { ResultStore } from './result-store.ts';
 import type { TaskStorage } from './storage.ts';
-import { interrupted, isOver, newTask, type Party, type Task, withoutProof } from '#agent/lib/tasks/task.ts';
+import { interrupted, isOver, newTask, type Party, type Task, withoutProof } from './public/task.ts';
 
 const RIGHTS_CHECK_MS = 1_000;
 

@@ -2,9 +2,9 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved, dryRun, shortId } from '#agent/lib/approvals/approval.ts';
-import { holdingLine, holdingsOn, wouldLeave } from '#agent/lib/members/holdings.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { approved, dryRun, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
+import { holdingLine, holdingsOn, wouldLeave } from '#agent/features/cluster/members/public/holdings.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -18,8 +18,8 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { DrainView } from './contract.ts';
 import { storedWords } from './drain-account.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
-import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
-import { confirm } from '#agent/lib/approvals/run-operation.ts';
+import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 
 const POLL_MS = 300;
 /** How long a node may take to start draining. */

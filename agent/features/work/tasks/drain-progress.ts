@@ -14,7 +14,7 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { DrainStage, StatusView } from '#mesh/node/state/views.ts';
 import { accountOf, type DrainAccount, stageOf } from './drain-account.ts';
 import type { HandOver } from './hand-over.ts';
-import { DRAIN_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { DRAIN_LIMITS as LIMITS } from './public/limits.ts';
 
 export interface DrainParts {
   readonly node: Pick<MeshNode, 'status' | 'request' | 'record'>;

@@ -1,6 +1,6 @@
 /** A started task, whether it is a process in the task sandbox or a call to a skill that another feature provides. */
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
-import type { TaskOrder } from '#agent/lib/tasks/task.ts';
+import type { TaskOrder } from './public/task.ts';
 
 /** Starts the skill that the order names, or returns undefined if it has no such skill. */
 export type SkillProvider = (order: TaskOrder) => Execution | undefined;

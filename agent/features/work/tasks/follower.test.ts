@@ -2,9 +2,9 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { follow, giveUp } from './follower.ts';
-import type { ResponseOf } from '#agent/lib/tasks/messages.ts';
-import { Peers } from '#agent/lib/tasks/peers.ts';
-import { Task } from '#agent/lib/tasks/task.ts';
+import type { ResponseOf } from './public/messages.ts';
+import { Peers } from './public/peers.ts';
+import { Task } from './public/task.ts';
 
 type Answer = ResponseOf<'task.read?'> | Fault;
 const cellar = { aid: 'rn1cellar', name: 'cellar' };

@@ -3,10 +3,10 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import type { Peers } from '#agent/lib/tasks/peers.ts';
-import { interrupted, type Task, type TaskView } from '#agent/lib/tasks/task.ts';
-import { HEAD_BYTES } from '#agent/lib/tasks/transcript.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import type { Peers } from './public/peers.ts';
+import { interrupted, type Task, type TaskView } from './public/task.ts';
+import { HEAD_BYTES } from './public/transcript.ts';
 
 /** The largest valid transcript. */
 const TRANSCRIPT_BYTES_MAX = LIMITS.outputBytesMax + HEAD_BYTES;

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
-import { runOperation } from '#agent/lib/approvals/run-operation.ts';
+import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -11,10 +11,10 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { GRANTED } from './grants.ts';
-import { identifyRun } from '#agent/lib/tasks/run-identity.ts';
-import type { Privileges } from '#agent/lib/tasks/order.ts';
+import { identifyRun } from './public/run-identity.ts';
+import type { Privileges } from './public/order.ts';
 import type { PlacementView } from './placement.ts';
-import type { Party, TaskOrder } from '#agent/lib/tasks/task.ts';
+import type { Party, TaskOrder } from './public/task.ts';
 
 const privilegesOf = (invocation: Invocation): Privileges => ({
   grant: grantOf(invocation) ?? {},

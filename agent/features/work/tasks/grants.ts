@@ -7,12 +7,12 @@ import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type RunIdentity, identifyRun } from '#agent/lib/tasks/run-identity.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { type Privileges, type SkillGrant, skillGrant } from '#agent/lib/tasks/order.ts';
-import { notAnswered } from '#agent/lib/tasks/peers.ts';
+import { type RunIdentity, identifyRun } from './public/run-identity.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { type Privileges, type SkillGrant, skillGrant } from './public/order.ts';
+import { notAnswered } from './public/peers.ts';
 import { commandFor } from './skills.ts';
-import type { TaskOrder } from '#agent/lib/tasks/task.ts';
+import type { TaskOrder } from './public/task.ts';
 
 export type Access = Pick<SandboxCommand, 'grant' | 'secrets'> & Partial<Pick<TaskOrder, 'command' | 'isSkill'>>;
 

@@ -1,10 +1,10 @@
 /** For draining: finds the tasks that run or wait here and the results that exist only here, and copies those results to a node that stays. */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { mostTrusted, notAnswered, type Peers } from '#agent/lib/tasks/peers.ts';
+import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { mostTrusted, notAnswered, type Peers } from './public/peers.ts';
 import type { ResultStore } from './result-store.ts';
-import { isOver, type TaskView } from '#agent/lib/tasks/task.ts';
+import { isOver, type TaskView } from './public/task.ts';
 
 export class HandOver {
   readonly #peers: Peers;

@@ -5,7 +5,7 @@ import type { Spawned } from '#agent/platform/sandbox/execution.ts';
 import type { Launch } from '#agent/platform/workloads/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { TaskOrder } from '#agent/lib/tasks/task.ts';
+import type { TaskOrder } from './public/task.ts';
 
 /** As `docker run` exits when the container could not be started. */
 const NOT_STARTED = 125;

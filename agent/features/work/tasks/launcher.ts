@@ -4,13 +4,13 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import type { ResponseOf } from '#agent/lib/tasks/messages.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import type { ResponseOf } from './public/messages.ts';
 import type { TaskServer } from './task-server.ts';
-import { isUnanswered, mostTrusted, notAnswered, type Peers } from '#agent/lib/tasks/peers.ts';
+import { isUnanswered, mostTrusted, notAnswered, type Peers } from './public/peers.ts';
 import { type AskBusy, place, placeSet, type SetConstraints, type PlacementConstraints } from './placement.ts';
 import type { Runner } from './runner.ts';
-import { type Party, type Task, type TaskOrder, withoutProof } from '#agent/lib/tasks/task.ts';
+import { type Party, type Task, type TaskOrder, withoutProof } from './public/task.ts';
 
 interface Parts {
   readonly peers: Peers;

@@ -5,8 +5,8 @@
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { Notifier } from '#mesh/driver/streams/notifier.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { recordOf, type Stream } from '#agent/lib/tasks/transcript.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { recordOf, type Stream } from './public/transcript.ts';
 
 interface Producer {
   pause(): void;

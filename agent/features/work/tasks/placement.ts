@@ -6,8 +6,8 @@ import { type Choice, choose, chooseSet, DECIDED_BY_PREFERENCE, missesOf, type R
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import type { Term } from '#mesh/routing/terms.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { atLeastOne, type Share } from '#agent/lib/tasks/waves.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { atLeastOne, type Share } from './public/waves.ts';
 
 const taskFacts = (node: NodeView): NodeFacts => factsFor(node, 'task');
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Entry } from '#mesh/queue/job.ts';
 import { storageIn } from '#test/kit/state.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import { type KeptTask, QueueFile } from './queue-file.ts';
 
 let folder: string;

@@ -11,11 +11,11 @@ import { createNodeCrypto } from '#core/node/crypto.ts';
 import { type JournalFile, openJournal } from '#core/node/journal-file.ts';
 import { unlessRefused } from '#mesh/driver/disk/reserve.ts';
 import { type Entry, PRIORITIES } from '#mesh/queue/job.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { orderFields } from '#agent/lib/tasks/order.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { orderFields } from './public/order.ts';
 import type { PlacementConstraints } from './placement.ts';
 import type { TaskStorage } from './storage.ts';
-import type { TaskOrder } from '#agent/lib/tasks/task.ts';
+import type { TaskOrder } from './public/task.ts';
 
 /** The operator who submitted a task, and the commit index at that time. */
 export interface Submitter {

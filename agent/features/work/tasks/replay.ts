@@ -1,14 +1,14 @@
 /** Replays a task's output on the original streams until it ends, and turns its result into an exit code. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { readAll, exitOf } from '#agent/lib/tasks/collect.ts';
-import { isInterrupted, type TaskView } from '#agent/lib/tasks/task.ts';
+import { readAll, exitOf } from './public/collect.ts';
+import { isInterrupted, type TaskView } from './public/task.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import type { ResultFiles } from '#agent/lib/tasks/result-files.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import type { ResultFiles } from './public/result-files.ts';
 
 /**
  * Streams the task's output until it ends, and returns its exit code. `extra` is added to the JSON document. With `live`, each chunk is its own document and

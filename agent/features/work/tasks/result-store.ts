@@ -9,13 +9,13 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory } from '#core/node/disk.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { readTaskLine } from '#agent/lib/tasks/messages.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { readTaskLine } from './public/messages.ts';
 import { RUNNING_SUFFIX } from './running-files.ts';
 import { RunningRecords } from './running-records.ts';
 import type { TaskStorage } from './storage.ts';
-import { isOver, Task, type TaskView } from '#agent/lib/tasks/task.ts';
-import { Transcript } from '#agent/lib/tasks/transcript.ts';
+import { isOver, Task, type TaskView } from './public/task.ts';
+import { Transcript } from './public/transcript.ts';
 
 const FILE = /^([0-9a-f]{16})\.task$/;
 /** For a small result the thread pool costs more than the write. */

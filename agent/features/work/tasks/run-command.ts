@@ -4,13 +4,13 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { RunAnswer, RunRequest } from './tasks.ts';
 import type { PlacementView } from './placement.ts';
-import { isInterrupted, isOver, type TaskView } from '#agent/lib/tasks/task.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import type { Share } from '#agent/lib/tasks/waves.ts';
+import { isInterrupted, isOver, type TaskView } from './public/task.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import type { Share } from './public/waves.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { endNow, exitOf } from '#agent/lib/tasks/collect.ts';
+import { endNow, exitOf } from './public/collect.ts';
 import { replay, waitWords } from './replay.ts';
-import { filesAt, given, interpreterOf, isNullDevice, sendInput } from '#agent/lib/tasks/task-input.ts';
+import { filesAt, given, interpreterOf, isNullDevice, sendInput } from './public/task-input.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -22,7 +22,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import type { ResultFiles } from '#agent/lib/tasks/result-files.ts';
+import type { ResultFiles } from './public/result-files.ts';
 
 const START_MS_MAX = 30 * SECOND;
 
@@ -84,7 +84,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
       dryRun: invocation.flag('dryRun'),
       live: invocation.flag('follow'),
     };
-    const { careOf, runEverywhere } = await import('#agent/lib/tasks/run-all.ts');
+    const { careOf, runEverywhere } = await import('./public/run-all.ts');
     const nodes = set?.candidates.map(({ aid }) => aid) ?? on;
     const grantToken = await granting?.grantRun(invocation, context, order, nodes);
     if (grantToken === null) return EXIT.ok;
@@ -176,7 +176,7 @@ async function imageFields(
 ): Promise<{ image?: string; needs?: readonly string[] }> {
   const image = invocation.text('image');
   if (image === undefined) return {};
-  const { pullImage } = await import('#agent/lib/images/pull-progress.ts');
+  const { pullImage } = await import('#agent/features/deploy/images/public/pull-progress.ts');
   const { digest, architectures } = await pullImage(client, image, context, { dryRun: invocation.flag('dryRun') });
   return {
     image: `${image.replace(/@.*/, '')}@${digest}`,
@@ -226,7 +226,7 @@ function timeoutOf(invocation: Invocation): number {
 }
 
 async function resultFilesOf({ id }: TaskView, invocation: Invocation): Promise<ResultFiles> {
-  const { ResultFiles } = await import('#agent/lib/tasks/result-files.ts');
+  const { ResultFiles } = await import('./public/result-files.ts');
   return new ResultFiles(id, invocation.texts('output'), invocation.text('outputDir') ?? '.');
 }
 

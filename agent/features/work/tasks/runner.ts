@@ -9,13 +9,13 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { coalesce } from './coalesce.ts';
 import { type SkillProvider, type StoreAttacher, usesStore } from './execution.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import { LiveOutput } from './live-output.ts';
 import type { Access } from './grants.ts';
-import { markerOf, withOutputs } from '#agent/lib/tasks/result-files.ts';
-import { MASKED, secretMask } from '#agent/lib/tasks/secret-mask.ts';
+import { markerOf, withOutputs } from './public/result-files.ts';
+import { MASKED, secretMask } from './public/secret-mask.ts';
 import { commandFor, type Skills } from './skills.ts';
-import { interrupted, type Task, type TaskEnd, type TaskOrder } from '#agent/lib/tasks/task.ts';
+import { interrupted, type Task, type TaskEnd, type TaskOrder } from './public/task.ts';
 
 interface Running {
   readonly child: Execution;

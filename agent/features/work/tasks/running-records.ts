@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { readTaskLine } from '#agent/lib/tasks/messages.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { readTaskLine } from './public/messages.ts';
 import { RUNNING_SUFFIX } from './running-files.ts';
-import type { Task, TaskView } from '#agent/lib/tasks/task.ts';
+import type { Task, TaskView } from './public/task.ts';
 
 export class RunningRecords {
   readonly #folder: string;

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS } from './public/limits.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 

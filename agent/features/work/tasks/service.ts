@@ -1,7 +1,7 @@
 /** The tasks feature inside the running agent. */
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { isStoreInUse } from '#agent/lib/objects/usage.ts';
+import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import { accountedTo } from '#agent/platform/contract/activity.ts';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -9,7 +9,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Drains } from './drains.ts';
 import { type SkillProvider, usesStore } from './execution.ts';
 import type { Grants } from './grants.ts';
-import type { TaskMethod } from '#agent/lib/tasks/messages.ts';
+import type { TaskMethod } from './public/messages.ts';
 import { hasRunningRecords } from './running-files.ts';
 import type { SiteServer } from './site-server.ts';
 import type { LocatedInputs, StoreOrder } from './store-files.ts';

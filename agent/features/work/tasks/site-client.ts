@@ -1,11 +1,11 @@
 /** Runs tasks on federated meshes, and mirrors their output here. Every call can be repeated, so a task outlasts a lost link. */
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { commandWords } from '#agent/lib/tasks/order.ts';
-import type { Peers } from '#agent/lib/tasks/peers.ts';
-import { withOutputs } from '#agent/lib/tasks/result-files.ts';
-import { OFFLOAD, siteNamed } from '#agent/lib/tasks/sites.ts';
-import type { Party, Task, TaskEnd, TaskOrder } from '#agent/lib/tasks/task.ts';
-import { HEAD_BYTES } from '#agent/lib/tasks/transcript.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { commandWords } from './public/order.ts';
+import type { Peers } from './public/peers.ts';
+import { withOutputs } from './public/result-files.ts';
+import { OFFLOAD, siteNamed } from './public/sites.ts';
+import type { Party, Task, TaskEnd, TaskOrder } from './public/task.ts';
+import { HEAD_BYTES } from './public/transcript.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

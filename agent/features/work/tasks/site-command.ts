@@ -2,12 +2,12 @@
  * Encodes and runs a command requested by another mesh. The task ID derives from the request, so a new gateway can find the task and it never starts twice.
  */
 import { isFault } from '#core/errors/fault.ts';
-import { type SiteOutcome, OUTPUT_BYTES_MAX } from '#agent/lib/tasks/site-codec.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { limitsOf } from '#agent/lib/tasks/sites.ts';
-import { isOver } from '#agent/lib/tasks/task.ts';
+import { type SiteOutcome, OUTPUT_BYTES_MAX } from './public/site-codec.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { limitsOf } from './public/sites.ts';
+import { isOver } from './public/task.ts';
 import type { Tasks } from './tasks.ts';
-import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
+import { TranscriptReader } from './public/transcript.ts';
 
 /** The request of another mesh. */
 export interface SiteRequest {

@@ -1,8 +1,8 @@
 /** Runs the tasks of federated meshes, on the gateway. */
 import { hash, randomBytes } from 'node:crypto';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
-import { limitsOf } from '#agent/lib/tasks/sites.ts';
-import type { Task } from '#agent/lib/tasks/task.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
+import { limitsOf } from './public/sites.ts';
+import type { Task } from './public/task.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { SiteView } from '#mesh/driver/federation.ts';

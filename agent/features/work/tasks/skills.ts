@@ -1,6 +1,6 @@
 /** Registered skills: the submitter names the job, and each node's owner chooses the program. Pure. */
 import { Fault } from '#core/errors/fault.ts';
-import type { TaskOrder } from '#agent/lib/tasks/task.ts';
+import type { TaskOrder } from './public/task.ts';
 
 /** The program and leading arguments of each skill. */
 export type Skills = Readonly<Record<string, readonly string[]>>;

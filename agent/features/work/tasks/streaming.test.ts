@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
-import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS } from './public/limits.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 vi.mock('#agent/platform/sandbox/this-machine.ts', () => ({

@@ -4,13 +4,13 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
-import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from '#agent/lib/tasks/messages.ts';
+import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './public/messages.ts';
 import type { Access } from './grants.ts';
 import { follow } from './follower.ts';
-import { notAnswered, type Peers } from '#agent/lib/tasks/peers.ts';
+import { notAnswered, type Peers } from './public/peers.ts';
 import type { Runner } from './runner.ts';
 import type { ResultStore } from './result-store.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import {
   type Cancelled,
   copyOf,
@@ -21,7 +21,7 @@ import {
   type Task,
   type TaskOrder,
   type TaskView,
-} from '#agent/lib/tasks/task.ts';
+} from './public/task.ts';
 
 const FOLLOW_BYTES = STREAM_LIMITS.chunkBytes;
 

@@ -1,6 +1,6 @@
 /** Records the phases of a task for `robonet trace`. */
 import type { Spans } from '#agent/platform/health/telemetry.ts';
-import { isOver, type Task, type TaskView } from '#agent/lib/tasks/task.ts';
+import { isOver, type Task, type TaskView } from './public/task.ts';
 
 export function traceTask(spans: Spans, task: Task, self: string): void {
   if (task.view.by.aid !== self && task.view.node.aid !== self) return;

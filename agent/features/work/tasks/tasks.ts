@@ -15,19 +15,19 @@ import { SECOND } from '#core/time/time.ts';
 import type { Federation } from '#mesh/driver/federation.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
-import type { RunAllRequest, RunAllAnswer } from '#agent/lib/tasks/run-all-request.ts';
+import type { RunAllRequest, RunAllAnswer } from './public/run-all-request.ts';
 import { attachInput, attachOutput, awaitResult, mergeOutputs, type SharedOutput, type TaskResult } from './attach.ts';
-import type { TaskOutput } from '#agent/lib/tasks/task-output.ts';
+import type { TaskOutput } from './public/task-output.ts';
 import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
 import type { SkillProvider, StoreAttacher } from './execution.ts';
 import type { Access } from './grants.ts';
 import { follow, giveUp } from './follower.ts';
 import { HandOver } from './hand-over.ts';
 import { Launcher } from './launcher.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import { traceTask } from './task-spans.ts';
 import { type RightsWatcher, TaskServer } from './task-server.ts';
-import { isUnanswered, notAnswered, Peers, type TaskMesh } from '#agent/lib/tasks/peers.ts';
+import { isUnanswered, notAnswered, Peers, type TaskMesh } from './public/peers.ts';
 import {
   fitting,
   type PlacementView,
@@ -51,7 +51,7 @@ import {
   type Task,
   type TaskOrder,
   type TaskView,
-} from '#agent/lib/tasks/task.ts';
+} from './public/task.ts';
 import type { Launch } from '#agent/platform/workloads/workloads.ts';
 
 export interface TasksOptions {

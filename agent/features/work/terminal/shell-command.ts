@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
-import { runOperation } from '#agent/lib/approvals/run-operation.ts';
+import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,7 +1,7 @@
 /** The attempts that run on this node. Each is on disk before it starts, so asking for it again never starts it twice. */
 import type { DatabaseSync } from 'node:sqlite';
 import type { Listing } from '#agent/features/storage/objects/contract.ts';
-import { isFolderMarker } from '#agent/lib/objects/file-attributes.ts';
+import { isFolderMarker } from '#agent/features/storage/objects/public/file-attributes.ts';
 import type { CallOptions } from '#agent/platform/contract/contract.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -11,9 +11,9 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Authorizations } from './authorizations.ts';
 import type { AttemptId, AttemptReport, AttemptRequest } from './contract.ts';
-import type { Outcome } from '#agent/lib/workflows/schemas.ts';
-import { isGranted, kindOf } from '#agent/lib/workflows/definition.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
+import type { Outcome } from './public/schemas.ts';
+import { isGranted, kindOf } from './public/definition.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
 import { callable, needsAdmin } from './methods.ts';
 import { type Repository, subjectOf } from './repository.ts';
 import { followRequest, requestApproval } from './run-request.ts';

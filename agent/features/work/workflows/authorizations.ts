@@ -9,14 +9,14 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { SESSION_MS } from '#agent/platform/authority/session.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { defaultsOf } from '#agent/lib/workflows/check.ts';
+import { defaultsOf } from './public/check.ts';
 import type { AttemptRequest } from './contract.ts';
-import { type Activity, activityOf, isGranted, type Workflow } from '#agent/lib/workflows/definition.ts';
-import { referencesOf, render, renderDeep, type Scope, splitTemplate } from '#agent/lib/workflows/expressions.ts';
+import { type Activity, activityOf, isGranted, type Workflow } from './public/definition.ts';
+import { referencesOf, render, renderDeep, type Scope, splitTemplate } from './public/expressions.ts';
 import { approvalSubject, canStart } from './gates.ts';
-import { renderActivity, withoutScript } from '#agent/lib/workflows/render.ts';
+import { renderActivity, withoutScript } from './public/render.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
-import { toText } from '#agent/lib/workflows/values.ts';
+import { toText } from './public/values.ts';
 
 /** Kept even when unused, because the store may not show a new definition or run yet. */
 const NEWEST_KEPT = 20;

@@ -1,8 +1,8 @@
 import type * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
-import { describeProblem } from '#agent/lib/workflows/check.ts';
-import { type Workflow, workflowSchema } from '#agent/lib/workflows/definition.ts';
-import { scheduleRecord } from '#agent/lib/workflows/records.ts';
+import { describeProblem } from './public/check.ts';
+import { type Workflow, workflowSchema } from './public/definition.ts';
+import { scheduleRecord } from './public/records.ts';
 import { NodeRenaming } from './node-renaming.ts';
 import { Repository } from './repository.ts';
 

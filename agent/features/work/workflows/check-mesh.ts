@@ -1,18 +1,18 @@
 /** The needs of a workflow that this mesh cannot meet. A node that is only offline is no mistake: steps wait for it. */
-import { graphFault } from '#agent/lib/plans/type-check.ts';
+import { graphFault } from './public/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { activitiesOf, suggest } from '#agent/lib/workflows/check.ts';
-import type { WorkflowProblem } from '#agent/lib/workflows/schemas.ts';
-import { type Activity, listOf, type Workflow } from '#agent/lib/workflows/definition.ts';
-import { hasTemplate } from '#agent/lib/workflows/expressions.ts';
-import { planOfQuery } from '#agent/lib/workflows/from-plan.ts';
-import { referencesIn, templatesOf } from '#agent/lib/workflows/graph.ts';
-import { renderActivity } from '#agent/lib/workflows/render.ts';
+import { activitiesOf, suggest } from './public/check.ts';
+import type { WorkflowProblem } from './public/schemas.ts';
+import { type Activity, listOf, type Workflow } from './public/definition.ts';
+import { hasTemplate } from './public/expressions.ts';
+import { planOfQuery } from './public/from-plan.ts';
+import { referencesIn, templatesOf } from './public/graph.ts';
+import { renderActivity } from './public/render.ts';
 import { callable, declared, needsAdmin } from './methods.ts';
 import { installedVerbs } from './run-query.ts';
-import { selectedBy, siteOf } from '#agent/lib/workflows/selection.ts';
+import { selectedBy, siteOf } from './public/selection.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 

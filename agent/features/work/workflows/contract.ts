@@ -1,18 +1,18 @@
 /** What the workflows feature offers to clients and other features. */
 import * as z from 'zod';
-import { scheduledGraph } from '#agent/lib/plans/graph-schema.ts';
-import { SCHEDULE_LIMITS } from '#agent/lib/plans/limits.ts';
+import { scheduledGraph } from './public/plans/graph-schema.ts';
+import { SCHEDULE_LIMITS } from './public/plans/limits.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
-import { problem, versions, outcome } from '#agent/lib/workflows/schemas.ts';
-import { activity, ROLES, workflowSchema } from '#agent/lib/workflows/definition.ts';
-import { errors } from '#agent/lib/workflows/errors.ts';
-import { runRecord, skippedTimes, stepRecord } from '#agent/lib/workflows/records.ts';
+import { problem, versions, outcome } from './public/schemas.ts';
+import { activity, ROLES, workflowSchema } from './public/definition.ts';
+import { errors } from './public/errors.ts';
+import { runRecord, skippedTimes, stepRecord } from './public/records.ts';
 import type { Answers, ScheduleView } from './schedule.ts';
-import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
+import type { Draft } from './public/schedule-draft.ts';
 
 const reference = z.string().min(1).max(80);
 const inputs = z.record(z.string().max(63), z.string().max(4_096)).default({});

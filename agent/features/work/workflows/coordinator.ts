@@ -1,8 +1,8 @@
 /** The node that holds the lease runs every unfinished run, fires the triggers and prunes the history. */
 import { setMaxListeners } from 'node:events';
-import { isStoreInUse } from '#agent/lib/objects/usage.ts';
-import type { Gathered } from '#agent/lib/plans/findings.ts';
-import { stepOf } from '#agent/lib/plans/graph.ts';
+import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
+import type { Gathered } from './public/plans/findings.ts';
+import { stepOf } from './public/plans/graph.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -11,10 +11,10 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Check } from '#mesh/store/types.ts';
 import { Dispatcher } from './dispatcher.ts';
-import { Executor } from '#agent/lib/workflows/executor.ts';
+import { Executor } from './public/executor.ts';
 import { commitInTerm, type Term } from './journal.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
-import { NO_STATUS, type RunRecord, type StepRecord } from '#agent/lib/workflows/records.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
+import { NO_STATUS, type RunRecord, type StepRecord } from './public/records.ts';
 import type { Change, Repository } from './repository.ts';
 import { prune } from './retention.ts';
 import { type HostContext, notifyOwner, RunHost } from './run-host.ts';

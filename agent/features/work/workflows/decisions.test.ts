@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { WEEKDAYS } from '#agent/lib/plans/timing.ts';
+import { WEEKDAYS } from './public/plans/timing.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
-import { triggerOf } from '#agent/lib/workflows/from-plan.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
+import { triggerOf } from './public/from-plan.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
 import { expiredRuns } from './retention.ts';
 import { advance, isNew } from './scheduler.ts';
-import { dueOf, nextAfter } from '#agent/lib/workflows/timing.ts';
+import { dueOf, nextAfter } from './public/timing.ts';
 
 const noon = Date.parse('2026-05-01T12:00:00Z');
 

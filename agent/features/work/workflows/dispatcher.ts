@@ -4,12 +4,12 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { AttemptRequest } from './contract.ts';
-import type { Outcome } from '#agent/lib/workflows/schemas.ts';
-import { type Activity, isGranted, listOf } from '#agent/lib/workflows/definition.ts';
-import type { Result, Work } from '#agent/lib/workflows/executor.ts';
+import type { Outcome } from './public/schemas.ts';
+import { type Activity, isGranted, listOf } from './public/definition.ts';
+import type { Result, Work } from './public/executor.ts';
 import { needsAdmin } from './methods.ts';
-import type { RunRecord } from '#agent/lib/workflows/records.ts';
-import { selectorOf, siteOf } from '#agent/lib/workflows/selection.ts';
+import type { RunRecord } from './public/records.ts';
+import { selectorOf, siteOf } from './public/selection.ts';
 import { storeText } from './stored-values.ts';
 
 const PAUSE_MS = 400;

@@ -4,7 +4,7 @@ import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { found, queryOutcome, steps } from '#agent/platform/documents/results.ts';
 import { documentOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { approvalView, logView, runView, workflowView } from './contract.ts';
-import { runRecord } from '#agent/lib/workflows/records.ts';
+import { runRecord } from './public/records.ts';
 
 const scheduleFields = {
   id: text.describe('its plan ID'),

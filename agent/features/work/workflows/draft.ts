@@ -1,17 +1,17 @@
 /** The preview of a schedule, from what this node knows now. It throws for one that could never run. */
-import { wordsFault } from '#agent/lib/actions/orderable.ts';
-import { actionOf } from '#agent/lib/actions/registry.ts';
-import { selectNodes } from '#agent/lib/plans/select.ts';
-import { COMPARED_MIN, lacksPeers } from '#agent/lib/queries/compare.ts';
-import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
+import { wordsFault } from '#agent/features/work/actions/public/orderable.ts';
+import { actionOf } from '#agent/features/work/actions/public/registry.ts';
+import { selectNodes } from './public/plans/select.ts';
+import { COMPARED_MIN, lacksPeers } from '#agent/features/work/queries/public/compare.ts';
+import { type Graph, stepOf } from './public/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
+import type { Draft } from './public/schedule-draft.ts';
 import { timingOf } from './schedule.ts';
-import { triggerOf } from '#agent/lib/workflows/from-plan.ts';
-import { nextAfter } from '#agent/lib/workflows/timing.ts';
+import { triggerOf } from './public/from-plan.ts';
+import { nextAfter } from './public/timing.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 
 export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>, now: Millis): Draft {

@@ -2,8 +2,8 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { Trigger } from '#agent/lib/workflows/definition.ts';
-import type { RunRecord } from '#agent/lib/workflows/records.ts';
+import type { Trigger } from './public/definition.ts';
+import type { RunRecord } from './public/records.ts';
 
 export interface TriggerEvent {
   /** The same on every node, as is `at`. */

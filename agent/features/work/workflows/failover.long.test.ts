@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
 
 let mesh: TestAgents;
 beforeAll(async () => {

@@ -9,17 +9,17 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { systemTimeZone, zoneOffset } from '#core/node/time-zone.ts';
-import { checkInputs } from '#agent/lib/workflows/check.ts';
+import { checkInputs } from './public/check.ts';
 import type { RunView, WorkflowView } from './contract.ts';
-import type { Workflow } from '#agent/lib/workflows/definition.ts';
-import { errors } from '#agent/lib/workflows/errors.ts';
+import type { Workflow } from './public/definition.ts';
+import { errors } from './public/errors.ts';
 import { followRun, printRun } from './follow-run.ts';
 import { approveGrants } from './grant-command.ts';
-import { graphOf } from '#agent/lib/workflows/graph.ts';
+import { graphOf } from './public/graph.ts';
 import { zonedTime } from './schedule-command.ts';
-import { isTimed, nextTimes } from '#agent/lib/workflows/timing.ts';
+import { isTimed, nextTimes } from './public/timing.ts';
 import { describeTrigger } from './views.ts';
-import { readWorkflowFile, workflowJsonSchema } from '#agent/lib/workflows/workflow-file.ts';
+import { readWorkflowFile, workflowJsonSchema } from './public/workflow-file.ts';
 
 const TIMES_SHOWN = 5;
 

@@ -1,6 +1,6 @@
 /** Which steps the approval steps of a workflow hold back. Pure; it mirrors the executor's rules for skipping. */
-import type { Workflow } from '#agent/lib/workflows/definition.ts';
-import { graphOf } from '#agent/lib/workflows/graph.ts';
+import type { Workflow } from './public/definition.ts';
+import { graphOf } from './public/graph.ts';
 
 /** What an admin signs when they approve a step. */
 export const approvalSubject = (run: string, step: string): string => `approval of step ${step} of run ${run}`;

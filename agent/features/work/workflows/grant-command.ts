@@ -1,6 +1,6 @@
 /** Asks the voters for the grants and secrets of a workflow's steps, with the admin's confirmation and signature, as `robonet run` does. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/lib/approvals/run-operation.ts';
+import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

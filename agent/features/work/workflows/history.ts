@@ -1,14 +1,14 @@
 /** Follows the changes to saved workflows, so that they appear in the timeline and can be undone. */
-import { stepOf } from '#agent/lib/plans/graph.ts';
+import { stepOf } from './public/plans/graph.ts';
 import type { Author } from '#agent/platform/authority/author.ts';
 import { attribution, DefinitionHistory } from '#agent/platform/definitions/definition-history.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { RevertReport } from '#agent/platform/contract/revert.ts';
 import type { Authorizations } from './authorizations.ts';
-import type { Workflow } from '#agent/lib/workflows/definition.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
-import type { SavedRecord } from '#agent/lib/workflows/records.ts';
+import type { Workflow } from './public/definition.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
+import type { SavedRecord } from './public/records.ts';
 import { type Change, type Repository, subjectOf } from './repository.ts';
 
 interface Saved {

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Check } from '#mesh/store/types.ts';
-import type { StepRecord } from '#agent/lib/workflows/records.ts';
+import type { StepRecord } from './public/records.ts';
 import type { Change, Repository } from './repository.ts';
 
 /** One period as the coordinator. */

@@ -1,10 +1,10 @@
 /** Summarizes the answers to a query in one line, and decides whether its alert condition is met. Pure. */
-import { concludeFrom, reasonWords } from '#agent/lib/plans/conclusion.ts';
-import { COMPARED_MIN, lacksPeers } from '#agent/lib/queries/compare.ts';
-import { findingsOf, type Found, type Gathered } from '#agent/lib/plans/findings.ts';
-import { type Graph, type Step, stepOf } from '#agent/lib/plans/graph.ts';
-import { SCHEDULE_LIMITS as LIMITS } from '#agent/lib/plans/limits.ts';
-import { BUILT_IN, type Verbs } from '#agent/lib/plans/verbs.ts';
+import { concludeFrom, reasonWords } from './public/plans/conclusion.ts';
+import { COMPARED_MIN, lacksPeers } from '#agent/features/work/queries/public/compare.ts';
+import { findingsOf, type Found, type Gathered } from './public/plans/findings.ts';
+import { type Graph, type Step, stepOf } from './public/plans/graph.ts';
+import { SCHEDULE_LIMITS as LIMITS } from './public/plans/limits.ts';
+import { BUILT_IN, type Verbs } from './public/plans/verbs.ts';
 import type { RunEnd } from './schedule.ts';
 
 /** The output of a `query` step. */

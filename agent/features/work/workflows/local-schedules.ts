@@ -9,12 +9,12 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Authorizations } from './authorizations.ts';
-import { triggerOf, workflowOfPlan } from '#agent/lib/workflows/from-plan.ts';
-import { NO_STATUS } from '#agent/lib/workflows/records.ts';
+import { triggerOf, workflowOfPlan } from './public/from-plan.ts';
+import { NO_STATUS } from './public/records.ts';
 import { type Change, cursorKey, type Repository, subjectOf, versionOf } from './repository.ts';
 import { type FileEntry, ScheduleFile } from './schedule-file.ts';
 import { scheduleName, timingOf } from './schedule.ts';
-import { nextAfter } from '#agent/lib/workflows/timing.ts';
+import { nextAfter } from './public/timing.ts';
 
 /** A schedule that is due sooner runs here first, so that it cannot start in both stores. */
 const DUE_SOON_MS = 10 * SECOND;

@@ -1,16 +1,16 @@
 /** What the steps of a run printed. Task results hold it for a day; after that, the stored output is left. */
 import { StringDecoder } from 'node:string_decoder';
-import { ResultFiles } from '#agent/lib/tasks/result-files.ts';
-import { isOver } from '#agent/lib/tasks/task.ts';
-import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
+import { ResultFiles } from '#agent/features/work/tasks/public/result-files.ts';
+import { isOver } from '#agent/features/work/tasks/public/task.ts';
+import { TranscriptReader } from '#agent/features/work/tasks/public/transcript.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { suggest } from '#agent/lib/workflows/check.ts';
+import { suggest } from './public/check.ts';
 import type { LogView, RunView } from './contract.ts';
-import { errors } from '#agent/lib/workflows/errors.ts';
-import { COMPENSATION, type StepRecord } from '#agent/lib/workflows/records.ts';
-import { toText } from '#agent/lib/workflows/values.ts';
+import { errors } from './public/errors.ts';
+import { COMPENSATION, type StepRecord } from './public/records.ts';
+import { toText } from './public/values.ts';
 
 type Piece = Pick<LogView, 'stream' | 'text'>;
 

@@ -1,6 +1,6 @@
 /** Names can pass to other machines. A schedule runs only on the machines that had its names when it was added, or on their approved replacements. Pure. */
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
-import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
+import { type Graph, stepOf } from './public/plans/graph.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 
 type Surroundings = Pick<StatusView, 'mesh' | 'nodes' | 'self' | 'closed'>;

@@ -1,8 +1,8 @@
 /** The API methods and operations that steps can use. */
 import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import { suggest } from '#agent/lib/workflows/check.ts';
-import { type Activity, isGranted } from '#agent/lib/workflows/definition.ts';
+import { suggest } from './public/check.ts';
+import { type Activity, isGranted } from './public/definition.ts';
 
 type Section = 'api' | 'operations';
 type Spec<Name extends Section> = NonNullable<Contract[Name]>[string];

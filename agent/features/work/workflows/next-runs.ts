@@ -1,7 +1,7 @@
 /** The workflows that start by themselves, for lists of what is scheduled. Pure. */
 import { momentWords } from '#agent/platform/contract/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
-import { isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
+import { isScheduleName } from './public/schedule-draft.ts';
 
 /** Whether a sentence with a time and calls was saved under this name. */
 export function isScheduledSentence(name: string): boolean {

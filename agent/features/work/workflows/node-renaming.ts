@@ -1,6 +1,6 @@
 /** Replaces the names of nodes where a workflow or a schedule selects them. Scripts and inputs stay as they are. Pure. */
-import type { Workflow } from '#agent/lib/workflows/definition.ts';
-import type { ScheduleRecord } from '#agent/lib/workflows/records.ts';
+import type { Workflow } from './public/definition.ts';
+import type { ScheduleRecord } from './public/records.ts';
 
 interface Selection {
   on?: string | string[] | undefined;

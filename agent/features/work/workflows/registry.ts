@@ -6,24 +6,17 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations, Permit } from './authorizations.ts';
 import { checkAgainstMesh } from './check-mesh.ts';
-import {
-  activitiesOf,
-  checkInputs,
-  checkWorkflow,
-  defaultsOf,
-  describeProblem,
-  suggest,
-} from '#agent/lib/workflows/check.ts';
-import type { WorkflowProblem } from '#agent/lib/workflows/schemas.ts';
+import { activitiesOf, checkInputs, checkWorkflow, defaultsOf, describeProblem, suggest } from './public/check.ts';
+import type { WorkflowProblem } from './public/schemas.ts';
 import type { WorkflowView } from './contract.ts';
-import type { Workflow } from '#agent/lib/workflows/definition.ts';
-import { errors } from '#agent/lib/workflows/errors.ts';
+import type { Workflow } from './public/definition.ts';
+import { errors } from './public/errors.ts';
 import type { History } from './history.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
 import { needsAdmin } from './methods.ts';
-import type { RunRecord, SavedRecord } from '#agent/lib/workflows/records.ts';
+import type { RunRecord, SavedRecord } from './public/records.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
-import { AUTO_UPDATE_PREFIX, isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
+import { AUTO_UPDATE_PREFIX, isScheduleName } from './public/schedule-draft.ts';
 import { describeWorkflow } from './views.ts';
 
 export class Registry {

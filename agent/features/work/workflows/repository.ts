@@ -7,9 +7,9 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Check, Entry, Write } from '#mesh/store/types.ts';
-import { defaultsOf } from '#agent/lib/workflows/check.ts';
-import { type Trigger, type Workflow, workflowSchema } from '#agent/lib/workflows/definition.ts';
-import { errors } from '#agent/lib/workflows/errors.ts';
+import { defaultsOf } from './public/check.ts';
+import { type Trigger, type Workflow, workflowSchema } from './public/definition.ts';
+import { errors } from './public/errors.ts';
 import {
   activeRecord,
   cursorRecord,
@@ -21,7 +21,7 @@ import {
   statusRecord,
   stepRecord,
   type StepRecord,
-} from '#agent/lib/workflows/records.ts';
+} from './public/records.ts';
 
 export type Backend = Pick<FeatureStore, 'local' | 'transact' | 'onChange'> & Partial<Pick<FeatureStore, 'as'>>;
 export type Change = Write<unknown>;

@@ -1,8 +1,8 @@
 /** Keeps the history within its limits. */
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import type { Term } from './journal.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
-import type { RunRecord } from '#agent/lib/workflows/records.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
+import type { RunRecord } from './public/records.ts';
 
 /** Within this time the limit for each workflow does not apply, so that a burst of runs can be read. */
 const RECENT_MS = MINUTE;

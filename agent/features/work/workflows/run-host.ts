@@ -1,22 +1,22 @@
 /** Connects the executor of one run to the mesh. */
 import { once } from 'node:events';
-import type { Gathered } from '#agent/lib/plans/findings.ts';
-import { POOL_LIMITS } from '#agent/lib/pools/limits.ts';
+import type { Gathered } from './public/plans/findings.ts';
+import { POOL_LIMITS } from '#agent/features/work/pools/public/limits.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
-import type { Outcome } from '#agent/lib/workflows/schemas.ts';
-import { kindOf } from '#agent/lib/workflows/definition.ts';
+import type { Outcome } from './public/schemas.ts';
+import { kindOf } from './public/definition.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import type { Host, Result, Work } from '#agent/lib/workflows/executor.ts';
+import type { Host, Result, Work } from './public/executor.ts';
 import { Journal, type Term } from './journal.ts';
 import { meaningLost } from './meant.ts';
-import type { RunRecord, ScheduleRecord, StepRecord, StoredValue } from '#agent/lib/workflows/records.ts';
+import type { RunRecord, ScheduleRecord, StepRecord, StoredValue } from './public/records.ts';
 import { subjectOf } from './repository.ts';
 import { runQuery } from './run-query.ts';
-import { isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
+import { isScheduleName } from './public/schedule-draft.ts';
 import { loadJson, storeText } from './stored-values.ts';
 import { setWallTimer } from './timers.ts';
 

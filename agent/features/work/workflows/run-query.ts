@@ -1,17 +1,17 @@
 /** Runs a `query` step. */
-import { concludeFrom } from '#agent/lib/plans/conclusion.ts';
-import type { Gathered } from '#agent/lib/plans/findings.ts';
-import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
-import { SCHEDULE_LIMITS } from '#agent/lib/plans/limits.ts';
-import { graphFault } from '#agent/lib/plans/type-check.ts';
-import { BUILT_IN, named, type Verbs } from '#agent/lib/plans/verbs.ts';
+import { concludeFrom } from './public/plans/conclusion.ts';
+import type { Gathered } from './public/plans/findings.ts';
+import { type Graph, stepOf } from './public/plans/graph.ts';
+import { SCHEDULE_LIMITS } from './public/plans/limits.ts';
+import { graphFault } from './public/plans/type-check.ts';
+import { BUILT_IN, named, type Verbs } from './public/plans/verbs.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Outcome } from '#agent/lib/workflows/schemas.ts';
-import type { Activity } from '#agent/lib/workflows/definition.ts';
-import { planOfQuery } from '#agent/lib/workflows/from-plan.ts';
+import type { Outcome } from './public/schemas.ts';
+import type { Activity } from './public/definition.ts';
+import { planOfQuery } from './public/from-plan.ts';
 import { judge, type QueryOutput } from './judge.ts';
-import { selectedBy, selectorOf } from '#agent/lib/workflows/selection.ts';
+import { selectedBy, selectorOf } from './public/selection.ts';
 
 /** With the queries of plugins, if the plan uses any. */
 export async function installedVerbs(api: ApiCaller, plan: Graph): Promise<Verbs> {

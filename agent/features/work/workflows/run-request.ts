@@ -1,15 +1,15 @@
 /** Runs an `action` or `operation` step: asks the voters, and follows the request to its end. */
-import { failureWords } from '#agent/lib/approvals/command-words.ts';
+import { failureWords } from '#agent/features/cluster/approvals/public/command-words.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import type { AttemptRequest } from './contract.ts';
-import type { Outcome } from '#agent/lib/workflows/schemas.ts';
-import { listOf } from '#agent/lib/workflows/definition.ts';
+import type { Outcome } from './public/schemas.ts';
+import { listOf } from './public/definition.ts';
 import { absentWords } from './judge.ts';
-import { selectorOf } from '#agent/lib/workflows/selection.ts';
+import { selectorOf } from './public/selection.ts';
 
 const POLL_MS = 200;
 

@@ -4,7 +4,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { Palette } from '#core/terminal/palette.ts';
 import { printable, renderTable, visibleWidth } from '#core/terminal/table.ts';
 import type { RunView, StepView } from './contract.ts';
-import type { StepRecord } from '#agent/lib/workflows/records.ts';
+import type { StepRecord } from './public/records.ts';
 
 const MARKS = {
   pending: '·',

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Graph } from '#agent/lib/plans/graph.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { Graph } from './public/plans/graph.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 import type { ScheduleView } from './schedule.ts';
 

@@ -1,11 +1,11 @@
 /** `robonet schedule`: lists, shows, runs and removes schedules. */
-import { localTime, planWords } from '#agent/lib/workflows/schedule-words.ts';
+import { localTime, planWords } from './public/schedule-words.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { LastRun, ScheduleView } from './schedule.ts';
-import { concludeFrom } from '#agent/lib/plans/conclusion.ts';
-import { stepWords } from '#agent/lib/plans/graph.ts';
-import { conclusionDocument, printConclusion } from '#agent/lib/plans/print-conclusion.ts';
-import { graphFault } from '#agent/lib/plans/type-check.ts';
+import { concludeFrom } from './public/plans/conclusion.ts';
+import { stepWords } from './public/plans/graph.ts';
+import { conclusionDocument, printConclusion } from './public/plans/print-conclusion.ts';
+import { graphFault } from './public/plans/type-check.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,13 +1,13 @@
 /** The journal of schedules that release 0.1 wrote. It is kept current for schedules that are not yet in the replicated store, so that a rollback finds them. */
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
-import { SCHEDULE_LIMITS as LIMITS } from '#agent/lib/plans/limits.ts';
+import { SCHEDULE_LIMITS as LIMITS } from './public/plans/limits.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { type JournalFile, openJournal } from '#core/node/journal-file.ts';
-import { scheduleRecord, statusRecord } from '#agent/lib/workflows/records.ts';
+import { scheduleRecord, statusRecord } from './public/records.ts';
 
 const fileEntry = z.strictObject({
   ...scheduleRecord.shape,

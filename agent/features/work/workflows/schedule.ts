@@ -1,7 +1,7 @@
 /** A schedule is a saved workflow that was made from a sentence. These are the shapes that its commands report. */
-import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
-import type { Timing } from '#agent/lib/plans/timing.ts';
-import type { Outcome } from '#agent/lib/queries/outcome.ts';
+import { type Graph, stepOf } from './public/plans/graph.ts';
+import type { Timing } from './public/plans/timing.ts';
+import type { Outcome } from '#agent/features/work/queries/public/outcome.ts';
 import type { Millis } from '#core/time/time.ts';
 
 export interface RunEnd {

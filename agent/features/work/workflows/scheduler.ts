@@ -5,14 +5,14 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { Trigger, Workflow } from '#agent/lib/workflows/definition.ts';
+import type { Trigger, Workflow } from './public/definition.ts';
 import { eventsOf, type TriggerEvent } from './event-sources.ts';
 import type { Term } from './journal.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
-import { type Cursor, NO_STATUS, type RunRecord, type SavedRecord } from '#agent/lib/workflows/records.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
+import { type Cursor, NO_STATUS, type RunRecord, type SavedRecord } from './public/records.ts';
 import { type Change, cursorKey, newRun, subjectOf } from './repository.ts';
 import { missedStatus } from './status.ts';
-import { dueOf, isTimed, nextAfter } from '#agent/lib/workflows/timing.ts';
+import { dueOf, isTimed, nextAfter } from './public/timing.ts';
 
 /** The clock can be set at any moment. */
 const CHECK_MS = 30_000;

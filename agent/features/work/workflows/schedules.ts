@@ -1,25 +1,25 @@
 /** The API of `robonet schedule`, over the replicated schedules and this node's own. */
-import { type Graph, graphId } from '#agent/lib/plans/graph.ts';
-import { SCHEDULE_LIMITS as LIMITS } from '#agent/lib/plans/limits.ts';
-import { timingWords } from '#agent/lib/plans/timing.ts';
-import { graphFault } from '#agent/lib/plans/type-check.ts';
+import { type Graph, graphId } from './public/plans/graph.ts';
+import { SCHEDULE_LIMITS as LIMITS } from './public/plans/limits.ts';
+import { timingWords } from './public/plans/timing.ts';
+import { graphFault } from './public/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Millis } from '#core/time/time.ts';
 import { draftOf } from './draft.ts';
-import { triggerOf } from '#agent/lib/workflows/from-plan.ts';
+import { triggerOf } from './public/from-plan.ts';
 import type { History } from './history.ts';
 import type { LocalSchedules } from './local-schedules.ts';
 import { meantBy } from './meant.ts';
-import { NO_STATUS, type SavedRecord, type ScheduleRecord } from '#agent/lib/workflows/records.ts';
+import { NO_STATUS, type SavedRecord, type ScheduleRecord } from './public/records.ts';
 import type { Registry } from './registry.ts';
 import { newRun, type Repository, subjectOf } from './repository.ts';
 import { installedVerbs } from './run-query.ts';
-import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
+import type { Draft } from './public/schedule-draft.ts';
 import { type ScheduleView, timingOf } from './schedule.ts';
-import { nextAfter } from '#agent/lib/workflows/timing.ts';
+import { nextAfter } from './public/timing.ts';
 
 export interface Located {
   readonly repository: Repository;

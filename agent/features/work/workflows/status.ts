@@ -1,8 +1,8 @@
 /** What a finished run changes in the status of its saved workflow. Pure. */
-import { stepOf } from '#agent/lib/plans/graph.ts';
+import { stepOf } from './public/plans/graph.ts';
 import type { Millis } from '#core/time/time.ts';
 import { absentWords, ended, type QueryOutput } from './judge.ts';
-import type { RunRecord, ScheduleRecord, Status, StepRecord } from '#agent/lib/workflows/records.ts';
+import type { RunRecord, ScheduleRecord, Status, StepRecord } from './public/records.ts';
 import type { RunEnd } from './schedule.ts';
 
 type Records = ReadonlyMap<string, StepRecord>;

@@ -4,14 +4,14 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { identifyRun } from '#agent/lib/tasks/run-identity.ts';
+import { identifyRun } from '#agent/features/work/tasks/public/run-identity.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { isAsWritten, isOpen } from './authorizations.ts';
-import { activitiesOf, checkInputs, defaultsOf } from '#agent/lib/workflows/check.ts';
+import { activitiesOf, checkInputs, defaultsOf } from './public/check.ts';
 import {
   type AttemptRequest,
   type GrantClaim,
@@ -19,8 +19,8 @@ import {
   type WorkflowGrant,
   workflowGrant,
 } from './contract.ts';
-import { activityOf, isGranted, listOf, type Workflow } from '#agent/lib/workflows/definition.ts';
-import { renderActivity, withoutScript } from '#agent/lib/workflows/render.ts';
+import { activityOf, isGranted, listOf, type Workflow } from './public/definition.ts';
+import { renderActivity, withoutScript } from './public/render.ts';
 import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { type Repository, versionOf } from './repository.ts';
 import { commandOf } from './run-task.ts';

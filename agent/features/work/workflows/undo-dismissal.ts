@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Reversal, RevertedKey } from '#agent/platform/contract/revert.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { statusRecord } from '#agent/lib/workflows/records.ts';
+import { statusRecord } from './public/records.ts';
 
 export function reversalOf(_: Platform, { earlier, current }: RevertedKey): Reversal {
   if (earlier === null || current === null) return { value: current };

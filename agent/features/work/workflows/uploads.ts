@@ -1,7 +1,7 @@
 /** Streams a command's files into the object store as they arrive. None is stored unless the command succeeds. */
 import { posix } from 'node:path';
 import { PassThrough } from 'node:stream';
-import type { ResultFile, ResultSink } from '#agent/lib/tasks/result-files.ts';
+import type { ResultFile, ResultSink } from '#agent/features/work/tasks/public/result-files.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { encodePath } from '#core/node/local-path.ts';
 

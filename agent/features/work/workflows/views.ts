@@ -1,11 +1,11 @@
 /** Workflows and runs as the API reports them. Pure. */
-import { timingWords } from '#agent/lib/plans/timing.ts';
+import { timingWords } from './public/plans/timing.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import type { StepView, WorkflowView } from './contract.ts';
-import { kindOf, millisOf, type Trigger, type Workflow } from '#agent/lib/workflows/definition.ts';
-import { graphOf } from '#agent/lib/workflows/graph.ts';
-import { COMPENSATION, itemKey, PENDING, type SavedRecord, type StepRecord } from '#agent/lib/workflows/records.ts';
-import { isTimed, nextAfter } from '#agent/lib/workflows/timing.ts';
+import { kindOf, millisOf, type Trigger, type Workflow } from './public/definition.ts';
+import { graphOf } from './public/graph.ts';
+import { COMPENSATION, itemKey, PENDING, type SavedRecord, type StepRecord } from './public/records.ts';
+import { isTimed, nextAfter } from './public/timing.ts';
 
 export function stepViews(workflow: Workflow, records: ReadonlyMap<string, StepRecord>): StepView[] {
   return graphOf(workflow).flatMap(({ name, step, after, depth }) => {

@@ -26,11 +26,11 @@ import {
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
 import { isScheduledSentence, nextRuns } from './next-runs.ts';
-import type { RunRecord } from '#agent/lib/workflows/records.ts';
+import type { RunRecord } from './public/records.ts';
 import { progressOf, stateOf } from './run-text.ts';
-import { isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
+import { isScheduleName } from './public/schedule-draft.ts';
 
 const WORKFLOW: NameType = {
   nouns: 'workflow, job, pipeline, flow, automation, routine, workflow run',

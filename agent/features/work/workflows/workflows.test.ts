@@ -4,11 +4,11 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
-import { activityOf } from '#agent/lib/workflows/definition.ts';
+import { activityOf } from './public/definition.ts';
 import { panels } from './panels.ts';
-import { renderActivity } from '#agent/lib/workflows/render.ts';
+import { renderActivity } from './public/render.ts';
 import { finishTask, startTask } from './run-task.ts';
-import { readWorkflowFile } from '#agent/lib/workflows/workflow-file.ts';
+import { readWorkflowFile } from './public/workflow-file.ts';
 
 let mesh: TestAgents;
 beforeAll(async () => {

@@ -7,7 +7,7 @@ import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import { openFacts, type FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { readConditions, readHardware } from '../hardware.ts';
 import { limits } from '#agent/lib/facts/limits.ts';
-import { identifyProfile } from '#agent/lib/hardware/profiles/identify-profile.ts';
+import { identifyProfile } from '#agent/features/cluster/hardware/public/profiles/identify-profile.ts';
 import { stageBoard, stageFacts, stagings, type FactChanges } from '#test/kit/stage-facts.ts';
 import { conditionChanges } from './conditions.ts';
 

@@ -7,7 +7,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import type { LiveFacts } from '#agent/lib/facts/facts.ts';
 import { limits } from '#agent/lib/facts/limits.ts';
-import type { HardwareProfile } from '#agent/lib/hardware/profiles/profile.ts';
+import type { HardwareProfile } from '#agent/features/cluster/hardware/public/profiles/profile.ts';
 import { judges, type Signal } from './signals.ts';
 
 export interface ConditionInput {

@@ -5,7 +5,7 @@
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import type { LiveFacts } from '#agent/lib/facts/facts.ts';
 import { limits } from '#agent/lib/facts/limits.ts';
-import type { HardwareProfile } from '#agent/lib/hardware/profiles/profile.ts';
+import type { HardwareProfile } from '#agent/features/cluster/hardware/public/profiles/profile.ts';
 
 /** The result of one check. */
 export interface Signal {

@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { REPORTS_SHOWN } from '#agent/lib/onboarding/limits.ts';
+import { REPORTS_SHOWN } from '#agent/features/cluster/onboarding/public/limits.ts';
 import { UNIT_NAME } from '#agent/platform/host/paths.ts';
 import { hasSystemd } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import * as z from 'zod';
-import { AGENT_BYTES_MAX } from '#agent/lib/onboarding/limits.ts';
+import { AGENT_BYTES_MAX } from '#agent/features/cluster/onboarding/public/limits.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,6 +1,6 @@
 /** What `provision --watch --json` has reported: its latest activity, and the machines that it could not finish. Pure. */
 import * as z from 'zod';
-import { FAILURE_SHOWN_MS, REPORTS_SHOWN } from '#agent/lib/onboarding/limits.ts';
+import { FAILURE_SHOWN_MS, REPORTS_SHOWN } from '#agent/features/cluster/onboarding/public/limits.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { printable } from '#core/terminal/table.ts';
 

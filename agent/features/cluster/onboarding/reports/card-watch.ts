@@ -1,5 +1,5 @@
 /** Reports provisioned cards that stay silent: one event per agent run, and a problem in the status until the card appears. */
-import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
+import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
@@ -8,7 +8,7 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { namesHeard, type SilentCard, silentCards } from '#provisioner/seed/silent-cards.ts';
-import { CARD_SILENT_MS_MAX } from '#agent/lib/onboarding/limits.ts';
+import { CARD_SILENT_MS_MAX } from '#agent/features/cluster/onboarding/public/limits.ts';
 
 const LOOK_MS = 30 * SECOND;
 

@@ -8,7 +8,7 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import { REPORT_CHARACTERS_MAX, REPORTS_PER_MINUTE_MAX } from '#agent/lib/onboarding/limits.ts';
+import { REPORT_CHARACTERS_MAX, REPORTS_PER_MINUTE_MAX } from '#agent/features/cluster/onboarding/public/limits.ts';
 import type { Report } from './report.ts';
 
 const CODES = { card: 'CARD_FAILED', update: 'UPDATE_REFUSED' } as const;

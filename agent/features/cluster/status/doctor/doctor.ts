@@ -2,7 +2,7 @@
 import { closeSync, existsSync, fsyncSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LastEnd } from '#agent/api/last-end.ts';
-import type { Discovery } from '#agent/lib/discovery/discovery.ts';
+import type { Discovery } from '#agent/features/cluster/discovery/public/discovery.ts';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { seedReport } from '#agent/platform/host/seed-report.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -14,7 +14,7 @@ import { type Attempt, type DiskFacts, examine } from './examine.ts';
 import { reach } from './reach.ts';
 import type { DoctorReport } from './report.ts';
 import { isAsleep } from '../health/problems.ts';
-import type { Verdict } from '#agent/lib/status/verdict.ts';
+import type { Verdict } from '#agent/features/cluster/status/public/verdict.ts';
 import { confinementHere } from '#agent/platform/sandbox/this-machine.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { parseHostPort } from '#core/terminal/address.ts';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { commandsFinding } from './commands.ts';
 import { type Attempt, type Examination, examine } from './examine.ts';
 import { reach } from './reach.ts';
-import type { AgentSighting } from '#agent/lib/discovery/discovery.ts';
+import type { AgentSighting } from '#agent/features/cluster/discovery/public/discovery.ts';
 import { World } from '#test/kit/small-world.ts';
 import { meshOfNodes } from '#test/kit/worlds.ts';
 import { KeyRegistry } from '#test/sim/crypto/sim-crypto.ts';

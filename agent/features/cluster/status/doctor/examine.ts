@@ -1,11 +1,11 @@
 /** Turns the results of the probes (doctor.ts) and the mesh's status into findings with a next step. Pure. */
 import { endWords, type LastEnd } from '#agent/api/last-end.ts';
 import type { Finding, FindingLevel } from './report.ts';
-import type { MulticastProbe } from '#agent/lib/discovery/discovery.ts';
+import type { MulticastProbe } from '#agent/features/cluster/discovery/public/discovery.ts';
 import type { Reach } from './reach.ts';
 import { EARLIEST_WALL } from '#core/time/majority.ts';
 import { isAsleep } from '../health/problems.ts';
-import { uncheckedText, type Verdict } from '#agent/lib/status/verdict.ts';
+import { uncheckedText, type Verdict } from '#agent/features/cluster/status/public/verdict.ts';
 import { formatHostPort } from '#core/terminal/address.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';

@@ -1,6 +1,6 @@
 /** Names the pairs of online members that have no working link. */
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Check } from '#agent/lib/status/verdict.ts';
+import type { Check } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Finding } from './report.ts';
 
 const NEXT = 'Allow the mesh port between them in firewalls and VPN rules. Then run `robonet doctor` on either.';

@@ -1,6 +1,6 @@
 /** What `doctor` can say when the agent is not running: interfaces, multicast, addresses typed, disk. */
 import { lastEnd } from '#agent/api/last-end.ts';
-import { Discovery } from '#agent/lib/discovery/discovery.ts';
+import { Discovery } from '#agent/features/cluster/discovery/public/discovery.ts';
 import { runDoctor } from './doctor.ts';
 import type { DoctorReport } from './report.ts';
 import { loadConfig } from '#agent/platform/config/load-config.ts';

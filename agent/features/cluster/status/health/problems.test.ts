@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { agreedWall } from '#agent/lib/status/clocks.ts';
+import { agreedWall } from '#agent/features/cluster/status/public/clocks.ts';
 import { ownProblems } from './problems.ts';
-import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
-import { fitted } from '#agent/lib/status/report.ts';
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import { fitted } from '#agent/features/cluster/status/public/report.ts';
 import { verdictOf } from './verdict.ts';
 import { DAY } from '#core/time/time.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';

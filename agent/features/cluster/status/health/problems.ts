@@ -4,7 +4,7 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
-import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 
 export const LOG_BEHIND = 'LOG_BEHIND';

@@ -10,10 +10,10 @@ import {
   type ListedProblem,
   type Verdict,
   namesOf,
-} from '#agent/lib/status/verdict.ts';
-import { clockProblems } from '#agent/lib/status/clocks.ts';
+} from '#agent/features/cluster/status/public/verdict.ts';
+import { clockProblems } from '#agent/features/cluster/status/public/clocks.ts';
 import { isAsleep, isGone, LOG_BEHIND, memberProblems, meshProblems } from './problems.ts';
-import { worstFirst } from '#agent/lib/status/report.ts';
+import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 
 /** What the ports of offline members answered, by identity. */
 export type Ports = ReadonlyMap<string, PortAnswer>;

@@ -1,13 +1,13 @@
 /** The page of one app. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import type { DeploymentView } from '#agent/lib/services/deployment.ts';
+import type { DeploymentView } from '#agent/features/deploy/services/public/deployment.ts';
 import {
   describeDeployment,
   logBlock,
   stateCell,
   stopOrStartAction,
   toneCell,
-} from '#agent/lib/services/panel-parts.ts';
+} from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { problemNotices } from '../panels/problems.ts';
 import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';

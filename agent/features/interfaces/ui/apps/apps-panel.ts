@@ -1,6 +1,6 @@
 /** The start page. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { startAction, stateCell } from '#agent/lib/services/panel-parts.ts';
+import { startAction, stateCell } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Card } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';
 import type { CorePanel } from '../panels/shared.ts';

@@ -1,8 +1,8 @@
 /** The buttons that install or change an app. */
 import type { Rendered } from '#agent/features/deploy/catalog/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { deployAction } from '#agent/lib/services/panel-parts.ts';
-import { serviceName } from '#agent/lib/services/spec.ts';
+import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionLook, Field, Values } from '#agent/platform/contract/panel.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** The buttons that edit an app's stored source. Private values can be replaced, but are never sent to the browser. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import type { DeploymentView } from '#agent/lib/services/deployment.ts';
-import { type Change, deployAction } from '#agent/lib/services/panel-parts.ts';
+import type { DeploymentView } from '#agent/features/deploy/services/public/deployment.ts';
+import { type Change, deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,9 +1,9 @@
 /** An app's data, and the versions and snapshots that it can return to. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
-import type { DeployRequest } from '#agent/lib/services/deployment.ts';
-import { hostPathWarnings } from '#agent/lib/services/host-data.ts';
-import { deployAction } from '#agent/lib/services/panel-parts.ts';
+import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
+import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
+import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Action, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
 

@@ -1,5 +1,5 @@
 /** Removed apps whose definition the mesh still has. */
-import { deployAction } from '#agent/lib/services/panel-parts.ts';
+import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Row, Table } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';

@@ -1,5 +1,5 @@
 /** Machines that ask to join, and high-risk requests. */
-import { shortId } from '#agent/lib/approvals/approval.ts';
+import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { Action, Table } from '#agent/platform/contract/panel.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';

@@ -1,5 +1,5 @@
 /** The events and log lines of all nodes. */
-import type { Line } from '#agent/lib/logs/line.ts';
+import type { Line } from '#agent/features/monitoring/logs/public/line.ts';
 import type { Tone } from '#agent/platform/contract/panel.ts';
 import { type Blocks, type CorePanel, nodeLink, time } from './shared.ts';
 

@@ -1,7 +1,7 @@
 /** The page of one node: its facts and charts. */
 import { findNode } from '#agent/cli/find-node.ts';
 import { isRestricted, machineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
-import { describeMetric, isPluginMetric, type SeriesName } from '#agent/lib/metrics/catalog.ts';
+import { describeMetric, isPluginMetric, type SeriesName } from '#agent/features/monitoring/metrics/public/catalog.ts';
 import type { History } from '#agent/features/monitoring/metrics/contract.ts';
 import type { Action, Chart, Details, PanelRequest, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';

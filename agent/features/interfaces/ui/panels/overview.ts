@@ -1,7 +1,7 @@
 /** Problems, the map and all nodes. */
-import { type FederatedMesh, federatedWords } from '#agent/lib/status/federated.ts';
+import { type FederatedMesh, federatedWords } from '#agent/features/cluster/status/public/federated.ts';
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
-import { quorumWords } from '#agent/lib/status/quorum-text.ts';
+import { quorumWords } from '#agent/features/cluster/status/public/quorum-text.ts';
 import type { Cell, Figures, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { addNodeBlock, verifyActions } from './add-node.ts';

@@ -1,5 +1,5 @@
 /** The buttons for the safe commands that problems name as their next step. */
-import { deployAction } from '#agent/lib/services/panel-parts.ts';
+import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import { verifyAction } from './add-node.ts';

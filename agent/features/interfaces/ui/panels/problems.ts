@@ -1,6 +1,6 @@
 /** The mesh's problems, each with a button if its next step is one safe command. */
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
-import { uncheckedText } from '#agent/lib/status/verdict.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
+import { uncheckedText } from '#agent/features/cluster/status/public/verdict.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Link, Notice } from '#agent/platform/contract/panel.ts';
 import { actionsFor } from './problem-actions.ts';

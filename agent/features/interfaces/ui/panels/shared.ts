@@ -1,7 +1,7 @@
 /** What the built-in panels share. */
 import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Action, Cell, Figures, Notices, Panel, PanelRequest, Tone } from '#agent/platform/contract/panel.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';

@@ -1,7 +1,7 @@
 /** The end of a task's output as plain text. */
 import { stripVTControlCharacters } from 'node:util';
-import type { TaskView } from '#agent/lib/tasks/task.ts';
-import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
+import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
+import { TranscriptReader } from '#agent/features/work/tasks/public/transcript.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
 /** The end of a task's output that the page shows. */

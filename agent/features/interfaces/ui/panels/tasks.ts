@@ -1,5 +1,5 @@
 /** Recent tasks, and the output of one. */
-import { isInterrupted, isOver, type TaskView } from '#agent/lib/tasks/task.ts';
+import { isInterrupted, isOver, type TaskView } from '#agent/features/work/tasks/public/task.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Cell } from '#agent/platform/contract/panel.ts';
 import { type Blocks, type CorePanel, nodeLink, time } from './shared.ts';

@@ -1,9 +1,9 @@
 /** Carries out a confirmed change with the user's own rights and key. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { actionOf } from '#agent/lib/actions/registry.ts';
-import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
-import { failureWords } from '#agent/lib/approvals/command-words.ts';
-import { currentAdmin, sign } from '#agent/lib/approvals/signing.ts';
+import { actionOf } from '#agent/features/work/actions/public/registry.ts';
+import { answerRequest } from '#agent/features/cluster/approvals/public/answer-command.ts';
+import { failureWords } from '#agent/features/cluster/approvals/public/command-words.ts';
+import { currentAdmin, sign } from '#agent/features/cluster/approvals/public/signing.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Invocation } from '#core/node/command-line/invocation.ts';
 import { Output } from '#core/node/command-line/output.ts';

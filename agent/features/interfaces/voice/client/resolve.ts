@@ -1,5 +1,5 @@
 /** Answers a request, or prepares the change that it asks for. Changes nothing. */
-import { readCheckedStatus } from '#agent/lib/status/read-status.ts';
+import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
 import { VOICE_LIMITS } from '../common/limits.ts';

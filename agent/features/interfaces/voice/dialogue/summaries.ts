@@ -1,5 +1,5 @@
 /** Long answers for the ear: a count and the exceptions first, the rest in short pages. */
-import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Cell } from '#agent/platform/contract/vocabulary.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { listOf, type Messages } from './messages.ts';

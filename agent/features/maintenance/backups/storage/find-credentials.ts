@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { readText } from '#agent/lib/objects/read-key.ts';
+import { readText } from '#agent/features/storage/objects/public/read-key.ts';
 import type { Environment } from '#mesh/driver/operator/user-folder.ts';
 import type { Address } from './address.ts';
 import {

@@ -1,8 +1,8 @@
 /** A backup in a folder of this computer. */
 import { lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { syncFolder } from '#agent/lib/objects/sync-folder.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { syncFolder } from '#agent/features/storage/objects/public/sync-folder.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Content, Storage } from './storage.ts';
 

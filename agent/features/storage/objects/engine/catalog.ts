@@ -1,5 +1,5 @@
 /** The index of names and versions, on nodes that have the key. A version is retired once it is replaced, or if it is a deletion. */
-import type { Receipt, Entry, Page } from '#agent/lib/objects/catalog-entry.ts';
+import type { Receipt, Entry, Page } from '#agent/features/storage/objects/public/catalog-entry.ts';
 import type { Database } from './database.ts';
 import {
   AFTER_ALL as HIGHEST,
@@ -9,7 +9,7 @@ import {
   SYSTEM_PREFIX,
   UPLOADS_PREFIX,
   type Version,
-} from '#agent/lib/objects/version.ts';
+} from '#agent/features/storage/objects/public/version.ts';
 
 export interface Usage {
   readonly versions: number;

@@ -1,11 +1,11 @@
 /** What this node knows about the storage nodes, itself included, and the way to call them. */
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Environment, Member } from './environment.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { MeshClock } from './mesh-clock.ts';
 import type { Candidate } from './placement.ts';
 import type { Input, Message, Method, Output, Report } from './protocol.ts';
-import type { Pieces } from '#agent/lib/objects/sealed-record.ts';
+import type { Pieces } from '#agent/features/storage/objects/public/sealed-record.ts';
 
 /** A write is refused unless this many nodes can take it, or all that are wanted. */
 const COPIES_MIN = 2;

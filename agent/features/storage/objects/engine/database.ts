@@ -3,7 +3,7 @@ import type { SQLInputValue, StatementSync } from 'node:sqlite';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Environment } from './environment.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
 
 /** `versions` and `contested` stay empty on a node without the key. */
 export const MIGRATIONS = [

@@ -1,7 +1,7 @@
 /** Everything the storage engine needs from outside. The agent and the simulator each provide it. */
 import type { DatabaseSync } from 'node:sqlite';
 import type { Input, Message, Method, Output } from './protocol.ts';
-import type { Pieces } from '#agent/lib/objects/sealed-record.ts';
+import type { Pieces } from '#agent/features/storage/objects/public/sealed-record.ts';
 
 /** A member that may hold data or use the store. */
 export interface Member {

@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import type { RecordLog } from './record-log.ts';
 
 const IDS_PER_COMMIT = 500;

@@ -5,11 +5,11 @@
 import { forEachLimited, KeyedLock } from '#agent/platform/control/concurrency.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import { type Claim, lengthOf, type Report } from './protocol.ts';
-import type { Pieces } from '#agent/lib/objects/sealed-record.ts';
+import type { Pieces } from '#agent/features/storage/objects/public/sealed-record.ts';
 import type { RecordLog } from './record-log.ts';
-import { hasValidChecksum } from '#agent/lib/objects/store-key.ts';
+import { hasValidChecksum } from '#agent/features/storage/objects/public/store-key.ts';
 
 const DAY_MS = 86_400_000;
 /** After a failed write, the disk counts as read-only for this long. */

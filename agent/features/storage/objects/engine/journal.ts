@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib';
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import type { Database } from './database.ts';
 import type { Environment, JournalFile } from './environment.ts';
-import type { SealedRecord } from '#agent/lib/objects/sealed-record.ts';
+import type { SealedRecord } from '#agent/features/storage/objects/public/sealed-record.ts';
 import type { RecordLog } from './record-log.ts';
 
 const MARKER = Buffer.from('RNJ1');

@@ -1,7 +1,7 @@
 /** The store's first key, and the data keys that replaced it for new data after a node that had it was removed. */
-import type { Pieces, SealedRecord } from '#agent/lib/objects/sealed-record.ts';
-import type { StoreKey } from '#agent/lib/objects/store-key.ts';
-import type { Version } from '#agent/lib/objects/version.ts';
+import type { Pieces, SealedRecord } from '#agent/features/storage/objects/public/sealed-record.ts';
+import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import type { Version } from '#agent/features/storage/objects/public/version.ts';
 
 export class KeyRing {
   /** Identifies the store, authenticates purges and encrypts backups. */

@@ -1,5 +1,5 @@
 /** The requests that storage nodes send each other. */
-import { id, type purge, record, type Pieces } from '#agent/lib/objects/sealed-record.ts';
+import { id, type purge, record, type Pieces } from '#agent/features/storage/objects/public/sealed-record.ts';
 import * as z from 'zod';
 const count = z.int().min(0);
 const flags = z.array(z.boolean());

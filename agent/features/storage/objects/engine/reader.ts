@@ -2,11 +2,11 @@
 import { Fault } from '#core/errors/fault.ts';
 import { releaseBlock } from '#core/node/block-pool.ts';
 import type { Context } from './context.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import { rank } from './placement.ts';
-import type { Pieces, SealedRecord } from '#agent/lib/objects/sealed-record.ts';
-import { chunksOf, type Summary, type Version } from '#agent/lib/objects/version.ts';
+import type { Pieces, SealedRecord } from '#agent/features/storage/objects/public/sealed-record.ts';
+import { chunksOf, type Summary, type Version } from '#agent/features/storage/objects/public/version.ts';
 
 export interface Chunk {
   readonly sealed: Pieces;

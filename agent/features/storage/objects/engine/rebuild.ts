@@ -2,8 +2,8 @@
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import type { IndexState, Report } from './protocol.ts';
-import { SEALED_OVERHEAD_BYTES } from '#agent/lib/objects/store-key.ts';
-import { chunksOf } from '#agent/lib/objects/version.ts';
+import { SEALED_OVERHEAD_BYTES } from '#agent/features/storage/objects/public/store-key.ts';
+import { chunksOf } from '#agent/features/storage/objects/public/version.ts';
 
 const RECORDS_PER_STEP = 200;
 const CHUNKS_PER_COMMIT = 1_000;

@@ -3,11 +3,11 @@
  * version. This node then keeps the version in the trash until it has its own reason to free it.
  */
 import type { Catalog } from './catalog.ts';
-import type { Receipt } from '#agent/lib/objects/catalog-entry.ts';
+import type { Receipt } from '#agent/features/storage/objects/public/catalog-entry.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
 import type { KeyRing } from './key-ring.ts';
-import type { SealedRecord } from '#agent/lib/objects/sealed-record.ts';
+import type { SealedRecord } from '#agent/features/storage/objects/public/sealed-record.ts';
 import type { Trash } from './trash.ts';
 import {
   isUploadId,
@@ -16,7 +16,7 @@ import {
   UPLOADS_PREFIX,
   type Version,
   writerOf,
-} from '#agent/lib/objects/version.ts';
+} from '#agent/features/storage/objects/public/version.ts';
 
 const INDEX_BATCH = 200;
 /** A mark without this prefix is from a release that kept it when a record arrived without a key, so that index is checked once. */

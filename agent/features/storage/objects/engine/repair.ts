@@ -3,15 +3,15 @@
  * their redundancy. For each chunk one of them, the coordinator, copies it to its targets and then releases the surplus.
  */
 import { isFault } from '#core/errors/fault.ts';
-import type { Entry } from '#agent/lib/objects/catalog-entry.ts';
+import type { Entry } from '#agent/features/storage/objects/public/catalog-entry.ts';
 import type { ReachableNode } from './cluster.ts';
 import { batchesOf, forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import { rank } from './placement.ts';
 import type { Claim } from './protocol.ts';
 import type { Reader } from './reader.ts';
-import { chunksOf } from '#agent/lib/objects/version.ts';
+import { chunksOf } from '#agent/features/storage/objects/public/version.ts';
 import { CLAIMS_PER_REQUEST } from './writer.ts';
 
 const VERSIONS_PER_STEP = 200;

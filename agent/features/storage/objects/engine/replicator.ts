@@ -3,9 +3,9 @@ import type { Cluster } from './cluster.ts';
 import type { Contacts } from './contacts.ts';
 import type { Database } from './database.ts';
 import type { Environment, Member } from './environment.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import type { Report } from './protocol.ts';
-import type { SealedRecord } from '#agent/lib/objects/sealed-record.ts';
+import type { SealedRecord } from '#agent/features/storage/objects/public/sealed-record.ts';
 import type { RecordLog } from './record-log.ts';
 
 export const BATCH_BYTES = 512 * 1024;

@@ -2,9 +2,14 @@
 import { isFault } from '#core/errors/fault.ts';
 import type { Context } from './context.ts';
 import type { Policy } from './environment.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import type { TrashAge } from './trash.ts';
-import { conflictCopyOf, folderOf, supersedes, UPLOADS_PREFIX } from '#agent/lib/objects/version.ts';
+import {
+  conflictCopyOf,
+  folderOf,
+  supersedes,
+  UPLOADS_PREFIX,
+} from '#agent/features/storage/objects/public/version.ts';
 import type { Writer } from './writer.ts';
 
 const PURGES_PER_COMMIT = 200;

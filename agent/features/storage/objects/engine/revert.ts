@@ -1,11 +1,11 @@
 /** Plans and carries out the revert of one node's changes. It relies on what this node observed: who sent a change, and when it arrived. */
 import { isFault } from '#core/errors/fault.ts';
-import type { Entry } from '#agent/lib/objects/catalog-entry.ts';
-import { BUCKET_SETTINGS } from '#agent/lib/objects/store-types.ts';
+import type { Entry } from '#agent/features/storage/objects/public/catalog-entry.ts';
+import { BUCKET_SETTINGS } from '#agent/features/storage/objects/public/store-types.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import type { TrashEntry } from './trash.ts';
-import { isLater, SYSTEM_PREFIX, writerOf } from '#agent/lib/objects/version.ts';
+import { isLater, SYSTEM_PREFIX, writerOf } from '#agent/features/storage/objects/public/version.ts';
 import type { Author, Writer } from './writer.ts';
 
 const ENTRIES_PER_STEP = 1_000;

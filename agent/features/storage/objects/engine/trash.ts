@@ -1,10 +1,10 @@
 /** Purged versions that this node still holds, and the lists of versions that the quorum has allowed to be freed at once. */
-import type { Entry, Receipt } from '#agent/lib/objects/catalog-entry.ts';
+import type { Entry, Receipt } from '#agent/features/storage/objects/public/catalog-entry.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
 import type { Purge } from './protocol.ts';
-import type { SealedRecord } from '#agent/lib/objects/sealed-record.ts';
-import { AFTER_ALL, type Summary } from '#agent/lib/objects/version.ts';
+import type { SealedRecord } from '#agent/features/storage/objects/public/sealed-record.ts';
+import { AFTER_ALL, type Summary } from '#agent/features/storage/objects/public/version.ts';
 
 export interface TrashEntry extends Entry {
   /** Undefined if the version expired on another node. */

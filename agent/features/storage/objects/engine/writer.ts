@@ -5,11 +5,11 @@ import { releaseBlock } from '#core/node/block-pool.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { batchesOf, forEachLimited, Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
-import { errors } from '#agent/lib/objects/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import { rank } from './placement.ts';
 import type { Claim } from './protocol.ts';
-import type { Pieces, SealedRecord } from '#agent/lib/objects/sealed-record.ts';
+import type { Pieces, SealedRecord } from '#agent/features/storage/objects/public/sealed-record.ts';
 import type { Reader } from './reader.ts';
 import {
   type ChunkReference,
@@ -21,7 +21,7 @@ import {
   UPLOADS_PREFIX,
   type Version,
   writerOf,
-} from '#agent/lib/objects/version.ts';
+} from '#agent/features/storage/objects/public/version.ts';
 
 export const CLAIMS_PER_REQUEST = 1_000;
 const NOTHING = new Uint8Array(0);

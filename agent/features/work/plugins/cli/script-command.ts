@@ -1,8 +1,8 @@
 /** `robonet plugin script`: a raw script at tier 4, run as a task on each node. */
 import { createReadStream } from 'node:fs';
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/lib/approvals/run-operation.ts';
-import { careOf, runEverywhere } from '#agent/lib/tasks/run-all.ts';
+import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { careOf, runEverywhere } from '#agent/features/work/tasks/public/run-all.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,8 +1,8 @@
 /** The plugin API. The agent checks each request against the manifest, and carries it out. */
 import { basename, join } from 'node:path';
 import * as z from 'zod';
-import { isOver } from '#agent/lib/tasks/task.ts';
-import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
+import { isOver } from '#agent/features/work/tasks/public/task.ts';
+import { TranscriptReader } from '#agent/features/work/tasks/public/transcript.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { validate } from '#agent/platform/codec/validate.ts';

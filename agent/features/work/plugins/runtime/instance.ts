@@ -1,7 +1,7 @@
 /** One started version of a plugin: counts its calls, and collects its metrics. */
 import { lstatSync, opendirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
 import type { Sample } from '#agent/platform/feature.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,9 +1,9 @@
 /** The plugins on this node. They follow the records in the store, and need no quorum to keep running. */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
-import type { TaskOrder } from '#agent/lib/tasks/task.ts';
+import type { TaskOrder } from '#agent/features/work/tasks/public/task.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';

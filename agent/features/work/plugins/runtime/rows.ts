@@ -1,5 +1,5 @@
 /** The result of a plugin's query, as rows and as metrics. */
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
 import type { Sample } from '#agent/platform/feature.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import type { Manifest, Query } from '../model/manifest.ts';

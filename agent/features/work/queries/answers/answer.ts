@@ -3,7 +3,7 @@ import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
 
 export type HealthSource = Pick<HealthInterface, 'refresh' | 'current'>;
 

@@ -1,5 +1,5 @@
 /** A node's rows in the mesh-wide list of problems. */
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Answerer, HealthSource } from './answer.ts';

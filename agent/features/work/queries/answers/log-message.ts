@@ -2,9 +2,9 @@
 import { stripVTControlCharacters } from 'node:util';
 import { printable } from '#core/terminal/table.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
-import type { Row } from '#agent/lib/queries/question.ts';
-import { wordingOf } from '#agent/lib/queries/wording.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
+import { wordingOf } from '#agent/features/work/queries/public/wording.ts';
 
 export interface LogMessage {
   /** As in syslog: 0 emergency … 7 debug; null where the log does not say. */

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import { fileMessage, journalMessage, kernelMessage } from './log-formats.ts';
 import { type LogMessage, rowsOf } from './log-message.ts';
 import { fileMessages, journalMessages } from './logs.ts';

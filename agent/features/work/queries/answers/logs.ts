@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import type { Answerer } from './answer.ts';
 import { fileMessage, journalMessage, kernelMessage } from './log-formats.ts';
 import { type LogMessage, rowsOf } from './log-message.ts';

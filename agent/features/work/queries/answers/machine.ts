@@ -1,7 +1,7 @@
 /** Answers that use facts the agent already collects. */
 import { availableParallelism } from 'node:os';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import { Sensors } from '#agent/lib/facts/sensors.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Answerer } from './answer.ts';

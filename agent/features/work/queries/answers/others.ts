@@ -1,7 +1,7 @@
 /** Answers about a machine's processes and its links to other nodes. */
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { isFault } from '#core/errors/fault.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import type { Answerer } from './answer.ts';
 
 export const processes: Answerer = ({ facts }) => {

@@ -1,7 +1,7 @@
 /** Runs system programs at the lowest priority, with time and output limits. */
 import { execFile } from 'node:child_process';
 import type { Millis } from '#core/time/time.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 
 const ENVIRONMENT = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
 

@@ -1,6 +1,6 @@
 /** Answers about the operating system's services and network addresses. */
 import { networkInterfaces } from 'node:os';
-import type { Row } from '#agent/lib/queries/question.ts';
+import type { Row } from '#agent/features/work/queries/public/question.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Answerer, QuerySources } from './answer.ts';
 import { outputOf } from './program.ts';

@@ -1,6 +1,6 @@
 /** Collects what a security scan examines. It runs in a unit of its own, because the agent cannot read home folders. */
 import { text } from 'node:stream/consumers';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import { startRootUnit } from '#agent/platform/workloads/root-unit.ts';
 import { SECOND } from '#core/time/time.ts';
 

@@ -1,5 +1,5 @@
 /** Start-up entries, system settings and programs, compared with the digests that their packages record. Pure. */
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import type { Evidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 

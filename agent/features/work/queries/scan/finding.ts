@@ -1,5 +1,5 @@
 /** What a security scan reports. */
-import type { Risk } from '#agent/lib/queries/question.ts';
+import type { Risk } from '#agent/features/work/queries/public/question.ts';
 
 export interface Finding {
   readonly finding: string;

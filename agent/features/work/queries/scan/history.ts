@@ -1,7 +1,7 @@
 /** Compares a scan with the previous one. Pure. */
 import * as z from 'zod';
-import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
-import { RISKS, type Row } from '#agent/lib/queries/question.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
+import { RISKS, type Row } from '#agent/features/work/queries/public/question.ts';
 import { momentWords } from '#agent/platform/contract/answers.ts';
 import type { Finding } from './finding.ts';
 

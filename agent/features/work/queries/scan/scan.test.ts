@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { anomaliesOf } from '#agent/lib/queries/compare.ts';
-import { questionOf } from '#agent/lib/queries/registry.ts';
+import { anomaliesOf } from '#agent/features/work/queries/public/compare.ts';
+import { questionOf } from '#agent/features/work/queries/public/registry.ts';
 import { DAY } from '#core/time/time.ts';
 import { scan } from '../answers/security.ts';
 

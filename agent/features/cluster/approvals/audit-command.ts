@@ -1,0 +1,138 @@
+/**
+ * `robonet audit`: verifies the mesh log from its first entry, trusting neither the agent nor a file. The signatures show who requested, approved and ran each
+ * command.
+ */
+import { writeFileSync } from 'node:fs';
+import * as z from 'zod';
+import { commandText, failureWords } from './public/command-words.ts';
+import { shortId } from './public/approval.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { check } from '#core/node/validation.ts';
+import { auditLog, type AuditVerdict } from '#mesh/ledger/audit.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
+
+const LOG_BYTES_MAX = 64 * 1024 * 1024;
+/** In the table; `robonet audit REQUEST` shows all of it. */
+const WHAT_CHARACTERS_MAX = 96;
+const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
+
+export async function showAudit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const from = invocation.text('verify');
+  const to = invocation.text('export');
+  if (from !== undefined && to !== undefined)
+    throw new Fault('RN-CLI-001', '--verify and --export cannot be used together');
+  const entries = from === undefined ? await clientFor(invocation).call('log', {}, { signal }) : readLog(from);
+  if (from === undefined && entries.length === 0) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  const audit = verified(entries, from ?? "this node's log");
+  if (to !== undefined) writeLog(to, { v: 1, type: 'robonet-log', mesh: audit.mesh.genesis.name, entries });
+  const typed = invocation.argument(0)?.toLowerCase();
+  const commands = typed === undefined ? audit.commands : audit.commands.filter(({ id }) => id.startsWith(typed));
+  if (typed !== undefined && commands.length === 0)
+    throw new Fault('RN-MESH-073', `no request ID in this log starts with "${printable(typed)}"`);
+  const { mesh, entries: count, head } = audit;
+  output.document('audit', {
+    mesh: { id: Buffer.from(mesh.id).toString('hex'), name: mesh.genesis.name },
+    entries: count,
+    head,
+    commands,
+  });
+  if (typed === undefined) output.line(...overview(commands, output.palette.dim));
+  else for (const command of commands) output.line(...closeUp(command));
+  output.note(
+    `verified: ${String(count)} entries of the mesh ${printable(mesh.genesis.name)}, all signed and in order; the head is ${head.slice(0, 16)}, as on every node with the same log`,
+  );
+  if (to !== undefined)
+    output.note(`Exported to ${to}. Verify it on any machine with \`robonet audit --verify ${to}\`.`);
+  return undefined;
+}
+
+function verified(entries: readonly string[], what: string): Extract<AuditVerdict, { kind: 'holds' }> {
+  const verdict = auditLog(
+    createNodeCrypto(),
+    entries.map((entry) => new Uint8Array(Buffer.from(entry, 'base64url'))),
+  );
+  if (verdict.kind === 'holds') return verdict;
+  throw new Fault('RN-AGENT-021', `${what}: entry ${String(verdict.index)} is invalid: ${verdict.why}`);
+}
+
+function readLog(file: string): readonly string[] {
+  const where = file === '-' ? 'standard input' : file;
+  const read = readTextFile(file, LOG_BYTES_MAX);
+  if (read.kind === 'problem') throw new Fault('RN-AGENT-012', `${where}: ${read.why}`);
+  let value: unknown;
+  try {
+    value = JSON.parse(read.text);
+  } catch (error) {
+    throw new Fault('RN-AGENT-012', `${where} is not JSON: ${messageOf(error)}`, { cause: error });
+  }
+  const log = check(exportedLog, value, 'file');
+  if (log.kind === 'invalid') throw new Fault('RN-AGENT-012', `${where} is not an exported log: ${log.problem}`);
+  return log.value.entries;
+}
+
+function writeLog(file: string, log: object): void {
+  try {
+    writeFileSync(file, `${JSON.stringify(log, null, 1)}\n`, { mode: 0o600 });
+  } catch (error) {
+    throw new Fault('RN-AGENT-012', `${file} cannot be written: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+function overview(commands: readonly CommandView[], dim: (text: string) => string): readonly string[] {
+  if (commands.length === 0) return ['No command has needed approval yet.'];
+  const rows = commands.map((view) => [
+    shortId(view),
+    formatTimestamp(view.since),
+    printable(view.operators.length === 0 ? view.by.name : `${view.operators.join(', ')} (${view.by.name})`),
+    shortened(commandText(view)),
+    view.phase,
+  ]);
+  return renderTable(
+    ['REQUEST', 'REQUESTED', 'BY', 'COMMAND', 'ENDED'].map((heading) => ({ heading })),
+    rows,
+    dim,
+  );
+}
+
+function shortened(text: string): string {
+  return text.length > WHAT_CHARACTERS_MAX ? `${text.slice(0, WHAT_CHARACTERS_MAX - 1)}…` : text;
+}
+
+/** One command's history: request, approvals and outcomes. */
+function closeUp(view: CommandView): readonly string[] {
+  const { by, reason, decisions, outcomes, entries, phase } = view;
+  const said = decisions.map(({ name, approves, person, why }) => [
+    approves ? 'approved by' : 'denied by',
+    `${name}: ${person && !view.operators.some((operator) => why === `signed by ${operator}`) ? 'manually' : 'automatically'}${why === '' ? '' : ` (${why})`}`,
+  ]);
+  const done = outcomes.map(({ name, result, why }) => [`on ${name}`, `${result}${why === '' ? '' : ` (${why})`}`]);
+  const isGood = phase === 'done' || phase === 'open' || phase === 'certified';
+  const lines = [
+    [
+      'requested by',
+      `${by.name}, ${formatTimestamp(view.since)}, log entry ${String(entries.request)}${reason === '' ? '' : `: ${reason}`}`,
+    ],
+    ...view.operators.map((name) => ['signed by', `the operator ${name}`]),
+    ...said,
+    ...done,
+    [
+      'ended',
+      `${phase}${isGood ? '' : `: ${failureWords(view)}`}${entries.decision === null ? '' : `, decided by entry ${String(entries.decision)}`}`,
+    ],
+  ];
+  return [
+    `${shortId(view)}: ${printable(view.what)}`,
+    ...renderPairs(
+      lines.map(([key = '', text = '']) => [key, printable(text)] as const),
+      '  ',
+    ),
+  ];
+}

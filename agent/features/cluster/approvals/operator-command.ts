@@ -1,0 +1,94 @@
+/** `robonet operator`: the people who may confirm high-risk commands. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { hex } from '#core/bytes/bytes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { OPERATOR_ROLES } from '#mesh/approvals/operators.ts';
+import { ensureOperatorKey, formatPublicKey, loadOperatorKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
+import { approved, dryRun } from './public/approval.ts';
+import { dependantsOf, noteDependants } from './public/dependants.ts';
+import { checkedOperator, recordOperator } from './public/operators.ts';
+import { requireQuorum } from './public/quorum.ts';
+
+export async function listOperators(invocation: Invocation, { output, signal, env }: VerbContext): Promise<undefined> {
+  const operators = await clientFor(invocation).call('approvals.operators', {}, { signal });
+  const own = loadOperatorKey(env);
+  const ownKey = own === null ? null : formatPublicKey(own.key.publicKey);
+  output.document('operators', { operators });
+  const rows = operators.map(({ name, role, key }) => [printable(key === ownKey ? `${name} (you)` : name), role, key]);
+  if (rows.length === 0) output.note('This mesh has no operators. Add yourself with `robonet operator add NAME`.');
+  else
+    output.line(
+      ...renderTable([{ heading: 'NAME' }, { heading: 'ROLE' }, { heading: 'KEY' }], rows, output.palette.dim),
+    );
+  return undefined;
+}
+
+export function showKey({ output, env }: VerbContext): undefined {
+  const { path, name, key } = ensureOperatorKey(env);
+  const text = formatPublicKey(key.publicKey);
+  output.document('operator-key', { path, key: text });
+  output.line(text);
+  output.note(`The private key is in ${path}. An admin adds you with \`robonet operator add ${name} KEY\`.`);
+  return undefined;
+}
+
+export async function addOperator(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const role = OPERATOR_ROLES.find((known) => known === invocation.text('role')) ?? 'admin';
+  const isDry = invocation.flag('dryRun');
+  // A dry run creates no key; any unused one gives the same result.
+  const ownKey = (): string =>
+    formatPublicKey(
+      (isDry ? loadOperatorKey(context.env) : ensureOperatorKey(context.env))?.key.publicKey ?? new Uint8Array(32),
+    );
+  const operator = checkedOperator(invocation.argument(0) ?? '', role, invocation.argument(1) ?? ownKey());
+  const client = clientFor(invocation);
+  if (isDry)
+    return dryRun(client, { kind: 'operator-add', operator }, context, `add the operator ${operator.name} as ${role}`);
+  await recordOperator(client, operator, context);
+  context.output.document('operator-added', { operator });
+  context.output.line(`Added the operator ${operator.name} as ${role}.`);
+  const { self } = await client.call('status', {}, { signal: context.signal });
+  context.output.note(
+    printable(
+      `To connect from another computer: robonet context add ${self.address ?? self.name} --fingerprint ${self.fingerprint}`,
+    ),
+  );
+  return undefined;
+}
+
+export async function revokeOperator(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0) ?? '';
+  const operators = await client.call('approvals.operators', {}, { signal: context.signal });
+  const operator = operators.find(({ name, key }) => name === typed || key === typed);
+  if (operator === undefined)
+    throw new Fault('RN-MESH-020', `no operator is named '${printable(typed)}'`, {
+      next: '`robonet operator list` shows them.',
+    });
+  requireQuorum(await client.call('status', {}, { signal: context.signal }));
+  if (operator.role === 'admin' && operators.filter(({ role }) => role === 'admin').length === 1)
+    context.output.note('This is the last admin. Without one, high-risk commands need `robonet approve` on a voter.');
+  const dependants = await dependantsOf(client, { key: hex(parsePublicKey(operator.key)) }, context);
+  if (invocation.flag('dryRun')) noteDependants(dependants, context);
+  if (invocation.flag('dryRun'))
+    return dryRun(client, { kind: 'operator-revoke', operator }, context, `revoke the operator ${operator.name}`);
+  const own = (await client.remote()) === undefined ? null : loadOperatorKey(context.env);
+  try {
+    await approved(client, await client.call('approvals.revoke-operator', operator), context);
+  } catch (error) {
+    // Revoking one's own key closes the connection. A refused login shows that it worked.
+    const isOwn = own !== null && formatPublicKey(own.key.publicKey) === operator.key;
+    if (
+      !isOwn ||
+      !isFault(await client.call('approvals.operators', {}).catch((refusal: unknown) => refusal), 'RN-MESH-131')
+    )
+      throw error;
+  }
+  context.output.document('operator-revoked', { operator, dependants });
+  context.output.line(`Revoked the operator ${printable(operator.name)}.`);
+  noteDependants(dependants, context);
+  return undefined;
+}

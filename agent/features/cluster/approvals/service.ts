@@ -1,0 +1,79 @@
+/** The approvals feature inside the running agent. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { explainRequest, stagedFor } from '#agent/lib/requests/explain-request.ts';
+import type { Dependant, Holder } from '#agent/platform/authority/dependants.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { encodeOperator } from '#mesh/approvals/operators.ts';
+import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
+import type { HighRiskCommand } from '#mesh/node/state/step.ts';
+import type { OperatorView } from './contract.ts';
+
+export function start(platform: Platform): Service<'approvals'> {
+  const { node, approvals } = platform;
+  return {
+    api: {
+      'approvals.all-dependants': (holder, { principal }) => allDependants(platform.as(principal), holder),
+      'approvals.preview': (command) => {
+        if (command.kind === 'operation') return approvals.preview(command.operation);
+        return node.approvals.preview('operator' in command ? operatorOrder(command.kind, command.operator) : command);
+      },
+      'approvals.request': async (operation) => ({ request: await approvals.request(operation) }),
+      'approvals.entry': async ({ request }) => {
+        const entry = await node.approvals.entry(request);
+        const { bytes } = stagedFor(platform, entry);
+        return {
+          entry: Buffer.from(entry).toString('base64url'),
+          ...(bytes && { transaction: Buffer.from(bytes).toString('base64url') }),
+        };
+      },
+      'approvals.endorse': ({ endorsement }) =>
+        node.approvals.endorse(new Uint8Array(Buffer.from(endorsement, 'base64url'))).then(() => null),
+      'approvals.cancel': ({ request }) => node.approvals.cancel(request).then(() => null),
+      'approvals.operators': async () =>
+        (await node.approvals.operators()).map(({ name, role, key }) => ({ name, role, key: formatPublicKey(key) })),
+      'approvals.add-operator': (operator) => node.approvals.request(operatorOrder('operator-add', operator)),
+      'approvals.revoke-operator': (operator) => node.approvals.request(operatorOrder('operator-revoke', operator)),
+      drill: ({ nodes, reason }) => node.drill(nodes, reason),
+      'set-admission': ({ admission }) => node.setAdmission(admission),
+      'set-quorum': ({ command, quorum }) => node.setQuorum(command, quorum),
+      answer: ({ request, approves, reason }) => node.answerRequest(request, approves, reason),
+      request: ({ request }) => explainRequest(platform, node.highRiskRequest(request)),
+      policy: () => node.policy(),
+      log: () => node.log().map((entry) => Buffer.from(entry).toString('base64url')),
+    },
+    // A drill exercises approval and rollout; the step itself does nothing.
+    wire: { 'turn.drill': () => new Uint8Array(0) },
+  };
+}
+
+async function allDependants({ features, api }: Platform, holder: Holder): Promise<Dependant[]> {
+  const call = (method: string): Promise<Dependant[]> =>
+    (api.call as (name: string, input: Holder) => Promise<Dependant[]>)(method, holder);
+  const lists: Promise<Dependant[]>[] = [];
+  for (const { name, contract } of features) {
+    // Loading all features in one turn blocks the event loop for so long that the other members suspect this node.
+    await nextTurn();
+    const method = `${name}.dependants`;
+    if ((await contract?.())?.contract.api?.[method] === undefined) continue;
+    lists.push(
+      call(method).catch((error: unknown) => [
+        { what: `${name} could not be checked (${messageOf(error)})`, ends: false, next: 'robonet status' },
+      ]),
+    );
+  }
+  return (await Promise.all(lists)).flat();
+}
+
+function operatorOrder(
+  operation: 'operator-add' | 'operator-revoke',
+  { name, role, key }: OperatorView,
+): HighRiskCommand {
+  return {
+    kind: 'order',
+    operation,
+    args: encodeOperator({ name, role, key: parsePublicKey(key) }),
+    targets: [],
+    reason: '',
+  };
+}

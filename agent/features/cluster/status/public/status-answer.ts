@@ -1,0 +1,30 @@
+import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+import type { RaftView, SandboxView } from './agent-views.ts';
+import type { FederatedMesh } from './federated.ts';
+import type { Verdict } from './verdict.ts';
+
+/** What is true of the agent process itself. */
+export interface AgentView {
+  readonly version: string;
+  readonly build: string;
+  readonly pid: number;
+  readonly uptimeMs: number;
+  readonly port: number;
+  readonly stateDirectory: string;
+  readonly configuration: string | null;
+  readonly interfaces: readonly { readonly name: string; readonly used: boolean; readonly text: string }[];
+  readonly rssBytes: number;
+}
+
+/** What `robonet status --json` shows. */
+export type StatusAnswer = StatusView &
+  Verdict & {
+    /** Null without a mesh. */
+    readonly raft: RaftView | null;
+    readonly sandbox: SandboxView;
+    readonly agent: AgentView;
+    readonly federated?: readonly FederatedMesh[];
+    /** Of members only. */
+    readonly pending: readonly PendingBoard[];
+  };

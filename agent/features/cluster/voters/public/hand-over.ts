@@ -1,0 +1,112 @@
+/** Moves a vote off a node that is about to leave the mesh or be removed from it. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+
+const POLL_MS = 200;
+const STEP_MS_MAX = 45_000;
+
+/** What must happen before this node can leave; null if it holds no vote that others depend on. Throws if leaving would make the mesh read-only. */
+export function planHandOver({ state, self, nodes }: StatusView): { readonly successor: NodeView | null } | null {
+  const others = nodes.filter((node) => !node.self);
+  if (state !== 'member' || !self.voter || others.length === 0) return null;
+  const voters = others.filter(({ voter }) => voter);
+  if (voters.length > 0) {
+    const offline = voters.filter(({ liveness }) => liveness !== 'up').map(({ name }) => printable(name));
+    if (offline.length * 2 < voters.length) return { successor: null };
+    throw new Fault(
+      'RN-MESH-027',
+      `this node has a vote, and the mesh would be read-only without it (offline: ${offline.join(', ')})`,
+      {
+        next: 'Bring those voters online, or remove them with `robonet node forget NODE`. If the quorum is lost for good, use `robonet leave --voters-lost`.',
+      },
+    );
+  }
+  const [successor] = others
+    .filter(canTakeOver)
+    .sort((a, b) => Number(a.capabilities?.sleeps === true) - Number(b.capabilities?.sleeps === true));
+  if (successor !== undefined) return { successor };
+  throw new Fault('RN-MESH-027', 'this node is the only voter, and no verified member is online to take over', {
+    next: 'Choose a successor with `robonet voters add NODE`, or remove the other members first with `robonet node forget NODE`.',
+  });
+}
+
+function canTakeOver({ liveness, role, access, trust, capabilities }: NodeView): boolean {
+  const isEligible = (access?.admission === 'verified' && access.rights.work) || (trust?.level ?? 0) >= 3;
+  return (
+    isEligible && liveness === 'up' && (role === 'member' || role === 'voter') && capabilities?.drain === undefined
+  );
+}
+
+/** Hands over this node's vote, if it has one, and runs `leave`. The mesh can promote the node at any time before it has left. */
+export async function withoutVote<Result>(
+  client: AgentClient,
+  context: VerbContext,
+  leave: () => Promise<Result>,
+): Promise<Result> {
+  const status = await client.call('status', {}, { signal: context.signal });
+  await handOver(client, status, context);
+  try {
+    return await leave();
+  } catch (error) {
+    const wasPromoted = !status.self.voter && isFault(error, 'RN-MESH-027');
+    if (!wasPromoted) throw error;
+  }
+  // The status shows a promotion only once it is committed.
+  await until(client, 'this node is being promoted to voter', context, ({ self }) => self.voter);
+  await handOver(client, await client.call('status', {}, { signal: context.signal }), context);
+  return leave();
+}
+
+async function handOver(client: AgentClient, status: StatusView, context: VerbContext): Promise<void> {
+  const plan = planHandOver(status);
+  if (plan === null) return;
+  const { successor } = plan;
+  if (successor !== null) {
+    const name = printable(successor.name);
+    context.output.note(`Handing the only vote to ${name}. Waiting about 10 s for it to catch up with the log.`);
+    await approved(client, await client.call('add-voter', { node: successor.aid, witness: false }), context);
+    await until(client, `${name} has not become a voter`, context, ({ nodes }) =>
+      nodes.some(({ aid, voter }) => aid === successor.aid && voter),
+    );
+  }
+  await removeVote(client, status.self, context);
+}
+
+/** Resolves once the log's configuration no longer counts the node and another voter leads. */
+export async function removeVote(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+  const name = printable(node.name);
+  const before = await client.call('status', {}, { signal: context.signal });
+  const termMin = (before.mesh?.term ?? 0) + Number(before.mesh?.leader === node.name);
+  context.output.note(`Removing the vote of ${name}.`);
+  await approved(client, await client.call('remove-voter', { node: node.aid }), context);
+  await until(
+    client,
+    `the other voters have not taken over from ${name}`,
+    context,
+    ({ nodes, mesh }) =>
+      (mesh?.term ?? 0) >= termMin &&
+      nodes.some(({ leader, voter }) => leader && voter) &&
+      !nodes.some(({ aid, voter }) => aid === node.aid && voter),
+  );
+}
+
+async function until(
+  client: AgentClient,
+  failure: string,
+  { signal }: VerbContext,
+  isDone: (status: StatusView) => boolean,
+): Promise<void> {
+  const deadline = systemClock.mono() + STEP_MS_MAX;
+  const effect = 'The node is still a member. Votes may have moved.';
+  while (!isDone(await client.call('status', {}, { signal }))) {
+    if (systemClock.mono() > deadline)
+      throw new Fault('RN-MESH-027', failure, { effect, next: 'Check `robonet voters`, then try again.' });
+    await systemClock.sleep(POLL_MS);
+    if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect });
+  }
+}

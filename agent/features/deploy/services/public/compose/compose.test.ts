@@ -1,0 +1,346 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { Findings } from './parser/field.ts';
+import { documentOf, loadProject } from './parser/project.ts';
+import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
+import { appOf } from './translation/app.ts';
+
+/** `files` are in /opt/kim/My_Shop. An empty name after the last slash is an empty folder. */
+function read(files, options = {}) {
+  const directory = '/opt/kim/My_Shop';
+  const all = new Map(
+    Object.entries(typeof files === 'string' ? { 'compose.yaml': files } : files).map(([path, text]) => [
+      `${directory}/${path}`,
+      text,
+    ]),
+  );
+  const host = {
+    home: '/opt/kim',
+    read: (path) =>
+      all.has(path)
+        ? { kind: 'text', text: all.get(path) }
+        : { kind: 'problem', why: 'there is no such file', missing: true },
+    kindOf: (path) =>
+      all.has(path)
+        ? 'file'
+        : all.has(`${path}/`)
+          ? 'empty folder'
+          : all.keys().some((other) => other.startsWith(`${path}/`))
+            ? 'folder'
+            : 'missing',
+  };
+  const findings = new Findings();
+  const project = loadProject(host, { workingDirectory: directory, files: [], environment: {}, ...options }, findings);
+  const app = project && appOf(project, host, findings);
+  const lines = (problems) =>
+    problems.map(({ file, line, text }) => `${file.replace(`${directory}/`, '')}:${line}: ${text}`);
+  return {
+    model: project && documentOf(project),
+    app,
+    errors: lines(findings.errors),
+    warnings: lines(findings.warnings),
+  };
+}
+/** Its first line is line 4. */
+const web = (...lines) => `services:\n  web:\n    image: web\n${lines.map((line) => `    ${line}\n`).join('')}`;
+
+describe('the model, as docker-compose 5.5 prints it', () => {
+  test('has the defaults, and leaves out what no service uses', () => {
+    expect(read(`version: '3'\nx-note: $$1\n${web('tty: false', 'x-own: 1')}volumes:\n  unused:\n`).model).toEqual({
+      name: 'my_shop',
+      'x-note': '$$1',
+      networks: { default: { name: 'my_shop_default', ipam: {} } },
+      services: { web: { image: 'web', command: null, entrypoint: null, networks: { default: null } } },
+    });
+  });
+
+  test.each([
+    ['010', '8'],
+    ['08', '8'],
+    ['0x1f', '31'],
+    ['1_000', '1000'],
+    ['1.50', '1.5'],
+    ['1000000.0', '1e+06'],
+    ['123456789012345678', '123456789012345678'],
+    ['True', 'true'],
+    ['yes', 'yes'],
+    ['1:30', '1:30'],
+    ["'010'", '010'],
+    ['2020-01-01', '2020-01-01 00:00:00 +0000 UTC'],
+    ['${SET}-$SET-$$SET-$', 'a-a-$$SET-$$'],
+    ['${EMPTY-x}${EMPTY:-y}${UNSET-${SET}}${SET:+z}${UNSET+z}', 'yaz'],
+    ['"a"#comment', 'a'],
+    ['"a\n  b"', 'a b'],
+  ])('reads the value %s as %s', (typed, value) => {
+    expect(
+      read(web('environment:', `  A: ${typed}`), { environment: { SET: 'a', EMPTY: '' } }).model.services.web
+        .environment,
+    ).toEqual({ A: value });
+  });
+
+  test.each([
+    ['command', `sh -c 'a "b"' c\\ d ""`, ['sh', '-c', 'a "b"', 'c d', '']],
+    ['command', '[\n    a,\n    b\n    ]', ['a', 'b']],
+    [
+      'ports',
+      '["[::1]:53:5353/UDP"]',
+      [{ mode: 'ingress', host_ip: '::1', published: '53', target: 5353, protocol: 'udp' }],
+    ],
+    [
+      'volumes',
+      '["./a/:/b/:ro"]',
+      [{ type: 'bind', source: '/opt/kim/My_Shop/a', target: '/b', read_only: true, bind: {} }],
+    ],
+    ['volumes', '[~/a:/b]', [{ type: 'bind', source: '/opt/kim/a', target: '/b', bind: {} }]],
+    ['devices', '[/dev/a]', [{ source: '/dev/a', target: '/dev/a', permissions: 'rwm' }]],
+    ['extra_hosts', '["z:10.0.0.1", "a=[::1]"]', ['a=::1', 'z=10.0.0.1']],
+    [
+      'healthcheck',
+      '{test: a b, interval: 90s, retries: 0}',
+      { test: ['CMD-SHELL', 'a b'], interval: '1m30s', retries: 0 },
+    ],
+    ['mem_limit', '1.5g', '1610612736'],
+  ])('expands %s: %s', (key, typed, value) => {
+    expect(read(web(`${key}: ${typed}`)).model.services.web[key]).toEqual(value);
+  });
+
+  test('applies anchors, extends, includes, the override file and profiles', () => {
+    const files = {
+      'compose.yaml': `include: [db/db.yaml]\nx-a: &a {user: a, tty: true}\n${web('<<: *a', 'user: b', 'extends: {file: base/b.yaml, service: b}', 'dns: 10.0.0.1')}  tool: {image: t, profiles: [debug]}\n`,
+      'base/b.yaml': 'services:\n  b: {volumes: [./x:/x, ./y:/y], environment: [A=1, B=1], command: a b}\n',
+      'compose.override.yaml':
+        'services:\n  web: {volumes: [./z:/y], environment: {B: 2}, command: c, dns: !reset [], tty: false}\n',
+      'db/db.yaml': 'services:\n  db: {image: "db:${TAG}"}\n',
+      'db/.env': 'TAG=17',
+    };
+    const { services } = read(files).model;
+    expect(Object.keys(services)).toEqual(['db', 'web']);
+    expect(services.db.image).toBe('db:17');
+    expect(services.web).toMatchObject({ user: 'b', command: ['c'], environment: { A: '1', B: '2' } });
+    expect(services.web.volumes.map(({ source }) => source)).toEqual(['/opt/kim/My_Shop/base/x', '/opt/kim/My_Shop/z']);
+    expect([services.web.dns, services.web.tty]).toEqual([undefined, undefined]);
+    expect(read(files, { profiles: ['debug'] }).model.services).toHaveProperty('tool');
+  });
+
+  test('prefers the shell to .env, and environment to env_file', () => {
+    const files = {
+      'compose.yaml': web('env_file: [a.env, {path: none, required: false}]', 'environment: [A=$A, B, C=own]'),
+      '.env': 'A=file\nB=file\n',
+      'a.env': '\uFEFF# note\r\nexport C = file\r\nD="$A\\n\\$" # note\r\nE=\'$A\'\r\nF=a#b #c',
+    };
+    expect(read(files, { environment: { A: 'shell' } }).model.services.web.environment).toEqual({
+      A: 'shell',
+      B: 'file',
+      C: 'own',
+      D: 'shell\n$$',
+      E: '$$A',
+      F: 'a#b',
+    });
+  });
+});
+
+describe('the app', () => {
+  test('keeps values from .env, env_file and secrets out of its definition', () => {
+    const { app } = read({
+      'compose.yaml': `${web('env_file: a.env', 'environment: {URL: "db://${PASSWORD}", PLAIN: p}', 'command: [run, $PASSWORD]', 'secrets: [key]', 'volumes: [./.env:/app/.env:ro]')}secrets:\n  key: {file: key.txt}\n`,
+      '.env': 'PASSWORD=hunter1',
+      'a.env': 'TOKEN=hunter2',
+      'key.txt': 'hunter3',
+    });
+    expect(JSON.stringify([app.spec, app.uploads, fieldDiffs(undefined, app.spec)])).not.toContain('hunter');
+    expect(app.spec.containers.web.environment).toMatchObject({ PLAIN: 'p', URL: { key: 'URL' } });
+    expect(Object.fromEntries(app.privateValues)).toEqual({
+      URL: 'db://hunter1',
+      TOKEN: 'hunter2',
+      argument: 'hunter1',
+      key: 'hunter3',
+      '.env': 'PASSWORD=hunter1',
+    });
+  });
+
+  test('makes volumes of writable folders, fills those that hold data, and copies the rest', () => {
+    const mounts =
+      'volumes: [named:/1, ./new:/2, ./old/db:/3, ./site:/4:ro, ./a.conf:/5:ro, /srv:/6, /anonymous, ./old.db:/8]';
+    const { app, warnings } = read({
+      'compose.yaml': `${web(mounts)}volumes:\n  named:\n`,
+      'old/db/rows': '1',
+      'site/index.html': '',
+      'a.conf': '',
+    });
+    expect(app.spec.containers.web.mounts.map(({ type }) => type)).toEqual([
+      'volume',
+      'volume',
+      'volume',
+      'files',
+      'files',
+      'host',
+      'volume',
+      'volume',
+    ]);
+    expect(Object.keys(app.spec.volumes)).toEqual([
+      'named',
+      'dir.new',
+      'dir.old.db',
+      'anon.web.anonymous',
+      expect.stringMatching(/^dir\.old\.db-\w{8}$/),
+    ]);
+    expect([...app.seeds].map(([volume, { path }]) => [volume, path])).toEqual([
+      ['dir.old.db', '/opt/kim/My_Shop/old/db'],
+    ]);
+    expect(app.uploads.map(({ path }) => path)).toEqual(['/opt/kim/My_Shop/site', '/opt/kim/My_Shop/a.conf']);
+    expect(warnings).toEqual([]);
+  });
+
+  test('has the ports, names, order and settings of the file', () => {
+    const lines = [
+      'ports: [8080:80, 8-11:8-11/udp]',
+      'links: [db:sql]',
+      'depends_on: {db: {condition: service_healthy}}',
+      'restart: unless-stopped',
+    ];
+    const { name, spec } = read(
+      `${web(...lines)}  db: {image: db, container_name: pg, healthcheck: {test: ready}}\nx-robonet: {on: pi, needs: [ram>=2G]}\n`,
+    ).app;
+    expect(name).toBe('my-shop');
+    expect(spec).toMatchObject({ on: ['pi'], needs: 'ram>=2G', publish: {} });
+    expect(spec.containers).toEqual({
+      web: {
+        image: 'web',
+        aliases: ['my_shop-web-1'],
+        restart: 'always',
+        dependsOn: { db: 'healthy' },
+        ports: [
+          { host: 8080, container: 80 },
+          { host: 8, container: 8, count: 4, protocol: 'udp' },
+        ],
+      },
+      db: {
+        image: 'db',
+        restart: 'no',
+        aliases: ['pg', 'sql', 'my_shop-db-1'],
+        healthCheck: { command: ['/bin/sh', '-c', 'ready'] },
+      },
+    });
+  });
+
+  test.each([
+    ['labels: {a: b, c: d}', 'labels is not applied'],
+    ['oom_score_adj: 5', 'oom_score_adj is not applied'],
+    ['deploy: {placement: {constraints: [a]}}', 'deploy.placement is not applied'],
+    ['networks: {default: {ipv4_address: 10.0.0.2}}', 'networks.default.ipv4_address is not applied'],
+    ['environment: {UMASK: 022}', 'UMASK: 022 becomes 18'],
+    ['environment: [A=$B]', 'the variable B is not set'],
+    ['environment: [PROXIES=172.16.0.0/12]', "if this address means Docker's network"],
+    ['command: a && b', "the command ends at '&'"],
+    ['volumes: [/var/run/docker.sock:/s]', 'roboNet runs no Docker daemon'],
+  ])('warns about %s', (line, text) => {
+    expect(read(web(line))).toMatchObject({
+      errors: [],
+      warnings: [expect.stringContaining(`compose.yaml:4: ${text}`)],
+    });
+  });
+
+  test.each([
+    [web('enviroment: []'), "compose.yaml:4: web has no key 'enviroment'; did you mean environment?"],
+    [web('ports: [80:eighty]'), 'compose.yaml:4: expected a port'],
+    [web('volumes: [data:/data]'), "compose.yaml:4: 'data' is not declared"],
+    [web('depends_on: [web]'), 'compose.yaml:4: the dependencies form a cycle'],
+    [web('extends: web'), 'compose.yaml:4: extends: web extends itself'],
+    [web('user: ${WHO:?who}'), 'compose.yaml:4: the variable WHO is required (who)'],
+    [web('env_file: a.env'), 'compose.yaml:4: cannot read'],
+    [web('network_mode: container:vpn'), 'compose.yaml:4: vpn is not part of this app'],
+    [`${web()}x-robonet:\n  need: gpu\n`, "compose.yaml:5: x-robonet has no key 'need'; did you mean needs?"],
+    [
+      'services:\n  web:\n    build: ./src\n',
+      'compose.yaml:3: roboNet builds no images; run `docker build -t my_shop-web src` and `robonet image push my_shop-web`',
+    ],
+    [{ 'compose.yaml': web(), '.env': 'A=1\nB="hunter\n' }, '.env:2: the quotation mark is not closed'],
+    [
+      `a0: &a0 [x]\n${Array.from({ length: 40 }, (_, n) => `a${n + 1}: &a${n + 1} [*a${n}, *a${n}]\n`).join('')}`,
+      'the aliases expand to more than',
+    ],
+  ])('is refused for a mistake (%#)', (files, text) => {
+    expect(read(files)).toMatchObject({ app: undefined, errors: [expect.stringContaining(text)] });
+  });
+});
+
+describe('any file', () => {
+  const seed = { seed: 31, numRuns: 300 };
+  const words = [
+    'a',
+    '80',
+    '8080:80',
+    '1-2:3-4/udp',
+    './a:/b:ro',
+    '/a',
+    '${A:-b}',
+    '$$',
+    '${',
+    '010',
+    '1g',
+    '5s',
+    'host',
+    'web',
+    'service:web',
+    'A=b',
+    "'",
+    '',
+    '__proto__',
+  ];
+  const keys =
+    'command environment ports volumes healthcheck test depends_on networks network_mode ulimits extra_hosts devices tmpfs mem_limit user labels build extends secrets volumes_from source target type constructor'.split(
+      ' ',
+    );
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 3 },
+      fc.constantFrom(...words, null, true, 0, 1.5),
+      fc.array(fc.constantFrom(...words), { maxLength: 2 }),
+      fc.array(tie('value'), { maxLength: 2 }),
+      fc.dictionary(fc.constantFrom(...keys), tie('value'), { maxKeys: 2 }),
+    ),
+  }));
+
+  test('gives an app or an error with a line, and its model resolves to itself', () => {
+    fc.assert(
+      fc.property(fc.dictionary(fc.constantFrom(...keys), value, { maxKeys: 2 }), (service) => {
+        const { model, app, errors } = read(stringify({ services: { web: { image: 'web', ...service } } }));
+        expect(app === undefined).toBe(errors.length > 0);
+        for (const error of errors) expect(error).toMatch(/:\d+: \S/);
+        // Compose gives an empty network_mode no network, and then leaves it out of the model.
+        if (app !== undefined && service.network_mode !== '' && !JSON.stringify(service).includes('$$'))
+          expect(read(JSON.stringify(model)).model).toEqual(model);
+      }),
+      { ...seed, numRuns: 1_000 },
+    );
+  });
+
+  test('passes a quoted value from .env on unchanged', () => {
+    fc.assert(
+      fc.property(fc.string({ unit: fc.constantFrom(...'a $#"\'\\\n{}=é'.split('')), minLength: 1 }), (text) => {
+        const quoted = text.replace(/["\\$]/g, '\\$&');
+        expect(
+          read({ 'compose.yaml': web('environment: [A=$A]'), '.env': `A="${quoted}"\n` }).app.privateValues.get('A'),
+        ).toBe(text);
+      }),
+      seed,
+    );
+  });
+
+  test('survives damage to its text', () => {
+    const text = web('command: ["a", \'b\']', 'environment: &e', '  A: ${B:-c}', 'labels: *e', 'ports:', '  - 80:80');
+    fc.assert(
+      fc.property(
+        fc.nat(text.length),
+        fc.nat(3),
+        fc.string({ unit: fc.constantFrom(...'"\'[]{}:#*&!<$\n\t -'.split('')), maxLength: 3 }),
+        (at, cut, typed) => {
+          const { app, errors } = read(text.slice(0, at) + typed + text.slice(at + cut));
+          expect(app === undefined).toBe(errors.length > 0);
+        },
+      ),
+      seed,
+    );
+  });
+});

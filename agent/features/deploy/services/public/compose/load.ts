@@ -1,0 +1,96 @@
+/** Reads an app from this computer's files, and collects its source. */
+import { homedir, hostname } from 'node:os';
+import { dirname, relative, resolve } from 'node:path';
+import type { AgentClient } from '#agent/api/client.ts';
+import type { CommandRequest } from '#agent/features/deploy/services/public/deploy.ts';
+import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatProblems } from '#core/node/user-files/problem.ts';
+import { printable } from '#core/terminal/table.ts';
+import { APP_LIMITS as LIMITS } from './parser/limits.ts';
+import { LocalFiles } from './local-files.ts';
+import { child, Findings, textOf } from './parser/field.ts';
+import { loadProject, type ProjectOptions } from './parser/project.ts';
+import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
+import { appOf } from './translation/app.ts';
+
+interface LocalReading extends Reading {
+  readonly options: ProjectOptions;
+  readonly local: LocalFiles;
+}
+
+export function readApp(options: ProjectOptions): LocalReading {
+  const local = new LocalFiles(options.environment['HOME'] ?? homedir());
+  const findings = new Findings();
+  const project = loadProject(local, options, findings);
+  return { options, local, findings, project, app: project && appOf(project, local, findings) };
+}
+
+export function optionsOf(invocation: Invocation, { env }: VerbContext): ProjectOptions {
+  return {
+    workingDirectory: process.cwd(),
+    files: [...invocation.arguments, ...invocation.texts('file')],
+    environment: env,
+    name: invocation.text('name'),
+    profiles: invocation.texts('profile'),
+    envFiles: invocation.texts('envFile'),
+  };
+}
+
+/** Prints the warnings, and throws the errors. */
+export function collectSource(
+  { options, local, findings, project, app }: LocalReading,
+  { output }: VerbContext,
+): { readonly name: string; readonly source: AppSource } {
+  const { workingDirectory, environment, files, envFiles = [], profiles } = options;
+  for (const warning of locate(findings.warnings, process.cwd()))
+    output.complain(printable(formatProblems('', [warning])));
+  if (project === undefined || app === undefined) throw refusal(findings.errors, process.cwd());
+
+  const absolute = (path: string): string => resolve(workingDirectory, path);
+  const first = absolute(files[0] ?? '.');
+  const directory = local.kindOf(first) === 'file' ? dirname(first) : first;
+  const inProject = (path: string): string => relative(directory, absolute(path)) || '.';
+  for (const { path } of app.seeds.values()) local.addOwnerFiles(path, LIMITS.ownerBytesMax / app.seeds.size);
+  for (const upload of app.uploads) findings.attempt(() => local.addCopy(upload));
+  if (findings.errors.length > 0) throw refusal(findings.errors, process.cwd());
+
+  const shell = Object.entries<string | undefined>({ PWD: workingDirectory, ...environment });
+  const source: AppSource = {
+    files: Object.fromEntries([...local.files].map(([path, file]) => [inProject(path), file])),
+    variables: Object.fromEntries(
+      shell.flatMap(([name, value]) => (value !== undefined && project.variables.has(name) ? [[name, value]] : [])),
+    ),
+    composeFiles: files.map(inProject),
+    envFiles: envFiles.map(inProject),
+    profiles,
+    project: textOf(child(project.model, 'name')),
+    host: hostname(),
+    directory,
+    home: local.home,
+    outside: local.outside([directory, ...files, ...envFiles].map(absolute)),
+  };
+  const problems = sizeProblems(app, source, project.model.at);
+  if (problems.length > 0) throw refusal(problems, process.cwd());
+  return { name: app.name, source };
+}
+
+/** Which folders the agent needs depends on the volumes that the app already has. */
+export async function composeRequest(
+  client: AgentClient,
+  options: ProjectOptions,
+  context: VerbContext,
+  { on, pull }: { readonly on?: readonly string[]; readonly pull?: boolean } = {},
+): Promise<CommandRequest> {
+  const reading = readApp(options);
+  const { project, local, findings } = reading;
+  let { app } = reading;
+  if (project !== undefined && app?.spec.volumes !== undefined) {
+    const { volumes } = await client.call('volumes.inventory', {}, { signal: context.signal });
+    const own = volumes.filter(({ service }) => service === reading.app?.name).map(({ name }) => name);
+    app = appOf(project, local, findings, own);
+  }
+  const { name, source } = collectSource({ ...reading, app }, context);
+  return { name, folder: source.directory, target: { kind: 'compose', source: { ...source, on }, pull } };
+}

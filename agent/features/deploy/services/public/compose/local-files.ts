@@ -1,0 +1,144 @@
+/** This computer's files as the parser's host. It keeps what is read, which becomes the app's source. */
+import { existsSync, lstatSync, opendirSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
+import type { SourceFile } from '#agent/features/deploy/services/public/source.ts';
+import { fileTrouble, readTextFile, type TextFile } from '#core/node/read-text-file.ts';
+import { APP_LIMITS as LIMITS } from './parser/limits.ts';
+import { FieldError } from './parser/field.ts';
+import type { Host } from './parser/sources.ts';
+import { tooLargeToCopy } from './read-source.ts';
+import { isWithin } from './source-tree.ts';
+import type { LocalPath } from './translation/mounts.ts';
+
+/** JSON around a path and its content. */
+const ENTRY_BYTES = 48;
+/** A subfolder with more entries is likely a cache or a database. It is read last, so that it hides no configuration. */
+const CROWDED_ENTRIES = 100;
+
+interface Listing {
+  readonly path: string;
+  readonly changedAt: number;
+  readonly names: readonly string[];
+}
+
+/** Such a file is never opened: those in /proc have the size 0 too, and reading one may never end. */
+function isEmptyFile(path: string): boolean {
+  const status = existsSync(path) ? statSync(path) : undefined;
+  return status?.isFile() === true && status.size === 0;
+}
+
+const base64Of = (path: string): string => (isEmptyFile(path) ? '' : readFileSync(path, 'base64'));
+
+export class LocalFiles implements Host {
+  readonly home: string;
+  /** By absolute path. */
+  readonly files = new Map<string, SourceFile>();
+
+  constructor(home: string) {
+    this.home = home;
+  }
+
+  read(path: string): TextFile {
+    const file: TextFile = isEmptyFile(path) ? { kind: 'text', text: '' } : readTextFile(path, LIMITS.fileBytesMax);
+    if (file.kind === 'text') this.files.set(path, file.text);
+    return file;
+  }
+
+  kindOf(path: string): ReturnType<Host['kindOf']> {
+    try {
+      if (!statSync(path).isDirectory()) return 'file';
+      this.files.set(path, { content: null });
+      const folder = opendirSync(path);
+      const isEmpty = folder.readSync() === null;
+      folder.closeSync();
+      return isEmpty ? 'empty folder' : 'folder';
+    } catch (error) {
+      // A folder that this user may not read, such as a database's, must not pass for an empty one.
+      return (error as NodeJS.ErrnoException).code === 'EACCES' ? 'folder' : 'missing';
+    }
+  }
+
+  /** Adds all of a read-only mount. Follows symbolic links, whose targets would be missing on the node. */
+  addCopy({ path: root, at }: LocalPath): void {
+    const pending = [root];
+    let bytes = 0;
+    for (const path of pending) {
+      try {
+        const status = statSync(path);
+        if (!status.isFile() && !status.isDirectory())
+          throw new FieldError(
+            at,
+            `${path} is a socket, pipe or device, and cannot be copied; mount an absolute path on a node`,
+          );
+        bytes += ENTRY_BYTES + path.length - root.length + (status.isFile() ? Math.ceil(status.size / 3) * 4 : 0);
+        if (bytes > IMAGE_LIMITS.bundleBytesMax) throw new FieldError(at, tooLargeToCopy(root));
+        this.files.set(path, {
+          mode: status.mode & 0o777,
+          content: status.isFile() ? base64Of(path) : null,
+        });
+        if (status.isDirectory()) for (const name of readdirSync(path).sort()) pending.push(join(path, name));
+      } catch (error) {
+        throw error instanceof FieldError ? error : new FieldError(at, `cannot read ${path}: ${fileTrouble(error)}`);
+      }
+    }
+  }
+
+  /**
+   * Adds the small files of a writable folder, level by level, because configuration is usually near the top. Follows
+   * no link. `unread` names the rest, the latest change first.
+   */
+  addOwnerFiles(root: string, bytesMax: number): void {
+    const unread: { readonly path: string; readonly changedAt: number }[] = [];
+    let bytesLeft = bytesMax;
+    let entries = 0;
+    const add = (path: string): readonly Listing[] => {
+      try {
+        const status = path === root ? statSync(path) : lstatSync(path);
+        const mode = status.mode & 0o777;
+        if (status.isDirectory()) {
+          const names = readdirSync(path).filter((name) => name !== '.git');
+          this.files.set(path, { mode, content: null });
+          return [{ path, changedAt: status.mtimeMs, names: names.sort() }];
+        }
+        if (status.isFile() && status.size <= Math.min(bytesLeft, LIMITS.fileBytesMax)) {
+          bytesLeft -= status.size;
+          this.files.set(path, { mode, content: base64Of(path) });
+        } else unread.push({ path, changedAt: status.mtimeMs });
+      } catch {
+        unread.push({ path, changedAt: 0 });
+      }
+      return [];
+    };
+    const pending = [...add(root)];
+    const crowded: Listing[] = [];
+    const addContents = (folder: Listing): readonly Listing[] => {
+      const listed = folder.names.slice(0, LIMITS.ownerFilesMax - entries);
+      if (listed.length < folder.names.length) unread.push(folder);
+      entries += listed.length;
+      return listed.flatMap((name) => add(join(folder.path, name)));
+    };
+    for (const folder of pending) {
+      if (folder.path !== root && folder.names.length > CROWDED_ENTRIES) crowded.push(folder);
+      else pending.push(...addContents(folder));
+    }
+    for (const folder of crowded) crowded.push(...addContents(folder));
+
+    unread.sort((a, b) => b.changedAt - a.changedAt);
+    this.files.set(root, {
+      content: null,
+      isPartial: unread.length > 0 || entries === 0,
+      ...(unread.length > 0 && { unread: unread.map(({ path }) => relative(root, path)) }),
+    });
+  }
+
+  /** The real paths of what was read outside these files and folders. A partial folder stands for its contents. */
+  outside(named: readonly string[]): readonly string[] {
+    const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);
+    const roots = named.map(real);
+    const read = [...this.files]
+      .filter(([, file]) => typeof file === 'string' || file.content !== null || file.isPartial === true)
+      .map(([path]) => real(path));
+    return [...new Set(read)].filter((path) => !roots.some((root) => isWithin(root, path))).sort();
+  }
+}

@@ -1,0 +1,94 @@
+/** A source as the only file system and environment that the parser sees. Pure. */
+import { dirname, relative, resolve } from 'node:path';
+import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
+import type { BundledFile } from '#agent/platform/workloads/containers.ts';
+import type { TextFile } from '#core/node/read-text-file.ts';
+import { decodeText } from '#core/node/text-encoding.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { APP_LIMITS as LIMITS } from './parser/limits.ts';
+import type { Host } from './parser/sources.ts';
+
+const FOLDER: SourceFile = { content: null };
+
+export const isWithin = (folder: string, path: string): boolean => !/^\.\.(?:\/|$)/.test(relative(folder, path));
+
+/** Null for a folder. */
+export function bytesOf(file: SourceFile): Buffer | null {
+  if (typeof file === 'string') return Buffer.from(file);
+  return file.content === null ? null : Buffer.from(file.content, 'base64');
+}
+
+function bundled(path: string, file: SourceFile): BundledFile {
+  if (typeof file === 'string') return { path, mode: 0o644, content: Buffer.from(file).toString('base64') };
+  return { path, mode: file.mode ?? (file.content === null ? 0o755 : 0o644), content: file.content };
+}
+
+export class SourceTree implements Host {
+  readonly home: string;
+  readonly directory: string;
+  /** The computer and folder that the files come from. */
+  readonly origin: string;
+  /** By absolute path. Every folder above an entry has an entry too, and is in `#parents`. */
+  readonly #files = new Map<string, SourceFile>();
+  readonly #parents = new Set<string>();
+
+  constructor({ files, host = '', home = '/root', directory = '/app' }: AppSource) {
+    this.home = home;
+    this.directory = resolve(directory);
+    this.origin = `${host}:${this.directory}`;
+    this.#files.set(this.directory, FOLDER);
+    for (const [path, file] of Object.entries(files)) this.#files.set(this.absolute(path), file);
+    for (const path of this.#files.keys()) {
+      this.#parents.add(dirname(path));
+      if (!this.#files.has(dirname(path))) this.#files.set(dirname(path), FOLDER);
+    }
+  }
+
+  absolute(path: string): string {
+    return resolve(this.directory, path);
+  }
+
+  relative(path: string): string {
+    return relative(this.directory, this.absolute(path)) || '.';
+  }
+
+  read(path: string): TextFile {
+    const file = this.#files.get(this.absolute(path));
+    if (file === undefined) return { kind: 'problem', why: 'there is no such file', missing: true };
+    const bytes = bytesOf(file);
+    if (bytes === null) return { kind: 'problem', why: 'it is a folder, not a file', missing: false };
+    if (bytes.length <= LIMITS.fileBytesMax) return { kind: 'text', text: decodeText(bytes) };
+    return {
+      kind: 'problem',
+      why: `it is larger than the limit of ${formatBytes(LIMITS.fileBytesMax)}`,
+      missing: false,
+    };
+  }
+
+  kindOf(path: string): ReturnType<Host['kindOf']> {
+    const file = this.#files.get(this.absolute(path));
+    if (file === undefined) return 'missing';
+    if (typeof file === 'string' || file.content !== null) return 'file';
+    return this.isPartial(path) || this.#parents.has(this.absolute(path)) ? 'folder' : 'empty folder';
+  }
+
+  isPartial(path: string): boolean {
+    const file = this.#files.get(this.absolute(path));
+    return typeof file === 'object' && file.isPartial === true;
+  }
+
+  /** Where a folder may hold files that the source lacks. The empty path is the folder itself. */
+  unreadIn(path: string): readonly string[] {
+    const file = this.#files.get(this.absolute(path));
+    return typeof file === 'object' && file.isPartial === true ? (file.unread ?? ['']) : [];
+  }
+
+  /** A file, or a folder with everything in it, in the order of their paths. */
+  bundle(path: string): readonly BundledFile[] {
+    const root = this.absolute(path);
+    return [...this.#files]
+      .filter(([each]) => isWithin(root, each))
+      .map(([each, file]) => bundled(relative(root, each), file))
+      .sort((a, b) => (a.path < b.path ? -1 : 1));
+  }
+}

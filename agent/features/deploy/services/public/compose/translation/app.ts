@@ -1,0 +1,135 @@
+/** A Compose project as a service. Pure, apart from what it reads through `Host`. */
+import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
+import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
+import {
+  child,
+  entriesOf,
+  type Field,
+  type Findings,
+  textOf,
+  toJson,
+} from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import type { Project } from '#agent/features/deploy/services/public/compose/parser/project.ts';
+import { type Host, RESOURCES } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
+import { containerOf } from './container.ts';
+import { Draft } from './draft.ts';
+import { type LocalPath, Mounts } from './mounts.ts';
+import { checkNetworks } from './network.ts';
+import { type PortsInUse, publishApp } from './publish.ts';
+import { numberOf, readSettings } from './settings.ts';
+import { reportUnused } from './unsupported.ts';
+
+export interface App {
+  readonly name: string;
+  /** Without the secret of `privateValues`, and with a `pendingDigest` for each upload. */
+  readonly spec: ServiceSpec & { readonly containers: Containers };
+  readonly uploads: readonly LocalPath[];
+  /** By volume, the folder that fills it when it is created. */
+  readonly seeds: ReadonlyMap<string, LocalPath>;
+  /** By its name in the file, each volume that has another name in the mesh. */
+  readonly renamed: ReadonlyMap<string, string>;
+  readonly privateValues: ReadonlyMap<string, string>;
+  /** Containers whose image is looked up at every deployment. */
+  readonly alwaysPulled: readonly string[];
+  /** The file asks for no name and publishes no port. */
+  readonly isNameOptional: boolean;
+}
+
+/** Undefined if `findings` has errors. `existing` are the volumes that the app already has. */
+export function appOf(
+  project: Project,
+  host: Host,
+  findings: Findings,
+  existing: readonly string[] = [],
+  ports?: PortsInUse,
+): App | undefined {
+  const { model } = project;
+  const draft = new Draft(project, host, findings);
+  const settings = readSettings(model, findings);
+  const mounts = new Mounts(draft, settings, existing);
+  const services = entriesOf(child(model, 'services')).filter(([, service]) => runs(draft, service));
+  const running = new Set(services.map(([name]) => name));
+  const containers = Object.fromEntries(
+    services.map(([name, service]) => [name, containerOf(draft, mounts, name, service, running)]),
+  );
+  const pulls = (service: Field, policies: RegExp): boolean =>
+    policies.test(textOf(child(service, 'pull_policy'))) && draft.take(service, 'pull_policy') !== undefined;
+  const alwaysPulled = services
+    .filter(([, service]) => !pulls(service, /^missing$/) && pulls(service, /^always$/))
+    .map(([name]) => name);
+  checkNetworks(draft);
+  for (const [name, service] of services) {
+    if (!containerName.safeParse(name).success)
+      findings.error(service.at, 'expected a name of at most 63 letters, digits, dots, dashes and underscores');
+    reportUnused(draft, service);
+  }
+  for (const [, resource] of RESOURCES.flatMap((kind) => entriesOf(child(model, kind)))) {
+    // Resources belong to one app, so their names in Docker do not matter.
+    draft.take(resource, 'name');
+    reportUnused(draft, resource);
+  }
+  const models = child(model, 'models');
+  if (models !== undefined)
+    findings.warn(models.at, 'models is not applied: it needs Docker; run the model as a service with an image');
+  for (const [volume, { field }] of settings.volumes)
+    if (!mounts.volumes.has(volume))
+      findings.error(field.at, `the app has no volume ${volume}; choose from: ${[...mounts.volumes].join(', ')}`);
+  // Only a warning, because the volume may belong to a profile that is off.
+  for (const [volume, { at }] of settings.renamed)
+    if (!mounts.renamed.has(volume))
+      findings.warn(at, `no container mounts a volume ${volume}, so this is not applied; write \`NEW_NAME: OLD_NAME\``);
+  if (services.length === 0)
+    findings.error(model.at, 'no service is enabled; add one under `services:`, or choose a profile with --profile');
+  if ((settings.fields.replicas ?? 1) > 1 && mounts.volumes.size > 0)
+    findings.error(settings.field.at, 'an app with volumes has one replica; remove `replicas`');
+
+  const name = appName(textOf(child(model, 'name')));
+  if (!serviceName.safeParse(name).success)
+    findings.error(model.at, `the name ${name} is longer than 40 characters; choose another with --name`);
+  const volumes = [...mounts.volumes].map(
+    (volume) => [volume, { copies: settings.volumes.get(volume)?.copies ?? settings.copies }] as const,
+  );
+  const { on, needs, fields } = settings;
+  const publish = child(settings.field, 'publish');
+  const published = publishApp(name, publish && toJson(publish), containers, ports);
+  const given = {
+    ...published,
+    on,
+    needs,
+    ...fields,
+    secrets: Object.fromEntries(draft.secrets),
+    volumes: volumes.length > 0 ? Object.fromEntries(volumes) : undefined,
+  };
+  if (findings.errors.length > 0) return undefined;
+  const { data, error } = serviceSpec.safeParse(given);
+  for (const { path, message } of error?.issues ?? [])
+    findings.error(settings.field.at, `${path.join('.')}: ${message}`);
+  return (
+    data && {
+      name,
+      spec: { ...data, containers: published.containers },
+      uploads: mounts.uploads,
+      seeds: mounts.seeds,
+      renamed: mounts.renamed,
+      privateValues: draft.privateValues,
+      alwaysPulled,
+      isNameOptional: publish === undefined && reachablePorts(containers).length === 0,
+    }
+  );
+}
+
+/** A project's name may have underscores, and a host name may not. */
+export const appName = (project: string): string => project.toLowerCase().replaceAll('_', '-');
+
+function runs(draft: Draft, service: Field): boolean {
+  const [count] = [draft.take(service, 'scale'), draft.take(service, 'deploy', 'replicas')].filter(
+    (field) => field !== undefined,
+  );
+  if (child(service, 'deploy', 'mode')?.value === 'replicated') draft.take(service, 'deploy', 'mode');
+  if (count !== undefined && Number(count.value) > 1)
+    draft.findings.warn(
+      count.at,
+      'one container of this service runs; to run the whole app on several nodes, set `replicas` under x-robonet',
+    );
+  return numberOf(count) !== 0;
+}

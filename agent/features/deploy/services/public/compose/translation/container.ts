@@ -1,0 +1,272 @@
+/** One Compose service as a container. */
+import { relative } from 'node:path';
+import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
+import {
+  type ContainerSpec,
+  containerSpec,
+  type ContainerValue,
+  ulimitGrants,
+} from '#agent/platform/workloads/container-spec.ts';
+import {
+  child,
+  entriesOf,
+  type Field,
+  itemsOf,
+  textOf,
+} from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import type { Draft } from './draft.ts';
+import type { Mounts } from './mounts.ts';
+import { aliasesOf, networkOf, networksOf, portsOf } from './network.ts';
+import { millisecondsOf, numberOf } from './settings.ts';
+
+const CONDITIONS: Readonly<Record<string, string>> = {
+  service_started: 'started',
+  service_healthy: 'healthy',
+  service_completed_successfully: 'completed',
+};
+const RESTARTS: Readonly<Record<string, string>> = {
+  'unless-stopped': 'always',
+  any: 'always',
+  none: 'no',
+  false: 'no',
+};
+
+/** The range of Docker's networks, one of them, or its gateway. */
+const DOCKER_ADDRESS = /\b172\.(?:1[6-9]|2\d|3[01])\.0\.[01]\b/;
+const OWN_RANGE = /\b10\.(?:0\.0\.0\/8|89\.0\.0\/16)/;
+
+const textsOf = (field: Field): string[] => itemsOf(field).map(textOf);
+const positive = (field: Field): number | undefined => (Number(textOf(field)) > 0 ? numberOf(field) : undefined);
+
+/** Keys that only change their name. Of several for one field, the last applies. */
+const DIRECT: readonly (readonly [key: string, field: keyof ContainerSpec, convert: (field: Field) => unknown])[] = [
+  ['image', 'image', textOf],
+  ['user', 'user', (field) => textOf(field).replace(/:$/, '').replace(/^:/, '0:') || undefined],
+  ['group_add', 'groups', textsOf],
+  ['working_dir', 'workdir', textOf],
+  ['hostname', 'hostname', textOf],
+  ['dns', 'dns', textsOf],
+  ['dns_search', 'dnsSearch', textsOf],
+  ['cap_add', 'addCapabilities', textsOf],
+  ['cap_drop', 'dropCapabilities', textsOf],
+  ['privileged', 'privileged', ({ value }) => value],
+  ['read_only', 'readOnly', ({ value }) => value],
+  ['init', 'init', ({ value }) => value],
+  ['tty', 'tty', ({ value }) => value],
+  ['stdin_open', 'stdinOpen', ({ value }) => value],
+  ['sysctls', 'sysctls', (field) => Object.fromEntries(entriesOf(field).map(([name, value]) => [name, textOf(value)]))],
+  ['mem_limit', 'memoryBytes', positive],
+  ['deploy.resources.limits.memory', 'memoryBytes', positive],
+  ['mem_reservation', 'memoryReservationBytes', positive],
+  ['deploy.resources.reservations.memory', 'memoryReservationBytes', positive],
+  ['shm_size', 'shmBytes', positive],
+  ['cpus', 'cpus', positive],
+  ['deploy.resources.limits.cpus', 'cpus', positive],
+  ['cpu_shares', 'cpuShares', positive],
+  ['pids_limit', 'processesMax', positive],
+  ['deploy.resources.limits.pids', 'processesMax', positive],
+  ['stop_signal', 'stopSignal', (field) => textOf(field).toUpperCase()],
+  ['restart', 'restart', (field) => RESTARTS[textOf(field)] ?? textOf(field).split(':')[0]],
+  ['restart', 'restartsMax', (field) => Number(textOf(field).split(':')[1]) || undefined],
+  ['deploy.restart_policy.condition', 'restart', (field) => RESTARTS[textOf(field)] ?? textOf(field)],
+  ['deploy.restart_policy.max_attempts', 'restartsMax', positive],
+  [
+    'ulimits',
+    'ulimits',
+    (field) => Object.fromEntries(entriesOf(field).map(([name, limit]) => [name, ulimitOf(limit)])),
+  ],
+  [
+    'devices',
+    'devices',
+    (field) =>
+      itemsOf(field).map((device) => Object.fromEntries(entriesOf(device).map(([key, value]) => [key, textOf(value)]))),
+  ],
+];
+
+export function containerOf(
+  draft: Draft,
+  mounts: Mounts,
+  name: string,
+  service: Field,
+  running: ReadonlySet<string>,
+): ContainerSpec {
+  const { findings } = draft;
+  const spec: Record<string, unknown> = { restart: 'no' };
+  const check = (key: string, { at }: Field, field: keyof ContainerSpec, value: unknown): unknown => {
+    const result = containerSpec.shape[field].safeParse(value);
+    if (!result.success)
+      findings.error(
+        at,
+        `${key}: ${result.error.issues[0]?.message.replace(/^Invalid key in record$/, 'a name is not valid') ?? ''}`,
+      );
+    return result.data;
+  };
+  const set = (
+    key: string,
+    field: keyof ContainerSpec,
+    convert: (source: Field) => unknown,
+    source = draft.take(service, ...key.split('.')),
+  ): void => {
+    const value = source && findings.attempt(() => convert(source));
+    if (
+      source !== undefined &&
+      value !== undefined &&
+      !(Array.isArray(value) && value.length === 0 && field !== 'entrypoint')
+    )
+      spec[field] = check(key, source, field, value);
+  };
+  const words = (source: Field): ContainerValue[] | undefined =>
+    source.value === null ? undefined : itemsOf(source).map((word) => draft.valueOf(word, 'argument'));
+
+  for (const [key, field, convert] of DIRECT) set(key, field, convert);
+  if (ulimitGrants(spec).size > 0) spec['hasGrantedUlimits'] = true;
+  set('stop_grace_period', 'stopTimeoutMs', (source) => {
+    const wanted = millisecondsOf(source) ?? 0;
+    if (wanted > SERVICE_LIMITS.stopTimeoutMsMax)
+      findings.warn(source.at, 'the container is killed after at most 10m; shorten stop_grace_period');
+    return Math.min(wanted, SERVICE_LIMITS.stopTimeoutMsMax);
+  });
+  set('command', 'command', words);
+  set('entrypoint', 'entrypoint', words);
+  set('environment', 'environment', (source) => {
+    const variables = entriesOf(source).filter(
+      ([variable, entry]) => entry.value !== null && check(variable, entry, 'environment', { [variable]: '' }),
+    );
+    return Object.fromEntries(variables.map(([variable, entry]) => [variable, draft.valueOf(entry, variable)]));
+  });
+  set('network_mode', 'network', (mode) => networkOf(draft, mode));
+  const aliases = aliasesOf(draft, name, service);
+  if (spec['network'] === undefined) {
+    set('container_name', 'aliases', () => aliases, child(service, 'container_name') ?? service);
+    set('networks', 'networks', () => networksOf(draft, service), child(service, 'networks') ?? service);
+    set('ports', 'ports', () => portsOf(draft, itemsOf(child(service, 'ports'))), child(service, 'ports') ?? service);
+  } else {
+    const ports = draft.take(service, 'ports');
+    if (ports !== undefined)
+      findings.warn(ports.at, 'ports have no effect with this network_mode, as in Docker; remove them');
+  }
+  set('extra_hosts', 'extraHosts', (source) => extraHostsOf(draft, source));
+  set('depends_on', 'dependsOn', (source) => {
+    const needed = entriesOf(source).filter(([other]) => running.has(other));
+    return Object.fromEntries(
+      needed.map(([other, dependency]) => [other, CONDITIONS[textOf(child(dependency, 'condition'))]]),
+    );
+  });
+  set('depends_on', 'restartWith', (source) =>
+    entriesOf(source).flatMap(([other, each]) =>
+      running.has(other) && child(each, 'restart')?.value === true ? other : [],
+    ),
+  );
+  set('healthcheck', 'healthCheck', (source) => healthCheckOf(draft, source), child(service, 'healthcheck'));
+  const checked = mounts
+    .of(name, service)
+    .flatMap(([item, mount]) => check('the mount', item, 'mounts', [mount]) ?? []);
+  if (checked.length > 0) spec['mounts'] = checked;
+  // Containers of an app reach all of each other's ports.
+  draft.take(service, 'expose');
+  draft.take(service, 'profiles');
+  checkBuild(draft, name, service);
+  warnOfDifferences(draft, service);
+  return { ...spec, ...securityOf(draft, service) } as ContainerSpec;
+}
+
+function ulimitOf(limit: Field): { readonly soft: number; readonly hard: number } {
+  const part = (key: string): number =>
+    typeof limit.value === 'number' ? limit.value : (numberOf(child(limit, key)) ?? 0);
+  return { soft: part('soft'), hard: part('hard') };
+}
+
+function extraHostsOf({ findings }: Draft, source: Field): Record<string, string> {
+  const hosts = new Map<string, string>();
+  for (const item of itemsOf(source)) {
+    const [host = '', address = ''] = textOf(item).split('=');
+    if (hosts.has(host)) findings.warn(item.at, `only one address of ${host} is applied; remove the others`);
+    else hosts.set(host, address);
+  }
+  return Object.fromEntries(hosts);
+}
+
+function healthCheckOf(draft: Draft, check: Field): ContainerSpec['healthCheck'] {
+  const [kind, ...rest] = itemsOf(draft.take(check, 'test'));
+  const words = rest.map((word) => draft.valueOf(word, 'health check'));
+  const isOff = draft.take(check, 'disable') !== undefined || kind?.value === 'NONE';
+  const time = (key: string): number | undefined => millisecondsOf(draft.take(check, key)) || undefined;
+  return {
+    command: isOff ? [] : kind && (kind.value === 'CMD' ? words : ['/bin/sh', '-c', ...words]),
+    intervalMs: time('interval'),
+    timeoutMs: time('timeout'),
+    startPeriodMs: time('start_period'),
+    retries: numberOf(draft.take(check, 'retries')) || undefined,
+  };
+}
+
+function securityOf(draft: Draft, service: Field): Partial<ContainerSpec> {
+  const unconfined: ('seccomp' | 'apparmor')[] = [];
+  let noNewPrivileges = false;
+  for (const item of itemsOf(draft.take(service, 'security_opt'))) {
+    const [option, value = 'true'] = textOf(item).split(/[:=]/);
+    if (option === 'no-new-privileges') noNewPrivileges = value !== 'false';
+    else if ((option === 'seccomp' || option === 'apparmor') && value === 'unconfined') unconfined.push(option);
+    else if (option !== 'label' || value !== 'disable')
+      draft.findings.warn(
+        item.at,
+        'this security option is not applied, and the default profile is; use `unconfined` if it is too strict',
+      );
+  }
+  const hostNamespaces = (['pid', 'ipc', 'uts', 'cgroupns'] as const).filter((namespace) => {
+    const key = namespace === 'cgroupns' ? 'cgroup' : namespace;
+    const mode = textOf(child(service, key));
+    if (mode.includes(':'))
+      draft.findings.error(
+        (draft.take(service, key) ?? service).at,
+        `containers cannot share a ${key} namespace; use \`${key}: host\` in both`,
+      );
+    return ['host', 'private', 'shareable'].includes(mode) && draft.take(service, key)?.value === 'host';
+  });
+  if (child(service, 'userns_mode')?.value === 'host') draft.take(service, 'userns_mode');
+  return {
+    ...(unconfined.length > 0 && { unconfined }),
+    ...(noNewPrivileges && { noNewPrivileges }),
+    ...(hostNamespaces.length > 0 && { hostNamespaces }),
+  };
+}
+
+function warnOfDifferences({ findings }: Draft, service: Field): void {
+  const values = [
+    ...entriesOf(child(service, 'environment')).map(([, value]) => value),
+    ...['command', 'extra_hosts'].flatMap((key) => itemsOf(child(service, key))),
+  ];
+  for (const value of values)
+    if (DOCKER_ADDRESS.test(textOf(value)) && !OWN_RANGE.test(textOf(value)))
+      findings.warn(
+        value.at,
+        "if this address means Docker's network, use 10.89.0.0/16 for containers, or host-gateway under extra_hosts for the node",
+      );
+  const readOnly = child(service, 'read_only');
+  if (readOnly?.value === true)
+    findings.warn(readOnly.at, 'unlike in Docker, /tmp, /var/tmp and /run stay writable, in memory');
+  const added = child(service, 'cap_add');
+  const isRoot = /^(?:0|root)?(?::|$)/.test(textOf(child(service, 'user')));
+  if (added !== undefined && !isRoot)
+    findings.warn(
+      added.at,
+      'unlike in Docker, a user other than root gets these capabilities too; remove those that it must not have',
+    );
+}
+
+function checkBuild(draft: Draft, name: string, service: Field): void {
+  const build = draft.take(service, 'build');
+  if (build === undefined) return;
+  const { model, directory } = draft.project;
+  const given = textOf(child(service, 'image'));
+  const image = given || `${textOf(child(model, 'name'))}-${name}`.toLowerCase();
+  const context = textOf(child(build, 'context'));
+  const isPlain =
+    entriesOf(build).length === 2 && child(build, 'dockerfile')?.value === 'Dockerfile' && context.startsWith('/');
+  const command = isPlain
+    ? `docker build -t ${image} ${relative(directory, context) || '.'}`
+    : `docker compose build ${name}`;
+  const text = `roboNet builds no images; run \`${command}\` and \`robonet image push ${image}\``;
+  if (given === '') draft.findings.error(build.at, `${text}, then add \`image: ${image}\``);
+  else draft.findings.warn(build.at, `${text}, unless a registry has it`);
+}

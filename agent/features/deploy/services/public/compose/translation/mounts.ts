@@ -1,0 +1,332 @@
+/** Decides what each mount becomes: a volume, files that travel with the app, a host path, a tmpfs or a text. */
+import { createHash } from 'node:crypto';
+import { basename, dirname, relative } from 'node:path';
+import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
+import type { Position } from '#core/node/user-files/problem.ts';
+import {
+  child,
+  entriesOf,
+  type Field,
+  FieldError,
+  itemsOf,
+  textOf,
+} from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { bytesOf, cleanPath } from '#agent/features/deploy/services/public/compose/parser/short-forms.ts';
+import { readText } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
+import type { Draft } from './draft.ts';
+import { numberOf, type Settings } from './settings.ts';
+
+/** A file or folder on this computer that the mesh needs. */
+export interface LocalPath {
+  readonly path: string;
+  readonly at: Position;
+}
+
+/** Stands for the upload with this index until its digest is known. */
+export const pendingDigest = (index: number): string => `sha256:${String(index).padStart(64, '0')}`;
+
+export class Mounts {
+  /** Mounted as they are, and copied again at every deployment. */
+  readonly uploads: LocalPath[] = [];
+  /** By volume, the folder that fills it when it is created. */
+  readonly seeds = new Map<string, LocalPath>();
+  readonly volumes = new Set<string>();
+  /** The entries of `renamed` that apply. */
+  readonly renamed = new Map<string, string>();
+  readonly #draft: Draft;
+  readonly #settings: Settings;
+  /** Paths beside the file that some container may write. */
+  readonly #written = new Set<string>();
+  /** All mounted paths beside the file. */
+  readonly #mounted = new Set<string>();
+  /** The volumes that the app already has. */
+  readonly #existing: readonly string[];
+  /** By service. Without it, each level of `volumes_from` would multiply the work. */
+  readonly #resolved = new Map<string, (readonly [Field, ContainerMount])[]>();
+
+  constructor(draft: Draft, settings: Settings, existing: readonly string[]) {
+    this.#existing = existing;
+    this.#draft = draft;
+    this.#settings = settings;
+    for (const mount of entriesOf(child(draft.project.model, 'services')).flatMap(([, service]) =>
+      itemsOf(child(service, 'volumes')),
+    )) {
+      const source = child(mount, 'source');
+      if (source?.isRelative !== true) continue;
+      this.#mounted.add(cleanPath(textOf(source)));
+      if (child(mount, 'read_only')?.value !== true) this.#written.add(cleanPath(textOf(source)));
+    }
+  }
+
+  /** Each mount with the item that it comes from. */
+  of(name: string, service: Field): (readonly [Field, ContainerMount])[] {
+    const draft = this.#draft;
+    const each = (
+      items: readonly Field[],
+      convert: (item: Field) => ContainerMount,
+    ): (readonly [Field, ContainerMount])[] =>
+      items.flatMap((item) => draft.findings.attempt(() => [[item, convert(item)] as const]) ?? []);
+    const mounts = [
+      ...this.#volumesOf(name, service),
+      ...each(itemsOf(draft.take(service, 'tmpfs')), (item) => this.#tmpfs(item, ...splitOnce(textOf(item)))),
+      ...each(itemsOf(child(service, 'configs')), (item) => this.#fileObject('configs', item)),
+      ...each(itemsOf(child(service, 'secrets')), (item) => this.#fileObject('secrets', item)),
+    ];
+    return lastByTarget(mounts);
+  }
+
+  #volumesOf(name: string, service: Field | undefined): (readonly [Field, ContainerMount])[] {
+    const draft = this.#draft;
+    const known = this.#resolved.get(name);
+    if (known !== undefined) return known;
+    const inherited = itemsOf(draft.take(service, 'volumes_from')).flatMap((item) => {
+      const [other, mode] = splitOnce(textOf(item));
+      if (other === 'container')
+        draft.findings.error(item.at, 'volumes_from can name only a service of this app; mount a named volume in both');
+      return this.#volumesOf(other, child(draft.project.model, 'services', other)).map(
+        ([, mount]) =>
+          [
+            item,
+            mode === 'ro' && mount.type !== 'tmpfs' && mount.type !== 'text' ? { ...mount, readOnly: true } : mount,
+          ] as const,
+      );
+    });
+    const mounts = lastByTarget([
+      ...inherited,
+      ...itemsOf(child(service, 'volumes')).flatMap(
+        (item) => draft.findings.attempt(() => [[item, this.#mount(name, item)] as const]) ?? [],
+      ),
+    ]);
+    this.#resolved.set(name, mounts);
+    return mounts;
+  }
+
+  #mount(service: string, item: Field): ContainerMount {
+    const draft = this.#draft;
+    const type = textOf(draft.take(item, 'type'));
+    const source = draft.take(item, 'source');
+    const target = textOf(draft.take(item, 'target'));
+    const access = { target, readOnly: draft.take(item, 'read_only') && true };
+    // Neither has an effect on Debian, with Docker or without.
+    for (const keys of [['consistency'], ['bind', 'selinux']]) draft.take(item, ...keys);
+    if (type === 'tmpfs')
+      return {
+        type,
+        target,
+        sizeBytes: numberOf(draft.take(item, 'tmpfs', 'size')),
+        mode: numberOf(draft.take(item, 'tmpfs', 'mode')),
+        noExec: true,
+      };
+    if (type === 'bind' && source !== undefined) return this.#bind(item, source, access);
+    if (type !== 'volume')
+      throw new FieldError(item.at, `a mount of type ${type} is not supported; use volume, bind or tmpfs`);
+    const noCopy = draft.take(item, 'volume', 'nocopy') && true;
+    if (source === undefined) return { type, source: this.#volumeName(service + target, 'anon.'), ...access, noCopy };
+
+    const key = textOf(source);
+    const volume = child(draft.project.model, 'volumes', key);
+    const [driver, options, external] = ['driver', 'driver_opts', 'external'].map((each) => draft.take(volume, each));
+    const kind = textOf(child(options, 'type'));
+    const flags = textOf(child(options, 'o'));
+    const device = child(options, 'device');
+    if (device !== undefined && /\br?bind\b/.test(flags)) return this.#bind(item, device, access);
+    if (kind === 'tmpfs') return this.#tmpfs(options ?? item, target, flags);
+    const foreign = options ?? (driver?.value === 'local' ? undefined : driver);
+    if (foreign !== undefined)
+      throw new FieldError(
+        foreign.at,
+        'volume drivers and network shares are not supported; mount the share on a node, and use its path',
+      );
+    if (external !== undefined)
+      draft.findings.warn(
+        external.at,
+        `Docker's volume is not used, and the app's own ${key} starts empty; bring the data with \`robonet volume import\``,
+      );
+    return { type, source: this.#volumeName(key), ...access, noCopy };
+  }
+
+  #bind(
+    item: Field,
+    source: Field,
+    access: { readonly target: string; readonly readOnly: boolean | undefined },
+  ): ContainerMount {
+    const draft = this.#draft;
+    const { host, findings, project } = draft;
+    const path = cleanPath(textOf(source));
+    if (source.isRelative !== true) {
+      if (basename(path) === 'docker.sock')
+        findings.warn(
+          item.at,
+          "roboNet runs no Docker daemon, so this container cannot see or control the mesh's apps; remove the mount unless the node also runs Docker",
+        );
+      const propagation = draft.take(item, 'bind', 'propagation')?.value as 'shared' | undefined;
+      return { type: 'host', source: path, ...access, propagation };
+    }
+    const kind = host.kindOf(path);
+    const shown = relative(project.directory, path) || '.';
+    if (draft.take(item, 'bind', 'create_host_path') !== undefined && kind === 'missing')
+      throw new FieldError(item.at, `${shown} does not exist; create it`);
+    if (kind === 'file') {
+      if (access.readOnly !== true)
+        findings.warn(
+          item.at,
+          `${shown} is copied, and changes by the container are not kept; add :ro, or mount its folder to keep them`,
+        );
+      const isPrivate = project.environmentFiles.has(path);
+      return isPrivate
+        ? { type: 'text', target: access.target, content: draft.conceal(readText(host, path, item.at), shown) }
+        : { type: 'files', source: this.#upload(path, item), ...access };
+    }
+    const root = this.#rootOf(path);
+    const enclosing = [...this.#mounted].find((other) => root.startsWith(`${other}/`));
+    if (kind === 'folder' && !this.#isWritten(root))
+      return { type: 'files', source: this.#upload(path, item), ...access };
+    if (enclosing !== undefined)
+      findings.warn(
+        item.at,
+        `${shown} has a volume apart from ${relative(project.directory, enclosing) || '.'}, so that mount does not show its changes`,
+      );
+    const volume = this.#folderVolume(root);
+    this.volumes.add(volume);
+    if (
+      kind === 'missing' &&
+      (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path))
+    )
+      findings.warn(
+        item.at,
+        `${shown} does not exist, so the container gets an empty folder, as in Docker; create it first`,
+      );
+    if (host.kindOf(root) === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
+      this.seeds.set(volume, this.#local(root, item));
+    // An empty one gets the image's files and their owner, so that the image's user can write to it.
+    return { type: 'volume', source: volume, subpath: relative(root, path) || undefined, ...access };
+  }
+
+  /**
+   * The folder whose volume holds `path`: the outermost mounted one, so that nested mounts are one tree. A volume that
+   * exists or has settings comes first, so that adding or removing a mount never hands a container other data.
+   */
+  #rootOf(path: string): string {
+    const folders = [path];
+    for (let folder = path; folder !== '/'; folder = dirname(folder)) folders.push(dirname(folder));
+    const isEstablished = (folder: string): boolean => {
+      const volume = this.#folderVolume(folder);
+      return this.#existing.includes(volume) || this.#settings.volumes.has(volume);
+    };
+    return folders.find(isEstablished) ?? folders.findLast((folder) => this.#mounted.has(folder)) ?? path;
+  }
+
+  #isWritten(root: string): boolean {
+    return [...this.#written].some((path) => this.#draft.host.kindOf(path) !== 'file' && this.#rootOf(path) === root);
+  }
+
+  #folderVolume(path: string): string {
+    return this.#nameInMesh(volumeNameOf(relative(this.#draft.project.directory, path) || '.', 'dir.'));
+  }
+
+  #tmpfs(item: Field, target: string, flags: string): ContainerMount {
+    const options = new Map(flags.split(',').map((option) => splitOnce(option, '=')));
+    const sizeBytes = bytesOf(options.get('size') ?? '');
+    const mode = options.get('mode');
+    const others = [...options.keys()].filter(
+      (key) =>
+        !['', 'rw', 'mode', 'nosuid', 'nodev', 'exec', 'noexec'].includes(key) &&
+        (key !== 'size' || sizeBytes === undefined),
+    );
+    if (others.length > 0)
+      this.#draft.findings.warn(
+        item.at,
+        `the tmpfs options ${others.join(', ')} are not applied; use only size in bytes and mode`,
+      );
+    return {
+      type: 'tmpfs',
+      target,
+      sizeBytes,
+      mode: mode === undefined ? undefined : Number.parseInt(mode, 8),
+      noExec: !options.has('exec') || undefined,
+    };
+  }
+
+  #fileObject(kind: 'configs' | 'secrets', item: Field): ContainerMount {
+    const draft = this.#draft;
+    const name = textOf(draft.take(item, 'source'));
+    const declared = child(draft.project.model, kind, name);
+    const given = textOf(draft.take(item, 'target')) || name;
+    const target = given.startsWith('/') ? given : `${kind === 'secrets' ? '/run/secrets' : ''}/${given}`;
+    const [file, variable, content] = ['file', 'environment', 'content'].map((key) => draft.take(declared, key));
+    if (file !== undefined && kind === 'configs') {
+      if (draft.host.kindOf(textOf(file)) === 'missing')
+        throw new FieldError(file.at, `${textOf(file)} does not exist; create it`);
+      return { type: 'files', source: this.#upload(textOf(file), file), target, readOnly: true };
+    }
+    const contentOf = (): ContainerValue => {
+      if (draft.take(declared, 'external') !== undefined) {
+        const secret = `SECRET_${String(draft.secrets.size + 1)}`;
+        draft.secrets.set(secret, textOf(child(declared, 'name')));
+        return { secret };
+      }
+      if (content !== undefined) return draft.valueOf(content, name);
+      const value =
+        file === undefined ? draft.project.lookup(textOf(variable)) : readText(draft.host, textOf(file), file.at);
+      if (value === undefined)
+        throw new FieldError(
+          (variable ?? item).at,
+          `${name} has no value; give it a file, or set its variable in .env`,
+        );
+      return draft.conceal(value, name);
+    };
+    const mode = draft.take(item, 'mode');
+    return { type: 'text', content: contentOf(), target, mode: mode && Number.parseInt(textOf(mode), 8) };
+  }
+
+  #upload(path: string, item: Field): string {
+    const known = this.uploads.findIndex((upload) => upload.path === path);
+    return pendingDigest(known >= 0 ? known : this.uploads.push(this.#local(path, item)) - 1);
+  }
+
+  #local(path: string, { at }: Field): LocalPath {
+    const exposed = [...this.#draft.project.environmentFiles].find((file) => file.startsWith(`${path}/`));
+    if (exposed !== undefined)
+      this.#draft.findings.warn(
+        at,
+        `this folder contains ${basename(exposed)}, whose copy other members can read; mount only what the app needs`,
+      );
+    return { path, at };
+  }
+
+  #volumeName(origin: string, prefix = ''): string {
+    const name = this.#nameInMesh(volumeNameOf(origin, prefix));
+    this.volumes.add(name);
+    return name;
+  }
+
+  #nameInMesh(own: string): string {
+    const earlier = this.#settings.renamed.get(own);
+    const name = earlier === undefined ? own : textOf(earlier);
+    if (earlier !== undefined && !/^[a-z\d][\w.-]{0,62}$/i.test(name))
+      throw new FieldError(earlier.at, "expected a volume's name as in `robonet volume list`, without the app's");
+    if (earlier !== undefined) this.renamed.set(own, name);
+    return name;
+  }
+}
+
+/** Depends on nothing but `origin`, so that no edit of another mount hands a container different data. */
+function volumeNameOf(origin: string, prefix: string): string {
+  const plain = prefix + origin.replaceAll('/', '.');
+  const isFaithful =
+    /^[a-z\d][\w.-]{0,62}$/i.test(plain) && (prefix === '' ? !/^(?:dir|anon)\./.test(plain) : !origin.includes('.'));
+  const digest = createHash('sha256')
+    .update(prefix + origin)
+    .digest('hex')
+    .slice(0, 8);
+  return isFaithful ? plain : `${plain.replace(/[^\w.-]|^[_.-]/g, 'x').slice(0, 54)}-${digest}`;
+}
+
+function lastByTarget(mounts: readonly (readonly [Field, ContainerMount])[]): (readonly [Field, ContainerMount])[] {
+  return [...new Map(mounts.map((entry) => [entry[1].target, entry])).values()];
+}
+
+function splitOnce(text: string, separator = ':'): [string, string] {
+  const [first = '', ...rest] = text.split(separator);
+  return [first, rest.join(separator)];
+}

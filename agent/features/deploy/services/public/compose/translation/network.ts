@@ -1,0 +1,126 @@
+/** Ports, names and network modes. All containers of an app share one private network. */
+import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import {
+  child,
+  entriesOf,
+  type Field,
+  FieldError,
+  itemsOf,
+  textOf,
+} from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { portRange } from '#agent/features/deploy/services/public/compose/parser/short-forms.ts';
+import type { Draft } from './draft.ts';
+
+type Port = NonNullable<ContainerSpec['ports']>[number];
+
+const servicesOf = (draft: Draft): [string, Field][] => entriesOf(child(draft.project.model, 'services'));
+
+export function networkOf(draft: Draft, mode: Field): ContainerSpec['network'] {
+  const text = textOf(mode);
+  if (text === 'host' || text === 'none') return text;
+  const [, kind, other] = /^(service|container):(.*)$/.exec(text) ?? [];
+  // `bridge`, `default` or the name of a network.
+  if (other === undefined) return undefined;
+  const container = servicesOf(draft).find(
+    ([name, service]) => (kind === 'service' ? name : textOf(child(service, 'container_name'))) === other,
+  )?.[0];
+  if (container === undefined)
+    throw new FieldError(
+      mode.at,
+      `${other} is not part of this app; add it to this file, and write network_mode: service:NAME`,
+    );
+  return { container };
+}
+
+/** Its names besides that of the service. */
+export function aliasesOf(draft: Draft, name: string, service: Field): readonly string[] {
+  const own = entriesOf(child(service, 'networks')).flatMap(([, network]) => itemsOf(draft.take(network, 'aliases')));
+  const linked = servicesOf(draft)
+    .flatMap(([, other]) => itemsOf(draft.take(other, 'links')))
+    .flatMap((link) => (textOf(link).startsWith(`${name}:`) ? [textOf(link).slice(name.length + 1)] : []));
+  // The node adds Compose's default name, but from the app's name, which has no underscores.
+  const project = textOf(child(draft.project.model, 'name'));
+  if (project.includes('_')) linked.push(`${project}-${name}-1`);
+  const names = [...[draft.take(service, 'container_name'), child(service, 'hostname'), ...own].map(textOf), ...linked];
+  return [...new Set(names)].filter((alias) => alias !== '' && alias !== name);
+}
+
+/** The names that its networks have in Docker. Undefined for the project's default network alone. */
+export function networksOf({ project: { model } }: Draft, service: Field): readonly string[] | undefined {
+  const names = entriesOf(child(service, 'networks')).map(
+    ([key]) => textOf(child(model, 'networks', key, 'name')) || key,
+  );
+  return names.every((name) => name === `${textOf(child(model, 'name'))}_default`) ? undefined : names;
+}
+
+/** Consecutive ports become one range. */
+export function portsOf(draft: Draft, items: readonly Field[]): readonly Port[] {
+  const ports = items.map((item): Port => {
+    const published = textOf(draft.take(item, 'published'));
+    const protocol = textOf(draft.take(item, 'protocol')).toLowerCase();
+    const address = textOf(draft.take(item, 'host_ip'));
+    // These only describe the port, or matter only in a swarm.
+    for (const key of ['mode', 'name', 'app_protocol']) draft.take(item, key);
+    const range = portRange(published || '0');
+    if (range === undefined) throw new FieldError(item.at, 'published: expected a port from 1 to 65535');
+    if (protocol !== 'tcp' && protocol !== 'udp')
+      throw new FieldError(item.at, `${protocol} ports cannot be published; use network_mode: host`);
+    if (range.count > 1)
+      draft.findings.warn(item.at, `only port ${String(range.first)} of the range is used; name one port`);
+    const container = Number(draft.take(item, 'target')?.value);
+    return {
+      host: range.first || undefined,
+      container,
+      protocol: protocol === 'udp' ? protocol : undefined,
+      address: ['', '0.0.0.0'].includes(address) ? undefined : address,
+    };
+  });
+  const ranges: Port[] = [];
+  for (const group of Map.groupBy(ports, (port) =>
+    [port.protocol, port.address, port.host && port.host - port.container].join(),
+  ).values()) {
+    const start = ranges.length;
+    for (const port of group.sort((a, b) => a.container - b.container)) {
+      const last = ranges.length > start && port.host !== undefined ? ranges.at(-1) : undefined;
+      if (last !== undefined && last.container + (last.count ?? 1) === port.container)
+        last.count = (last.count ?? 1) + 1;
+      else ranges.push(port);
+    }
+  }
+  // The first port stays first, because the app's link leads to it.
+  const rank = ({ container, count = 1, protocol }: Port): number =>
+    ports.findIndex(
+      (port) => port.protocol === protocol && port.container >= container && port.container < container + count,
+    );
+  return ranges.sort((a, b) => rank(a) - rank(b));
+}
+
+export function checkNetworks(draft: Draft): void {
+  const networks = entriesOf(child(draft.project.model, 'networks'));
+  for (const [name, network] of networks) {
+    const [driver, external] = ['driver', 'external', 'attachable'].map((key) => draft.take(network, key));
+    if (driver !== undefined && !['bridge', 'overlay'].includes(textOf(driver)))
+      draft.findings.error(
+        driver.at,
+        `the network driver ${textOf(driver)} is not supported; publish the ports, or use network_mode: host`,
+      );
+    if (external !== undefined)
+      draft.findings.warn(
+        external.at,
+        `on the network ${name}, apps reach only each other's published ports; list the ports that they need under \`ports\``,
+      );
+  }
+  const joined = servicesOf(draft)
+    .map(([name, service]) => ({ name, field: child(service, 'networks') }))
+    .filter(({ field }) => entriesOf(field).length > 0);
+  for (const [index, { name, field }] of joined.entries()) {
+    const apart = joined
+      .slice(0, index)
+      .find((other) => !entriesOf(field).some(([network]) => child(other.field, network) !== undefined));
+    if (field !== undefined && apart !== undefined)
+      return draft.findings.warn(
+        field.at,
+        `an app has one network, so ${name} and ${apart.name} can reach each other; deploy them as two apps to separate them`,
+      );
+  }
+}

@@ -1,0 +1,86 @@
+/** An app's name, and its ports 80 and 443, which it shares with the other names through the proxy. */
+import { createHash } from 'node:crypto';
+import { HTTP_PORT, HTTPS_PORT } from '#agent/features/deploy/ingress/public/publication.ts';
+import { publishSpec } from '#agent/features/deploy/ingress/public/publish-spec.ts';
+import { type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
+
+/** Two ports for each app, below those that Linux assigns to outgoing connections. */
+const MOVED_PORTS = { first: 22_100, pairs: 2_400 } as const;
+
+type PortRange = NonNullable<Containers[string]['ports']>[number];
+
+interface Published {
+  readonly containers: Containers;
+  /** Not validated yet. */
+  readonly publish: unknown;
+}
+
+/** The ports to which the app's 80 and 443 have moved before, and all ports of other services. */
+export type PortsInUse = Readonly<Record<'own' | 'others', readonly number[]>>;
+const NO_PORTS: PortsInUse = { own: [], others: [] };
+
+/** An app that the LAN can reach gets its name, unless `given` is false. */
+export function publishApp(name: string, given: unknown, containers: Containers, inUse = NO_PORTS): Published {
+  if (given === false) return { containers, publish: undefined };
+  if (given !== undefined && given !== true) return behindProxy(name, { containers, publish: given }, inUse);
+  const reachable = reachablePorts(containers);
+  if (reachable.some(({ protocol }) => protocol === 'tcp'))
+    return behindProxy(name, { containers, publish: {} }, inUse);
+  const isReachable = reachable.length > 0 || Object.values(containers).some(({ network }) => network === 'host');
+  return { containers, publish: isReachable || given === true ? { http: false } : undefined };
+}
+
+/** The first port of the pair that the app has, or else of the first free one from where its name points. */
+function pairOf(name: string, { own, others }: PortsInUse): number {
+  const { first, pairs } = MOVED_PORTS;
+  const start = createHash('sha256').update(name).digest().readUInt32BE() % pairs;
+  const candidates = Array.from({ length: pairs }, (_, offset) => first + 2 * ((start + offset) % pairs));
+  const isIn = (ports: readonly number[], pair: number): boolean => ports.includes(pair) || ports.includes(pair + 1);
+  return candidates.find((pair) => isIn(own, pair)) ?? candidates.find((pair) => !isIn(others, pair)) ?? first;
+}
+
+/** Moves the host ports 80 and 443 to high ones, and lets the proxy lead there. */
+function behindProxy(name: string, app: Published, inUse: PortsInUse): Published {
+  const spec = publishSpec.safeParse(app.publish).data;
+  const ranges = Object.values(app.containers).flatMap(({ ports = [] }) => ports);
+  const first = pairOf(name, inUse);
+  const moves = [HTTP_PORT, HTTPS_PORT]
+    .map((port, index) => ({ port, target: first + index }))
+    .filter(({ port }) => ranges.some((range) => includes(range, port)));
+  if (spec === undefined || moves.length === 0) return app;
+
+  const targetOf = (port: number): number | undefined => moves.find((each) => each.port === port)?.target;
+  const moved = (ports: readonly PortRange[]): readonly PortRange[] =>
+    moves.reduce((all, { port, target }) => all.flatMap((range) => withMoved(range, port, target)), ports);
+  const containers = Object.entries(app.containers).map(
+    ([key, each]) => [key, each.ports === undefined ? each : { ...each, ports: moved(each.ports) }] as const,
+  );
+  const forwarded = (spec.ports ?? []).map((each) => {
+    const target = each.protocol === 'udp' ? undefined : targetOf(each.target ?? each.port);
+    return target === undefined ? each : { ...each, target };
+  });
+  const http = spec.http === false ? false : (targetOf(spec.http ?? HTTP_PORT) ?? spec.http);
+  return {
+    containers: Object.fromEntries(containers),
+    publish: { ...spec, ...(http !== undefined && { http }), ports: [...forwarded, ...moves] },
+  };
+}
+
+/** A port on one address stays, because the proxy listens on all. */
+function includes({ host, count = 1, protocol, address }: PortRange, port: number): boolean {
+  return host !== undefined && protocol !== 'udp' && address === undefined && host <= port && port < host + count;
+}
+
+function withMoved(range: PortRange, port: number, target: number): readonly PortRange[] {
+  if (!includes(range, port)) return [range];
+  const { host = port, container, count = 1 } = range;
+  const offset = port - host;
+  const parts = [
+    { host, container, count: offset },
+    { host: target, container: container + offset, count: 1 },
+    { host: port + 1, container: container + offset + 1, count: count - offset - 1 },
+  ];
+  return parts.flatMap(({ count: size, ...part }) =>
+    size === 0 ? [] : [size === 1 ? part : { ...part, count: size }],
+  );
+}

@@ -1,0 +1,99 @@
+/** The `x-robonet` section, which Docker ignores. */
+import {
+  fileKeyOf,
+  readFields,
+  SERVICE_FIELDS,
+  type ServiceField,
+  shellWords,
+} from '#agent/features/deploy/services/public/fields.ts';
+import type { ServiceSpec } from '#agent/features/deploy/services/public/spec.ts';
+import {
+  child,
+  entriesOf,
+  type Field,
+  type Findings,
+  itemsOf,
+  textOf,
+} from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import {
+  bytes,
+  type Form,
+  anything,
+  dictionary,
+  duration,
+  flag,
+  integer,
+  oneOrMore,
+  record,
+  text,
+} from '#agent/features/deploy/services/public/compose/parser/forms.ts';
+import { nanosecondsOf } from '#agent/features/deploy/services/public/compose/parser/short-forms.ts';
+
+const APP_FIELDS = SERVICE_FIELDS.filter(({ isForApps }) => isForApps);
+
+/** Values are written as elsewhere in a Compose file. */
+const KINDS: Readonly<Record<ServiceField['kind'], { form: Form; read: (field: Field) => unknown }>> = {
+  number: { form: integer, read: (field) => numberOf(field) },
+  duration: { form: duration, read: (field) => millisecondsOf(field) },
+  size: { form: bytes, read: (field) => numberOf(field) },
+  path: { form: text, read: textOf },
+  command: { form: text, read: (field) => shellWords(textOf(field)) },
+};
+
+const form = record({
+  on: oneOrMore(text),
+  needs: oneOrMore(text),
+  ...Object.fromEntries(APP_FIELDS.map((each) => [fileKeyOf(each), KINDS[each.kind].form])),
+  copies: integer,
+  publish: anything,
+  renamed: dictionary(text),
+  volumes: dictionary(record({ copies: integer, empty: flag })),
+});
+
+export interface VolumeSettings {
+  readonly field: Field;
+  readonly copies: number | undefined;
+  /** Do not fill it from the folder beside the file. */
+  readonly isEmpty: boolean;
+}
+
+export interface Settings {
+  readonly field: Field;
+  readonly on: readonly string[];
+  readonly needs: string;
+  readonly fields: Partial<ServiceSpec>;
+  readonly copies: number | undefined;
+  /** By the name that a volume would get, the earlier name under which it keeps its data. */
+  readonly renamed: ReadonlyMap<string, Field>;
+  readonly volumes: ReadonlyMap<string, VolumeSettings>;
+}
+
+export const numberOf = (field: Field | undefined): number | undefined =>
+  field === undefined ? undefined : Number(textOf(field));
+export const millisecondsOf = (field: Field | undefined): number | undefined =>
+  field && Math.round((nanosecondsOf(textOf(field)) ?? 0) / 1e6);
+
+export function readSettings(model: Field, findings: Findings): Settings {
+  const empty = { at: model.at, value: null };
+  const field =
+    findings.attempt(() =>
+      form(child(model, 'x-robonet') ?? empty, { directory: '/', home: '/', findings }, 'x-robonet'),
+    ) ?? empty;
+  const volume = (entry: Field): VolumeSettings => ({
+    field: entry,
+    copies: numberOf(child(entry, 'copies')),
+    isEmpty: child(entry, 'empty')?.value === true,
+  });
+  return {
+    field,
+    on: itemsOf(child(field, 'on')).map(textOf),
+    needs: itemsOf(child(field, 'needs')).map(textOf).join(','),
+    fields: readFields((each) => {
+      const given = APP_FIELDS.includes(each) ? child(field, fileKeyOf(each)) : undefined;
+      return given && KINDS[each.kind].read(given);
+    }),
+    copies: numberOf(child(field, 'copies')),
+    renamed: new Map(entriesOf(child(field, 'renamed'))),
+    volumes: new Map(entriesOf(child(field, 'volumes')).map(([name, entry]) => [name, volume(entry)])),
+  };
+}

@@ -1,0 +1,150 @@
+/** A deployment from a command: shows the plan, asks, uploads folders, and follows the agent. */
+import { resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { archiveOf, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { describePrivileges } from './containers.ts';
+import type { DeploymentPlan, DeployRequest, Effect } from './deployment.ts';
+import { followDeployment, reportRollout, viewOf } from './rollout-progress.ts';
+import type { ServiceView } from './view.ts';
+import { reportVolumes } from './volume-options.ts';
+
+/** No key of a file causes these, so they are shown once for each app. */
+const DIFFERENCES_FROM_DOCKER =
+  'Unlike in Docker, addresses are in 10.89.0.0/16, volumes are nosuid and nodev, and a container restarts when it is unhealthy or its node has rebooted.';
+
+export interface CommandRequest extends DeployRequest {
+  /** The project's folder, if the source was read on this computer. */
+  readonly folder?: string | undefined;
+}
+
+/** A source may be larger than an input. */
+function callOf(
+  { target, folder: _folder, ...input }: CommandRequest,
+  signal: AbortSignal,
+): [Omit<DeployRequest, 'target'> | DeployRequest, ClientOptions] {
+  return 'source' in target
+    ? [input, { signal, body: Readable.from([Buffer.from(JSON.stringify(target))]) }]
+    : [
+        { ...input, target },
+        { signal, timeoutMs: 0 },
+      ];
+}
+
+export function planDeployment(
+  client: AgentClient,
+  request: CommandRequest,
+  { signal }: VerbContext,
+): Promise<DeploymentPlan> {
+  return client.call('services.plan', ...callOf(request, signal));
+}
+
+export const textsOf = ({ effects }: DeploymentPlan, level: Effect['level']): string[] =>
+  effects.filter((effect) => effect.level === level).map(({ text }) => printable(text));
+
+export async function applyPlan(
+  client: AgentClient,
+  request: CommandRequest,
+  plan: DeploymentPlan,
+  context: VerbContext,
+  isDetached = false,
+): Promise<ServiceView> {
+  const { output, signal } = context;
+  const { name, folder } = request;
+  if (folder !== undefined) {
+    for (const { volume, path, on } of plan.imports) {
+      output.note(printable(`Copying ${path} into the volume ${volume}.`));
+      const body = withProgress(archiveOf(resolve(folder, path)), context, { bytes: 0 });
+      await client.call('volumes.import', { volume: `${name}/${volume}`, on }, { signal, body });
+    }
+  }
+  const started = await client.call('services.deploy', ...callOf({ ...request, ifRevision: plan.revision }, signal));
+  await followDeployment(client, started, context, isDetached);
+  return viewOf(client, name, context);
+}
+
+/** Asks if the plan needs it, applies it and reports. The command has `--yes` and `--detach`. */
+export async function confirmAndApply(
+  client: AgentClient,
+  request: CommandRequest,
+  plan: DeploymentPlan,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<{ readonly view: ServiceView; readonly exit: number }> {
+  const questions = textsOf(plan, 'confirm');
+  for (const text of textsOf(plan, 'notice')) context.output.note(text);
+  for (const text of questions) context.output.complain(text);
+  if (questions.length > 0 && !invocation.flag('yes')) await confirm(context.signal);
+  const isDetached = invocation.flag('detach');
+  const awaitsStop = request.target.kind === 'stop' && !isDetached;
+  const before = awaitsStop ? await viewOf(client, request.name, context) : undefined;
+  const view = await applyPlan(client, request, plan, context, isDetached);
+  if (before !== undefined && !(await hasStopped(client, before, context))) return { view, exit: EXIT.tryAgain };
+  if (view.spec.volumes !== undefined && view.spec.replicas > 0) await reportVolumes(client, view.name, context);
+  return { view, exit: reportRollout(view, view.version, context, isDetached && plan.lines.length > 0) };
+}
+
+/** A deployment is done once its replicas are unassigned, when their containers may still write. */
+async function hasStopped(
+  client: AgentClient,
+  { name, replicas }: ServiceView,
+  { output, signal }: VerbContext,
+): Promise<boolean> {
+  const nodes = replicas.map(({ aid }) => aid);
+  const { unconfirmed } = await client.call('services.await-stop', { name, nodes }, { signal, timeoutMs: 0 });
+  if (unconfirmed.length > 0)
+    output.complain(
+      printable(`${name} may still run on ${unconfirmed.join(', ')}. A node stops it when it reconnects.`),
+    );
+  return unconfirmed.length === 0;
+}
+
+/** What a dry run says besides the changes. */
+export const remarksOf = ({ effects }: DeploymentPlan): string[] =>
+  effects.filter(({ level, kind }) => level !== 'change' && kind !== 'grant').map(({ text }) => printable(text));
+
+/** The whole of a command that changes an app. It also has `--dry-run` and `--reason`. */
+export async function runDeployment(
+  client: AgentClient,
+  given: CommandRequest,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number | undefined> {
+  const { output } = context;
+  const request = { reason: invocation.text('reason'), ...given };
+  const plan = await planDeployment(client, request, context);
+  const { name, needsApproval, spec } = plan;
+  const lines = plan.lines.map(printable);
+  output.line(...lines);
+  if (plan.change === 'created' && given.target.kind === 'compose') output.note(DIFFERENCES_FROM_DOCKER);
+  if (invocation.flag('dryRun')) {
+    const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
+    const verb = ['stop', 'start'].includes(given.target.kind) ? given.target.kind : 'deploy';
+    const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : `${verb} ${name}${condition}`;
+    output.line(...remarksOf(plan), printable(`would ${what}`));
+    output.document('dry-run', { would: [what, ...lines, ...(lines.length === 0 ? [] : remarksOf(plan))] });
+    return undefined;
+  }
+  const mayDiffer = plan.effects.some(({ kind }) => kind === 'file-kept' || kind === 'file-conflict');
+  if (lines.length === 0) output.line(`${name} is up to date${mayDiffer ? ', apart from the files below' : ''}.`);
+  const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);
+  output.document('app-status', view);
+  const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent') && !invocation.flag('detach');
+  return exit === EXIT.ok && hasSentFiles ? checkDelivery(client, request, context) : exit;
+}
+
+/** A second plan names the edits that the node has held back. Returns the exit code. */
+async function checkDelivery(client: AgentClient, request: CommandRequest, context: VerbContext): Promise<number> {
+  const problems = await planDeployment(client, request, context).then(
+    ({ effects }) => effects.filter(({ kind }) => kind === 'file-conflict').map(({ text }) => text),
+    (error: unknown) => [`Cannot check that your edits arrived: ${messageOf(error)}. Run \`robonet app up\` again.`],
+  );
+  for (const text of problems) context.output.complain(printable(text));
+  return problems.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+}

@@ -1,0 +1,62 @@
+/** The definition of a service. */
+import * as z from 'zod';
+import { publishSpec } from '#agent/features/deploy/ingress/public/publish-spec.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { grantSchema } from '#agent/platform/sandbox/grant.ts';
+import { containersSchema } from '#agent/platform/workloads/container-spec.ts';
+import { HOUR, SECOND } from '#core/time/time.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { volumesSpec } from './volume-spec.ts';
+
+export const serviceName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected at most 40 lowercase letters, digits and dashes' });
+const variable = z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' });
+export const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
+
+/** A service without its name. A new field must be optional and have no default, or the versions of stored services would change. */
+export const serviceSpec = z.strictObject({
+  command: z.array(text).readonly().default([]).describe('the program and its arguments; empty with `containers`'),
+  containers: containersSchema.optional().describe('by name; they run together on one node and one private network'),
+  replicas: z.int().min(0).max(LIMITS.replicasMax).default(1).describe('at most one runs on each node'),
+  needs: z.string().max(1_000).default('').describe('what a node must have, as for `robonet run --needs`'),
+  on: z.array(nodeReference).readonly().default([]).describe('only these nodes'),
+  env: z.record(variable, text).default({}),
+  secrets: z
+    .record(variable, z.string().min(1).max(128))
+    .default({})
+    .describe('environment variable: name of a secret'),
+  port: z.int().min(1).max(65_535).optional().describe('TCP port that a healthy replica listens on'),
+  health: z
+    .string()
+    .regex(/^\/[!-~]{0,200}$/, { error: 'expected an HTTP path such as /healthz' })
+    .optional()
+    .describe('HTTP path on `port` that must return 2xx or 3xx'),
+  healthCommand: z
+    .array(text)
+    .min(1)
+    .readonly()
+    .optional()
+    .describe('a program and its arguments that must exit with 0'),
+  startPeriodMs: z
+    .int()
+    .min(SECOND, { error: 'expected at least 1s' })
+    .max(24 * HOUR, { error: 'expected at most 24h' })
+    .optional()
+    .describe('time for a new process to pass its first health check'),
+  stopTimeoutMs: z
+    .int()
+    .min(SECOND, { error: 'expected at least 1s' })
+    .max(LIMITS.stopTimeoutMsMax, { error: 'expected at most 10m' })
+    .optional()
+    .describe('time between SIGTERM and SIGKILL'),
+  memoryBytes: z
+    .int()
+    .min(4 * 1024 * 1024, { error: 'expected at least 4M' })
+    .optional(),
+  grant: grantSchema.optional(),
+  volumes: volumesSpec.optional(),
+  publish: publishSpec.optional().describe('its name on the network; changing it restarts nothing'),
+  generation: z.int().min(0).optional().describe('change it to restart the replicas'),
+});
+export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;

@@ -1,0 +1,45 @@
+/** `--volume`, and what a deployment says about its volumes. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { describeCopies } from '#agent/features/deploy/volumes/public/describe-copies.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { ServiceSpec } from './spec.ts';
+
+export interface VolumeOption {
+  readonly name: string;
+  /** Where a container sees it. */
+  readonly target: string | undefined;
+  readonly copies: number | undefined;
+}
+
+export function parseVolume(text: string): VolumeOption {
+  const [, name, target, copies] = /^([a-zA-Z0-9][\w.-]*)(?::(\/[^,:]*))?(?:,copies=([1-3]))?$/.exec(text) ?? [];
+  if (name === undefined)
+    throw new Fault('RN-CLI-001', printable(`'${text}' is not a volume`), {
+      next: 'Write NAME, or NAME:/path for a container, and optionally ,copies=1 to 3. For a folder of the node, use --write.',
+    });
+  return { name, target, copies: copies === undefined ? undefined : Number(copies) };
+}
+
+export function withVolumes(base: ServiceSpec['volumes'], options: readonly VolumeOption[]): ServiceSpec['volumes'] {
+  if (options.length === 0) return base;
+  return {
+    ...base,
+    ...Object.fromEntries(
+      options.map(({ name, copies }) => [name, copies === undefined ? (base?.[name] ?? {}) : { copies }]),
+    ),
+  };
+}
+
+export async function reportVolumes(
+  client: AgentClient,
+  service: string,
+  { output, signal }: VerbContext,
+): Promise<void> {
+  for (const each of (await client.call('volumes.list', {}, { signal })).filter((view) => view.service === service)) {
+    const where =
+      each.pinned === null ? `; copies: ${describeCopies(each)}` : `, and ${service} is pinned there: ${each.pinned}`;
+    output.note(printable(`The volume ${each.name} is on ${each.holder}${where}.`));
+  }
+}

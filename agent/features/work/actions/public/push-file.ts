@@ -1,0 +1,130 @@
+import { type FileHandle, open } from 'node:fs/promises';
+import { basename, posix } from 'node:path';
+import type { ActRequest } from './request.ts';
+import type { AgentClient } from '#agent/api/client.ts';
+import { progress, unusable } from '#agent/features/work/files/public/command-support.ts';
+import { FILE_LIMITS as LIMITS } from '#agent/features/work/files/public/limits.ts';
+import { Retry } from '#agent/features/work/files/public/retry.ts';
+import { carryOut, preview, sayPlan, showPlan } from './run-action.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { digestOf, modeText } from './bundle.ts';
+
+const BUFFER_BYTES = 1024 * 1024;
+
+/** A local file and its destination on nodes. */
+interface Push extends Omit<ActRequest, 'action' | 'words'> {
+  readonly from: string;
+  readonly path: string;
+  /** For a bundle: how the node unpacks it (placing.ts). */
+  readonly unpack?: string;
+  /** Called between the preview and the upload; rejects to cancel. */
+  readonly confirm?: () => Promise<void>;
+}
+
+/** Previews, uploads, and installs the file once the mesh has approved. */
+export async function pushFile(
+  client: AgentClient,
+  { from, path, needs, on, reason, dryRun, confirm, unpack }: Push,
+  context: VerbContext,
+): Promise<ExitCode> {
+  const file = await open(from, 'r').catch(unusable);
+  try {
+    const { size, mode, isFile } = await statsOf(file);
+    if (!isFile) throw new Fault('RN-FILE-004', `${from} is not a regular file`);
+    if (size > LIMITS.fileBytesMax)
+      throw new Fault(
+        'RN-FILE-004',
+        `${from} is ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.fileBytesMax)}`,
+      );
+    const digest = await digestOf(file.createReadStream({ start: 0, autoClose: false }));
+    const requestFor = (target: string): Omit<ActRequest, 'dryRun'> => ({
+      action: 'put-file',
+      words: [target, digest, unpack ?? mode],
+      needs,
+      on,
+      reason,
+    });
+    const inside = posix.join(path, basename(from));
+    let request = requestFor(unpack === undefined && path.endsWith('/') ? inside : path);
+    const plan = await preview(client, request, context)
+      .catch((error: unknown) => {
+        if (unpack !== undefined && isFault(error) && error.message.includes('of another form'))
+          throw new Fault('RN-ACT-001', 'an agent is too old to receive folders', {
+            cause: error,
+            next: 'Run `robonet update --everywhere`.',
+          });
+        // Agents of every version report a folder in these words.
+        if (!isFault(error, 'RN-ACT-001') || !error.message.includes(`${path} is no file`)) throw error;
+        request = requestFor(inside);
+        return preview(client, request, context);
+      })
+      .catch(rethrowWithNextStep);
+    if (dryRun) return sayPlan(plan, context);
+    showPlan(plan, context);
+    await confirm?.();
+    for (const target of plan.targets) await bring(client, target, { file, digest, size }, context);
+    return await carryOut(client, request, plan, context);
+  } finally {
+    await file.close();
+  }
+}
+
+/** The general advice of RN-ACT-001, to select other nodes, does not fit a wrong target path. */
+function rethrowWithNextStep(error: unknown): never {
+  if (!isFault(error, 'RN-ACT-001')) throw error;
+  const [, node, folder] = /(\S+): there is no folder ([^;]+)/.exec(error.message) ?? [];
+  let { next } = error;
+  if (node !== undefined && folder !== undefined)
+    next = `Create it with \`robonet run --on ${node} --user root -- mkdir -p '${folder.replaceAll("'", "'\\''")}'\`.`;
+  else if (error.message.includes('the real path is')) next = 'Use the real path in the target.';
+  else if (/ is (?:no file|not a folder|not an absolute path)/.test(error.message))
+    next = 'Choose another target path.';
+  throw new Fault('RN-ACT-001', error.message, { next, cause: error });
+}
+
+/** Uploads the file, skipping the bytes the node already has. */
+async function bring(
+  client: AgentClient,
+  { aid, name }: { readonly aid: string; readonly name: string },
+  { file, digest, size }: { readonly file: FileHandle; readonly digest: string; readonly size: number },
+  context: VerbContext,
+): Promise<void> {
+  const tell = progress(context, `${name}: `);
+  const { signal } = context;
+  const retry = new Retry();
+  async function* chunksFrom(start: number): AsyncGenerator<Uint8Array> {
+    for (let offset = start; offset < size;) {
+      const { buffer, bytesRead } = await file.read({
+        buffer: Buffer.allocUnsafe(Math.min(BUFFER_BYTES, size - offset)),
+        position: offset,
+      });
+      if (bytesRead === 0) throw new Fault('RN-FILE-003', 'the local file was truncated during the upload');
+      yield buffer.subarray(0, bytesRead);
+      offset += bytesRead;
+      retry.progressed();
+      tell(offset, size);
+    }
+  }
+  const sendRest = async (): Promise<number> => {
+    const target = { node: aid, digest, size };
+    const { there: offset } = await client.call(
+      'file-bring',
+      { ...target, offset: 0, data: '' },
+      { signal, timeoutMs: LIMITS.patienceMs },
+    );
+    return offset === size
+      ? size
+      : (await client.call('files.upload', { ...target, offset }, { signal, body: chunksFrom(offset) })).length;
+  };
+  while ((await retry.run(sendRest, signal)) < size);
+}
+
+async function statsOf(
+  file: FileHandle,
+): Promise<{ readonly size: number; readonly mode: string; readonly isFile: boolean }> {
+  const stats = await file.stat();
+  return { size: stats.size, mode: modeText(stats.mode), isFile: stats.isFile() };
+}

@@ -1,0 +1,52 @@
+/** The verbs of sentences. The grammar, the type check, the preview and the language model's prompt are derived from these declarations (ADR 0043). Pure. */
+import { ERRANDS } from '#agent/features/work/actions/public/errands.ts';
+import { type Orderable, riskOf } from '#agent/features/work/actions/public/orderable.ts';
+import { ACTIONS } from '#agent/features/work/actions/public/registry.ts';
+import type { Question } from '#agent/features/work/queries/public/question.ts';
+import { QUESTIONS } from '#agent/features/work/queries/public/registry.ts';
+import type { Risk } from '#mesh/approvals/catalogue.ts';
+
+export interface Verbs {
+  readonly questions: readonly Question[];
+  readonly orders: readonly Orderable[];
+}
+
+/** The built-in verbs. A client-side action is listed with the action that it triggers. */
+export const BUILT_IN: Verbs = {
+  questions: QUESTIONS,
+  orders: [...ACTIONS.filter((action) => !ERRANDS.some(({ operation }) => operation === action.operation)), ...ERRANDS],
+};
+
+export function named<Verb extends { readonly name: string }>(
+  verbs: readonly Verb[],
+  name: string | undefined,
+): Verb | undefined {
+  return verbs.find((verb) => verb.name === name);
+}
+
+export interface Signature {
+  readonly name: string;
+  readonly kind: 'question' | 'order';
+  readonly summary: string;
+  readonly input: string | null;
+  readonly output: string;
+  readonly needs: string;
+  readonly risk: Risk;
+  /** Its command in `robonet policy`; null if it needs no approval. */
+  readonly approval: string | null;
+}
+
+/** Questions first. */
+export function signaturesOf({ questions, orders }: Verbs): readonly Signature[] {
+  return [
+    ...questions.map(({ name, summary, columns, needs }): Signature => {
+      const output = columns.map((column) => `${column.name} (${column.unit})`).join(', ');
+      return { name, kind: 'question', summary, input: null, output, needs, risk: 'none', approval: null };
+    }),
+    ...orders.map((order): Signature => {
+      const { name, summary, needs, done, operation } = order;
+      const input = order.input === null ? null : `${order.input.form}: ${order.input.text}`;
+      return { name, kind: 'order', summary, input, output: done, needs, risk: riskOf(order), approval: operation };
+    }),
+  ];
+}

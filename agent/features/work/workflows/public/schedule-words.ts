@@ -1,0 +1,16 @@
+import { type Graph, stepWords } from './plans/graph.ts';
+import type { Millis } from '#core/time/time.ts';
+
+const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
+
+/** "Fri 2026-12-25 03:00": schedules speak of the machine's own time of day. */
+export function localTime(at: Millis): string {
+  const date = new Date(at);
+  const two = (number: number): string => String(number).padStart(2, '0');
+  return `${DAYS[date.getDay()] ?? ''} ${String(date.getFullYear())}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${two(date.getHours())}:${two(date.getMinutes())}`;
+}
+
+/** All steps in one line. */
+export function planWords(steps: Graph): string {
+  return steps.map((step) => stepWords(step).replaceAll(/ +/g, ' ')).join('; ');
+}

@@ -1,0 +1,43 @@
+/** The nodes that a step selects. */
+import type { QueryStep } from './plans/graph.ts';
+import { selectNodes, selectorOf as selectorOfQuery } from './plans/select.ts';
+import { siteNamed } from '#agent/features/work/tasks/public/sites.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+import { type Activity, listOf } from './definition.ts';
+
+type Members = Pick<StatusView, 'nodes' | 'self'>;
+
+export function selectionOf({ on, needs, skill, image, except, without, any_of: alternatives }: Activity): QueryStep {
+  return {
+    kind: 'query',
+    on: listOf(on),
+    needs: [
+      ...listOf(needs),
+      ...(skill === undefined ? [] : [`skill=${skill}`]),
+      ...(image === undefined ? [] : [CONTAINERS_SKILL]),
+    ],
+    except,
+    without,
+    anyOf: alternatives?.map((one) => ({ on: listOf(one.on), needs: listOf(one.needs) })),
+  };
+}
+
+/** In the form that the API takes. */
+export function selectorOf(
+  status: Members,
+  activity: Activity,
+): { readonly needs: string; readonly on: readonly string[] } {
+  return selectorOfQuery(status, selectionOf(activity));
+}
+
+/** Offline nodes included. Throws if there is none. */
+export function selectedBy(status: Members, activity: Activity): readonly NodeView[] {
+  return selectNodes(status, selectionOf(activity));
+}
+
+/** The federated mesh that runs a step's command. A step with secrets or a grant has none. */
+export function siteOf(mesh: Parameters<typeof siteNamed>[0], activity: Activity): string | undefined {
+  const isCommand = activity.run !== undefined && (activity.grant ?? activity.secrets) === undefined;
+  return isCommand ? siteNamed(mesh, listOf(activity.on).join())?.aid : undefined;
+}
