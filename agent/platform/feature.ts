@@ -26,6 +26,7 @@ import type { DataDisk } from './state/data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health/health.ts';
 import type { InstrumentedIo } from './host/instrumented-io.ts';
 import type { Leader } from './store/leader.ts';
+import type { Machine } from './machine/machine.ts';
 import type { Members } from './peers/members.ts';
 import type { Operations } from './calls/operations.ts';
 import type { StateKindOn } from './contract/backup.ts';
@@ -207,6 +208,7 @@ export interface AgentEnvironment {
   readonly stateDirectory: string;
   readonly stateRegistry: StateRegistry;
   readonly runDirectory: string;
+  readonly machine: Machine;
   readonly clock: Clock;
   readonly log: Log;
   /** For parts of the platform. A feature uses `health`. */

@@ -10,6 +10,7 @@ import type { AgentEnvironment, BindingView } from '#agent/platform/feature.ts';
 import { HealthRegistry } from '#agent/platform/health/health.ts';
 import { InstrumentedIo } from '#agent/platform/host/instrumented-io.ts';
 import { SOCKET_NAME } from '#agent/platform/host/paths.ts';
+import { linuxMachine, type Machine } from '#agent/platform/machine/machine.ts';
 import { diskProblem } from '#agent/platform/health/disk-problem.ts';
 import { StateRegistry } from '#agent/platform/state/state.ts';
 import { LogFeed, Spans } from '#agent/platform/health/telemetry.ts';
@@ -29,6 +30,7 @@ import { type Stop, stopAll } from './stop-all.ts';
 export interface AgentOptions extends Omit<
   AgentEnvironment,
   | 'node'
+  | 'machine'
   | 'clock'
   | 'binding'
   | 'liveSettings'
@@ -39,6 +41,7 @@ export interface AgentOptions extends Omit<
   | 'healthRegistry'
   | 'stateRegistry'
 > {
+  readonly machine?: Machine;
   readonly transport?: Transport;
   readonly createNode?: typeof createMeshNode;
 }
@@ -111,6 +114,7 @@ async function startParts(
   });
   const host = new FeatureHost({
     ...options,
+    machine: options.machine ?? linuxMachine(options),
     settings,
     liveSettings,
     redactor,

@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { build, type BuildOptions, transform } from 'esbuild';
 import { embedPage, PAGE_MODULE, PAGE_PACKAGES } from '#scripts/executable/embed-page.ts';
+import { embedShellScripts } from '#scripts/executable/embed-shell-scripts.ts';
 import { trim } from '#scripts/executable/trim.ts';
 
 /** A bundled program. */
@@ -38,7 +39,7 @@ const settings = {
   logOverride: { 'empty-import-meta': 'silent' },
   // Optional native parts of ssh2; its pure JavaScript path is used instead.
   external: ['cpu-features', '*.node'],
-  plugins: [embedPage, trim],
+  plugins: [embedPage, embedShellScripts, trim],
 } as const satisfies BuildOptions;
 
 /** Bundle the program whose main file is `entry` (relative to `root`, or absolute). */
