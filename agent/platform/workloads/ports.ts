@@ -7,7 +7,9 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
+import { MINUTE } from '#core/time/time.ts';
 import { selfCommand } from '../host/self-command.ts';
+import type { Port } from '../machine/machine.ts';
 import { PATH } from '../sandbox/sandbox.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 
@@ -27,7 +29,22 @@ const BINDER = [
   'RuntimeMaxSec=30',
 ];
 
-export async function openPort(binding: Binding): Promise<Bound> {
+export interface ListenerCalls {
+  open(binding: Binding): Promise<Bound>;
+  /** Throws if the port is not free. */
+  probe(binding: Binding): Promise<void>;
+}
+
+export const listenersPort: Port<ListenerCalls> = {
+  name: 'opening a port',
+  deadlines: { open: MINUTE, probe: MINUTE },
+  linux: () => {
+    const running = new Map<string, Promise<void>>();
+    return { open: openPort, probe: (binding) => probePort(binding, running) };
+  },
+};
+
+async function openPort(binding: Binding): Promise<Bound> {
   try {
     return await bind(binding).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EACCES' || process.getuid?.() !== 0 || !existsSync('/run/systemd/system')) throw error;
@@ -43,10 +60,8 @@ export async function openPort(binding: Binding): Promise<Bound> {
   }
 }
 
-const runningProbes = new Map<string, Promise<void>>();
-
-/** Throws if the port is not free. Simultaneous calls share one attempt, or each would find the other's socket. */
-export function probePort(binding: Binding): Promise<void> {
+/** Simultaneous calls share one attempt, or each would find the other's socket. */
+function probePort(binding: Binding, runningProbes: Map<string, Promise<void>>): Promise<void> {
   const key = JSON.stringify([binding.protocol, binding.host, binding.port]);
   const probe =
     runningProbes.get(key) ??

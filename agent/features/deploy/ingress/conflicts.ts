@@ -1,7 +1,7 @@
 /** Refuses a name, port or address that is taken, and names its holder. */
 import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { probePort } from '#agent/platform/workloads/ports.ts';
+import { listenersPort } from '#agent/platform/workloads/ports.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { checkAddress, programOn } from './address-scripts.ts';
@@ -100,7 +100,8 @@ export async function probeHere(
     if (port === DNS_PORT && gateway.servesDns) return takenBy('the setting ingress.dns');
     if (gateway.listeners.has(port, protocol)) return null;
     try {
-      await probePort({ protocol, port, host: port === DNS_PORT ? lans[0]?.address : undefined });
+      const host = port === DNS_PORT ? lans[0]?.address : undefined;
+      await platform.machine.use(listenersPort).probe({ protocol, port, host });
       return null;
     } catch (error) {
       // Another publication may have made the proxy open it meanwhile.

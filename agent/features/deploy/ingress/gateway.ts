@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { listenersPort } from '#agent/platform/workloads/ports.ts';
 import { Certificates } from './certificates.ts';
 import { contract } from './contract.ts';
 import type { Directory, Obstacles } from './directory.ts';
@@ -40,7 +41,7 @@ export class Gateway {
   readonly keys: MeshKeys;
   readonly certificates: Certificates;
   readonly reachability: Reachability;
-  readonly listeners = new Listeners(() => this.sync());
+  readonly listeners: Listeners;
   readonly pools = new Map<string, Pool>();
   readonly addresses = new Map<string, FloatingAddress>();
   /** What this node serves. */
@@ -53,6 +54,7 @@ export class Gateway {
   constructor(platform: Platform, directory: Directory, secrets: Secrets) {
     this.#platform = platform;
     this.#directory = directory;
+    this.listeners = new Listeners(platform.machine.use(listenersPort), () => this.sync());
     this.networks = new Networks(
       platform.members,
       (node) => directory.proxies.local.list(`${node}/proxy`).entries[0]?.value.addresses ?? [],

@@ -1,7 +1,7 @@
 /** Keeps the wanted ports open, and remembers why one could not be opened. */
 import type { Socket as UdpSocket } from 'node:dgram';
 import { Server, type Socket } from 'node:net';
-import { type Binding, type Bound, openPort } from '#agent/platform/workloads/ports.ts';
+import type { Binding, Bound, ListenerCalls } from '#agent/platform/workloads/ports.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
@@ -28,8 +28,10 @@ export class Listeners {
   readonly #entries = new Map<string, Entry>();
   readonly #connections = new Set<Socket>();
   readonly #onChange: () => void;
+  readonly #ports: ListenerCalls;
 
-  constructor(onChange: () => void) {
+  constructor(ports: ListenerCalls, onChange: () => void) {
+    this.#ports = ports;
     this.#onChange = onChange;
   }
 
@@ -71,7 +73,7 @@ export class Listeners {
     const { protocol, host, port, onConnection, onSocket } = entry.listener;
     entry.retryAt = Infinity;
     try {
-      const bound = await openPort({ protocol, host, port });
+      const bound = await this.#ports.open({ protocol, host, port });
       if (this.#entries.get(key) !== entry) return void bound.close();
       Object.assign(entry, { bound, failure: undefined });
       // A failed send or accept concerns one client.
