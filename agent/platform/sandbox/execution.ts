@@ -25,6 +25,7 @@ export interface Spawned extends Execution {
   readonly pid: number;
   /** After the exit: such as "exited with code 1". */
   describeExit(): string;
+  killedBy(): NodeJS.Signals | null;
 }
 
 export function spawnConfined(confined: Confined, hasInput: boolean): Spawned {
@@ -82,6 +83,7 @@ export function spawnConfined(confined: Confined, hasInput: boolean): Spawned {
     exited,
     stop,
     describeExit,
+    killedBy: () => child.signalCode,
   };
 }
 

@@ -23,17 +23,9 @@ import {
   starterUnit,
   stopUnits,
 } from './container-units.ts';
-import type { ContainerEngine, ContainerGroup, ExecOptions, Peer } from './containers.ts';
+import type { ContainerGroup, ExecOptions, Peer } from './containers.ts';
 import { isInTheWay, listenersOf } from './listening.ts';
-import {
-  execInContainer,
-  installPodman,
-  loadedImages,
-  loadImage,
-  runAsRoot,
-  temporaryContainer,
-  unloadImage,
-} from './podman.ts';
+import { execInContainer, runAsRoot, temporaryContainer } from './podman.ts';
 import { resultOf } from './probes.ts';
 import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
 import { inTerminal } from './terminal.ts';
@@ -48,13 +40,7 @@ import {
 const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.stringify(peers));
 
 /** Every step can be interrupted: while the file `waiting` exists and no starter runs, the next `start` continues. */
-export class ContainerDriver
-  implements ContainerEngine, Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'>
-{
-  readonly install = installPodman;
-  readonly images = loadedImages;
-  readonly load = loadImage;
-  readonly unload = unloadImage;
+export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'> {
   readonly #root: string;
   /** By service. */
   readonly #monitors = new Map<string, ContainerMonitor>();

@@ -9,6 +9,7 @@ import type { ContainerStatus } from './containers.ts';
 import { listenersOf, whyUnreachable } from './listening.ts';
 import { DESCRIPTION_PREFIX, unitOf } from './systemd-driver.ts';
 import { PARTLY_STOPPED, type ProcessState } from './workloads.ts';
+import type { Exit } from './exit.ts';
 
 /** A container that exits at once never counts as running. */
 const UPTIME_MS_MIN = 2 * SECOND;
@@ -83,7 +84,7 @@ export class ContainerMonitor {
       version: !isStarting && (isUnfinished || wasStopped) ? PARTLY_STOPPED : version,
       pid: down.length === 0 ? Number(parent['ExecMainPID']) + restarts : 0,
       restarts,
-      exit: this.#exitOf(down[0]?.name ?? ''),
+      exit: down[0] && this.#exitOf(down[0].name),
       usage: { cpuSeconds: sum('CPUUsageNSec') / 1e9, memoryBytes: sum('MemoryCurrent') },
       containers: containers.map(({ name, state }) => ({ name, state })),
       ...(plan.version === undefined && { restartsTogether: true }),
@@ -125,9 +126,11 @@ export class ContainerMonitor {
     return Math.max(0, Number(unit['NRestarts'] ?? 0) - Number(this.#folder.read(`${name}.restarts`) ?? 0));
   }
 
-  #exitOf(name: string): string {
+  #exitOf(name: string): Exit {
     const [how, status = ''] = (this.#folder.read(`${name}.exit`) ?? '').split(' ');
-    return `of container ${name} ${how === 'exited' ? 'exited with code' : 'was killed by signal'} ${status}`;
+    return how === 'exited'
+      ? { container: name, kind: 'exited', code: Number(status) }
+      : { container: name, kind: 'killed', signal: status };
   }
 
   #pidOf(name: string): string {

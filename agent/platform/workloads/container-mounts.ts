@@ -6,6 +6,7 @@ import { type BundledFile, type ContainerGroup, localImage } from './containers.
 import type { ServiceWorkload } from './workloads.ts';
 import { quoted, resolverOf } from './container-arguments.ts';
 import { CONTAINER_DATA } from './systemd-driver.ts';
+import { HOST_PATH_FUNCTIONS } from './shell/scripts.ts';
 
 export const file = (path: string, content: string, mode = 0o600): BundledFile => ({
   path,
@@ -72,19 +73,7 @@ hold_folder() (
   done
   mount --no-canonicalize --bind /proc/self/cwd "$point"
 )
-host_path() {
-  ls -d "$1/." >/dev/null 2>&1 || true
-  part=$(realpath -m "$1")
-  while [ "$part" != / ]; do
-    if findmnt --fstab --mountpoint "$part" >/dev/null 2>&1 && ! mountpoint -q "$part"; then refuse "the disk for $part is not mounted"; fi
-    case $part in /media/*/*) if [ ! -e "$part" ] && owner=\${part%/*} && id -- "\${owner#/media/}" >/dev/null 2>&1; then refuse "the disk for $part is not mounted"; fi;; esac
-    part=$(dirname "$part")
-  done
-  [ ! -e "$1" ] || return 0
-  case $1 in /dev/* | /proc/* | /sys/*) refuse "$1 does not exist";; esac
-  mkdir -p "$1"
-}
-refuse() { echo "$1" >&2; exit 1; }`;
+${HOST_PATH_FUNCTIONS}`;
 
 /** Docker would create a folder under these names, on which the node's own programs then fail. Debian 13 has no /etc/timezone. */
 const STAND_INS: Readonly<Record<string, string>> = {

@@ -1,5 +1,4 @@
-/** `platform.workloads.containers()`: Podman on this node (docs/internals/containers.md). */
-import { existsSync } from 'node:fs';
+/** `platform.workloads.containers`: Podman on this node (docs/internals/containers.md). */
 import type { Spawned } from '../sandbox/execution.ts';
 import type { ContainerSpec } from './container-spec.ts';
 
@@ -7,15 +6,8 @@ import type { ContainerSpec } from './container-spec.ts';
 export const CONTAINERS_SKILL = 'containers';
 export const IMAGE_REPOSITORY = 'localhost/robonet';
 
-/** Netavark came with Podman 4. */
-export function containerSkills(): readonly string[] {
-  const needed = [
-    ['/run/systemd/system'],
-    ['/usr/bin/podman', '/usr/local/bin/podman'],
-    ['/usr/lib/podman/netavark', '/usr/libexec/podman/netavark'],
-  ];
-  return needed.every((paths) => paths.some((path) => existsSync(path))) ? [CONTAINERS_SKILL] : [];
-}
+export const containerSkills = (engine: ContainerEngine): readonly string[] =>
+  engine.isInstalled() ? [CONTAINERS_SKILL] : [];
 
 /** An image's name in Podman. */
 export const localImage = (digest: string): string => `${IMAGE_REPOSITORY}:${digest.slice('sha256:'.length)}`;
@@ -92,6 +84,9 @@ export interface ExecOptions {
 }
 
 export interface ContainerEngine {
+  isInstalled(): boolean;
+  /** On the disk that holds the images. */
+  freeBytes(): Promise<number>;
   /** Installs Debian's packages. */
   install(): Promise<void>;
   /** The digests under which images were loaded. */
@@ -103,10 +98,15 @@ export interface ContainerEngine {
   /** The ports of `wanted` on which something other than this service listens. */
   takenPorts(service: string, wanted: ContainerGroup): Promise<readonly string[]>;
   /** `container` may be left out if the service has only one. */
-  attach(service: string, container: string | undefined, command: readonly string[], options?: ExecOptions): Spawned;
+  attach(
+    service: string,
+    container: string | undefined,
+    command: readonly string[],
+    options?: ExecOptions,
+  ): Promise<Spawned>;
   restart(service: string, container: string | undefined): Promise<void>;
   /** On the service's private network. Undefined if it has none there. */
-  addressOf(service: string, container: string): string | undefined;
+  addressOf(service: string, container: string): Promise<string | undefined>;
   /** Applies them to the running containers. It costs nothing if they are unchanged. */
   setPeers(service: string, peers: readonly Peer[]): Promise<void>;
   /** Closes to sandboxes the unpublished ports of services that release 0.2 started. */

@@ -5,13 +5,15 @@ import { join } from 'node:path';
 import { systemClock } from '../time/clock.ts';
 import { outputOf } from '../sandbox/execution.ts';
 import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { Machine, Port } from '../machine/machine.ts';
 
 const POLL_MS = 100;
 const POLLS_MAX = 200;
 /** The fence takes over the renewals when less than this is left of the lease, which means that one is overdue. */
-const OVERDUE_CENTISECONDS = 725;
+export const OVERDUE_CENTISECONDS = 725;
 /** It stops this long after the agent's deadline, while the standbys' copies are still recent enough for a takeover. */
-const STALL_CENTISECONDS_MAX = 2_500;
+export const STALL_CENTISECONDS_MAX = 2_500;
 /** The fence uses one pair each second, so these outlast the longest stall. */
 export const TOKEN_PAIRS = 40;
 export const TOKEN_CHARACTERS = 32;
@@ -153,4 +155,54 @@ export class Fence {
       }
     rmSync(`${this.#file}.stopping`, { force: true });
   }
+}
+
+/** The members of `Fence`, for all services of a node. */
+export interface Fences {
+  unitOf(service: string): string;
+  isStopping(service: string): boolean;
+  isActive(service: string): Promise<boolean>;
+  setDeadline(service: string, sinceBootMs: number): void;
+  renewedUntil(service: string): number;
+  setPromisers(service: string, promisers: readonly Promiser[], leaseMs: number): void;
+  start(service: string, mount: string): Promise<void>;
+  revoke(service: string): Promise<void>;
+}
+
+export const FENCES: Port<Fences> = {
+  name: 'the fence',
+  deadlines: { isActive: 2 * MINUTE, start: 3 * MINUTE, revoke: 5 * MINUTE },
+  linux: ({ runDirectory }) => {
+    const of = (service: string): Fence => new Fence(runDirectory, service);
+    return {
+      unitOf: (service) => of(service).unit,
+      isStopping: (service) => of(service).isStopping,
+      isActive: (service) => of(service).isActive(),
+      setDeadline: (service, sinceBootMs) => of(service).setDeadline(sinceBootMs),
+      renewedUntil: (service) => of(service).renewedUntil,
+      setPromisers: (service, promisers, leaseMs) => of(service).setPromisers(promisers, leaseMs),
+      start: (service, mount) => of(service).start(mount),
+      revoke: (service) => of(service).revoke(),
+    };
+  },
+};
+
+export type ServiceFence = Pick<Fence, keyof Fence>;
+
+export function fenceOf(machine: Machine, service: string): ServiceFence {
+  const fences = machine.use(FENCES);
+  return {
+    unit: fences.unitOf(service),
+    get isStopping() {
+      return fences.isStopping(service);
+    },
+    get renewedUntil() {
+      return fences.renewedUntil(service);
+    },
+    isActive: () => fences.isActive(service),
+    setDeadline: (sinceBootMs) => fences.setDeadline(service, sinceBootMs),
+    setPromisers: (promisers, leaseMs) => fences.setPromisers(service, promisers, leaseMs),
+    start: (mount) => fences.start(service, mount),
+    revoke: () => fences.revoke(service),
+  };
 }

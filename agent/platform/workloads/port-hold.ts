@@ -7,6 +7,9 @@ import { isIP, isIPv4 } from 'node:net';
 import { join } from 'node:path';
 import type { PublishedPort } from './container-spec.ts';
 import { runAsRoot } from './root-script.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { Machine, Port } from '../machine/machine.ts';
+import { Semaphore } from '../control/concurrency.ts';
 
 export interface Hold {
   /** `new` lets open connections finish. */
@@ -67,46 +70,83 @@ function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gate
 `;
 }
 
-export class PortHold {
-  readonly #service: string;
-  /** Exists while there may be rules. It lists the ports that were found in the host's network. */
-  readonly #marker: string;
-  readonly #gatewayFile: string;
-  #applied: string | undefined;
-
-  constructor(runDirectory: string, service: string) {
-    this.#service = service;
-    this.#marker = join(runDirectory, `hold-${service}`);
-    this.#gatewayFile = join(runDirectory, 'containers', service, 'gateway');
-  }
-
-  get isActive(): boolean {
-    return existsSync(this.#marker);
-  }
-
+export interface PortHolds {
+  isActive(service: string): boolean;
   /** Call it again as the containers start. Throws if nftables is not usable. */
-  async apply(hold: Hold): Promise<void> {
-    const known = read(this.#marker).match(/\d+/g)?.map(Number) ?? [];
-    const hostPorts = [...new Set([...known, ...(hold.usesHostNetwork ? await this.#listeners() : [])])];
-    const rules = rulesOf(this.#service, hold, hostPorts, read(this.#gatewayFile));
-    if (rules === this.#applied) return;
-    writeFileSync(this.#marker, hostPorts.join(' '));
-    if (hold.published.length > 0 || hold.usesHostNetwork) await runAsRoot({ script: 'nft "$1"', words: [rules] });
-    this.#applied = rules;
+  apply(service: string, hold: Hold): Promise<void>;
+  release(service: string): Promise<void>;
+}
+
+export const PORT_HOLDS: Port<PortHolds> = {
+  name: 'the firewall',
+  deadlines: { apply: 2 * MINUTE, release: 2 * MINUTE },
+  linux: ({ runDirectory }) => new NftablesHolds(runDirectory),
+};
+
+/** The hold of one service. */
+export interface PortHold {
+  readonly isActive: boolean;
+  apply(hold: Hold): Promise<void>;
+  release(): Promise<void>;
+}
+
+export function portHoldOf(machine: Machine, service: string): PortHold {
+  const holds = machine.use(PORT_HOLDS);
+  return {
+    get isActive() {
+      return holds.isActive(service);
+    },
+    apply: (hold) => holds.apply(service, hold),
+    release: () => holds.release(service),
+  };
+}
+
+class NftablesHolds implements PortHolds {
+  readonly #runDirectory: string;
+  /** The rules, by service. */
+  readonly #applied = new Map<string, string>();
+  /** A release must not overtake a hold that has passed its deadline. */
+  readonly #inOrder = new Semaphore(1);
+
+  constructor(runDirectory: string) {
+    this.#runDirectory = runDirectory;
   }
 
-  async release(): Promise<void> {
-    if (!this.isActive) return;
-    this.#applied = undefined;
-    await runAsRoot({ script: '! nft list tables >/dev/null 2>&1 || nft "$1"', words: [removalOf(this.#service)] });
-    rmSync(this.#marker, { force: true });
+  isActive(service: string): boolean {
+    return existsSync(this.#markerOf(service));
   }
 
-  async #listeners(): Promise<readonly number[]> {
-    const lines = (await runAsRoot({ script: 'ss -Hltn --cgroup', words: [] })).split('\n');
-    const own = lines.filter((line) => line.includes(`/robonet-container-${this.#service}.`));
-    return own.flatMap((line) => /:(\d+)\s/.exec(line)?.[1] ?? []).map(Number);
+  apply(service: string, hold: Hold): Promise<void> {
+    return this.#inOrder.run(async () => {
+      const known = read(this.#markerOf(service)).match(/\d+/g)?.map(Number) ?? [];
+      const hostPorts = [...new Set([...known, ...(hold.usesHostNetwork ? await hostListenersOf(service) : [])])];
+      const rules = rulesOf(service, hold, hostPorts, read(join(this.#runDirectory, 'containers', service, 'gateway')));
+      if (rules === this.#applied.get(service)) return;
+      writeFileSync(this.#markerOf(service), hostPorts.join(' '));
+      if (hold.published.length > 0 || hold.usesHostNetwork) await runAsRoot({ script: 'nft "$1"', words: [rules] });
+      this.#applied.set(service, rules);
+    });
   }
+
+  async release(service: string): Promise<void> {
+    if (!this.isActive(service)) return;
+    await this.#inOrder.run(async () => {
+      this.#applied.delete(service);
+      await runAsRoot({ script: '! nft list tables >/dev/null 2>&1 || nft "$1"', words: [removalOf(service)] });
+      rmSync(this.#markerOf(service), { force: true });
+    });
+  }
+
+  /** Exists while there may be rules. It lists the ports that were found in the host's network. */
+  #markerOf(service: string): string {
+    return join(this.#runDirectory, `hold-${service}`);
+  }
+}
+
+async function hostListenersOf(service: string): Promise<readonly number[]> {
+  const lines = (await runAsRoot({ script: 'ss -Hltn --cgroup', words: [] })).split('\n');
+  const own = lines.filter((line) => line.includes(`/robonet-container-${service}.`));
+  return own.flatMap((line) => /:(\d+)\s/.exec(line)?.[1] ?? []).map(Number);
 }
 
 const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8').trim() : '');

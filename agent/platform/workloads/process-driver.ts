@@ -15,6 +15,7 @@ import { type Confined, grantWords, memoryOf, PATH } from '../sandbox/sandbox.ts
 import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from './workloads.ts';
 import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { cpuSeconds, residentBytes, sessionMembers } from './processes.ts';
+import type { Exit } from './exit.ts';
 
 /** Tasks use the lower part of the range. */
 const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
@@ -58,7 +59,7 @@ export class ProcessDriver implements Driver {
   }
 
   async start(spec: ServiceWorkload): Promise<void> {
-    const state = { version: spec.version, pid: 0, restarts: 0, exit: '' };
+    const state = { version: spec.version, pid: 0, restarts: 0 };
     const supervised: Supervised = {
       spec,
       prepared: await this.#prepare(spec),
@@ -173,22 +174,23 @@ export class ProcessDriver implements Driver {
   async #keepRunning(supervised: Supervised): Promise<void> {
     const { signal } = supervised.stopping;
     for (let restarts = 0; !signal.aborted; restarts += 1) {
-      const exit = await this.#runOnce(supervised, restarts).catch(
-        (error: unknown) => `did not start: ${messageOf(error)}`,
-      );
+      const exit = await this.#runOnce(supervised, restarts).catch((error: unknown): Exit => ({
+        kind: 'not-started',
+        reason: messageOf(error),
+      }));
       supervised.state = { ...supervised.state, pid: 0, exit };
       await systemClock.sleep(supervised.spec.restartMs, { signal }).catch(() => undefined); // stopped
     }
   }
 
-  async #runOnce(supervised: Supervised, restarts: number): Promise<string> {
+  async #runOnce(supervised: Supervised, restarts: number): Promise<Exit> {
     const { spec } = supervised;
     supervised.child = this.#spawn(supervised, spec.command, spec.stopTimeoutMs);
     const child = supervised.child;
     supervised.state = { ...supervised.state, pid: child.pid, restarts };
     for (const stream of [child.stdout, child.stderr]) this.#collect(spec, stream);
-    await child.exited;
-    return child.describeExit();
+    const code = await child.exited;
+    return code === null ? { kind: 'killed', signal: String(child.killedBy()) } : { kind: 'exited', code };
   }
 
   #collect({ name, version }: ServiceWorkload, stream: Readable): void {

@@ -1,18 +1,16 @@
-/** The list of this node's workloads. Everything that it starts is listed until it has ended. Sandboxes and drivers load on first use. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+/** The list of this node's workloads. Everything that it starts is listed until it has ended. Sandboxes load on first use. */
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Spawned } from '../sandbox/execution.ts';
-import { type Confinement, confinementHere, openSandbox } from '../sandbox/this-machine.ts';
-import type { Driver, Holding, Launch, StrictLaunch, WorkloadIdentity, Workloads } from './workloads.ts';
-import type { ContainerDriver } from './container-driver.ts';
+import { openSandbox } from '../sandbox/this-machine.ts';
+import type { Holding, Launch, StrictLaunch, WorkloadIdentity, Workloads } from './workloads.ts';
 import { holdingsOf } from './holdings.ts';
-
-const SYSTEMD_HOMES = '/var/lib/robonet-services';
+import type { Machine } from '../machine/machine.ts';
+import type { ContainerEngine } from './containers.ts';
+import { SERVICE_MANAGER, type ServiceManager } from './service-manager.ts';
 
 interface Host {
-  readonly stateDirectory: string;
+  readonly machine: Machine;
   readonly runDirectory: string;
   readonly settings: { readonly tasks: boolean };
   isSelf(node: string): boolean;
@@ -21,60 +19,63 @@ interface Host {
 }
 
 export class WorkloadRegistry implements Workloads {
+  readonly containers: ContainerEngine;
   readonly #host: Host;
+  readonly #manager: ServiceManager;
   readonly #tracked = new Set<WorkloadIdentity>();
   readonly #supervised = new Set<string>();
   /** Of the services that this agent has started. */
   readonly #principals = new Map<string, WorkloadIdentity['principal']>();
   #isAdopted = false;
-  #confinement: Confinement | undefined;
   #launcher: Promise<Launch> | undefined;
-  #driver: Promise<Driver> | undefined;
-  #containers: Promise<ContainerDriver> | undefined;
 
   readonly services: Workloads['services'] = {
     start: async (spec) => {
-      await (await (spec.group === undefined ? this.#loadDriver() : this.containers())).start(spec);
+      await this.#manager.start(spec);
       this.#supervised.add(spec.name);
       this.#principals.set(spec.name, spec.principal);
     },
     inspect: async (name) => {
-      const state = await (await this.#driverOf(name)).inspect(name);
+      const state = await this.#manager.inspect(name);
       this.#supervised[state === undefined ? 'delete' : 'add'](name);
       return state;
     },
     stop: async (name) => {
-      await (await this.#driverOf(name)).stop(name);
+      await this.#manager.stop(name);
       this.#supervised.delete(name);
       this.#principals.delete(name);
     },
-    stopChanged: async (next) =>
-      this.#hasContainers(next.name) ? (await this.containers()).stopChanged(next) : this.services.stop(next.name),
-    stopFailing: async (name) =>
-      this.#hasContainers(name) ? (await this.containers()).stopFailing(name) : this.services.stop(name),
+    stopChanged: (next) => this.#manager.stopChanged(next),
+    stopFailing: (name) => this.#manager.stopFailing(name),
     adopt: async () => {
       const before = [...this.#supervised];
-      const names = await (await this.#loadDriver()).adopt();
+      const names = await this.#manager.adopt();
       for (const name of before) this.#supervised.delete(name);
       for (const name of names) this.#supervised.add(name);
       this.#isAdopted = true;
       return names;
     },
-    logs: async (...query) => (await this.#loadDriver()).logs(...query),
-    exec: async (spec, ...command) => (await this.#driverOf(spec.name)).exec(spec, ...command),
-    ownsPort: async (name, port) => (await this.#driverOf(name)).ownsPort(name, port),
-    folders: async () => (await this.#loadDriver()).folders(),
-    close: async () => (await this.#driver)?.close(),
-    homeOf: (name) => join(this.#homes(), name),
+    onChange: (listener) => this.#manager.onChange(listener),
+    logs: (...query) => this.#manager.logs(...query),
+    exec: (...command) => this.#manager.exec(...command),
+    ownsPort: (name, port) => this.#manager.ownsPort(name, port),
+    probe: (request) => this.#manager.probe(request),
+    folders: () => this.#manager.folders(),
+    close: () => this.#manager.close(),
+    homeOf: (name) => this.#manager.homeOf(name),
+    hasSystemd: () => this.#manager.hasSystemd(),
+    isSystemStopping: () => this.#manager.isSystemStopping(),
   };
 
   constructor(host: Host) {
     this.#host = host;
+    this.#manager = host.machine.use(SERVICE_MANAGER);
+    this.containers = this.#manager;
   }
 
   refusal(): string | null {
-    const here = this.#here();
-    if (here.kind === 'none') return `it has no sandbox: ${here.why}`;
+    const missing = this.#manager.missingSandbox();
+    if (missing !== null) return `it has no sandbox: ${missing}`;
     return this.#host.settings.tasks ? null : 'its setting `tasks` is false';
   }
 
@@ -119,13 +120,6 @@ export class WorkloadRegistry implements Workloads {
     };
   }
 
-  containers(): Promise<ContainerDriver> {
-    this.#containers ??= import('./container-driver.ts').then(
-      ({ ContainerDriver }) => new ContainerDriver(this.#containerFolders()),
-    );
-    return this.#containers;
-  }
-
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result> {
     // A copy, because a spec also holds secrets.
     const entry = { kind: identity.kind, name: identity.name, principal: identity.principal };
@@ -167,46 +161,5 @@ export class WorkloadRegistry implements Workloads {
   #listed(identity: WorkloadIdentity, spawned: Spawned): Spawned {
     void this.track(identity, spawned.exited);
     return spawned;
-  }
-
-  #here(): Confinement {
-    if (this.#confinement === undefined || this.#confinement.kind === 'none') this.#confinement = confinementHere();
-    return this.#confinement;
-  }
-
-  /** Also while D-Bus is missing, so that units are found and stopped. */
-  #usesSystemd(): boolean {
-    return this.#here().kind !== 'own-user' && existsSync('/run/systemd/system');
-  }
-
-  #homes(): string {
-    return this.#usesSystemd() ? SYSTEMD_HOMES : `${this.#host.stateDirectory}-services`;
-  }
-
-  #containerFolders(): string {
-    return join(this.#host.runDirectory, 'containers');
-  }
-
-  #hasContainers(name: string): boolean {
-    return existsSync(join(this.#containerFolders(), name));
-  }
-
-  #driverOf(name: string): Promise<Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'stop'>> {
-    return this.#hasContainers(name) ? this.containers() : this.#loadDriver();
-  }
-
-  #loadDriver(): Promise<Driver> {
-    const load = async (): Promise<Driver> => {
-      const { runDirectory } = this.#host;
-      if (this.#usesSystemd()) return new (await import('./systemd-driver.ts')).SystemdDriver(runDirectory);
-      const here = this.#here();
-      return new (await import('./process-driver.ts')).ProcessDriver(
-        this.#homes(),
-        runDirectory,
-        here.kind === 'own-user' ? here.places : [],
-      );
-    };
-    this.#driver ??= load();
-    return this.#driver;
   }
 }

@@ -14,6 +14,7 @@ import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, Servi
 import { podmanName } from './container-arguments.ts';
 import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { readProc, residentBytes } from './processes.ts';
+import type { Exit } from './exit.ts';
 
 /** Earlier and later agents find units, versions and folders by these. */
 const UNIT_PREFIX = 'robonet-service-';
@@ -103,14 +104,13 @@ export class SystemdDriver implements Driver {
     const pid = Number(unit('MainPID'));
     // Units of earlier agents have a `$` in their command and may be unable to start again. Each is replaced once it has exited anyway.
     if (pid === 0 && unit('ExecStart').includes('$')) return this.stop(name).then(() => undefined);
-    const ended = `${unit('ExecMainCode') === CLD_EXITED ? 'exited with code' : 'was killed by signal'} ${unit('ExecMainStatus')}`;
     // An unknown figure is "[not set]" or 2^64 - 1.
     const figure = (key: string): number => (Number(unit(key)) < 2 ** 63 ? Number(unit(key)) : 0);
     return {
       version: unit('Description').slice(DESCRIPTION_PREFIX.length),
       pid,
       restarts: Number(unit('NRestarts')),
-      exit: unit('Result') === 'oom-kill' ? 'ran out of memory' : ended,
+      exit: pid === 0 ? exitOf(unit) : undefined,
       usage: {
         cpuSeconds: figure('CPUUsageNSec') / 1e9,
         memoryBytes:
@@ -263,6 +263,14 @@ type Properties = (key: string) => string;
 async function show(name: string, keys: string): Promise<Properties> {
   const shown = await run(['systemctl', 'show', `--property=${keys}`, unitOf(name)]);
   return (key) => new RegExp(`^${key}=(.*)$`, 'm').exec(shown)?.[1] ?? '';
+}
+
+function exitOf(unit: Properties): Exit {
+  if (unit('Result') === 'oom-kill') return { kind: 'out-of-memory' };
+  const status = unit('ExecMainStatus');
+  return unit('ExecMainCode') === CLD_EXITED
+    ? { kind: 'exited', code: Number(status) }
+    : { kind: 'killed', signal: status };
 }
 
 function pidsOf(unit: Properties): readonly number[] {

@@ -145,7 +145,7 @@ test.runIf(process.getuid?.() === 0).each([undefined, { user: 'nobody' }])(
     const [long, { text: port, version }] = await driver.logs('db', 10);
     expect(long.text).toMatch(/^0{2000}… \(line too long\)$/);
     expect(version).toBe('v1');
-    expect(await driver.inspect('db')).toMatchObject({ restarts: 1, exit: 'exited with code 3' });
+    expect(await driver.inspect('db')).toMatchObject({ restarts: 1, exit: { kind: 'exited', code: 3 } });
     expect((await driver.inspect('db')).usage.memoryBytes).toBeGreaterThan(0);
     expect([await driver.ownsPort('db', Number(port)), await driver.ownsPort('db', other.address().port)]).toEqual([
       true,

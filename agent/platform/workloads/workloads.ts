@@ -4,6 +4,7 @@ import type { Principal } from '../contract/principal.ts';
 import type { Spawned } from '../sandbox/execution.ts';
 import type { SandboxCommand } from '../sandbox/sandbox.ts';
 import type { StrictCommand } from '../sandbox/strict/strict-sandbox.ts';
+import type { Exit } from './exit.ts';
 
 export const WORKLOAD_KINDS = ['task', 'worker', 'service', 'plugin', 'voice', 'action', 'backup'] as const;
 export type WorkloadKind = (typeof WORKLOAD_KINDS)[number];
@@ -60,8 +61,8 @@ export interface ProcessState {
   /** 0 between an exit and the restart. For containers, a number that changes when one restarts. */
   readonly pid: number;
   readonly restarts: number;
-  /** How the last process ended, such as "exited with code 1" or "ran out of memory". */
-  readonly exit: string;
+  /** How the last process ended, while `pid` is 0. */
+  readonly exit?: Exit | undefined;
   /** Of all its processes since the last start. */
   readonly usage?: { readonly cpuSeconds: number; readonly memoryBytes: number };
   readonly containers?: readonly ContainerStatus[];
@@ -116,6 +117,36 @@ export interface Driver {
   close(): Promise<void>;
 }
 
+export interface ProbeRequest {
+  /** An address of this machine, or of one of its containers. */
+  readonly host: string;
+  readonly port: number;
+  /** The path and Host header of a GET request. Without it, the probe only connects. */
+  readonly http?: { readonly path: string; readonly host: string } | undefined;
+  readonly timeoutMs: number;
+}
+
+export interface ProbeResult {
+  /** Why nothing responded, or null. */
+  readonly failure: string | null;
+  /** Of the HTTP response. */
+  readonly status?: number;
+}
+
+export interface Services extends Driver {
+  homeOf(name: string): string;
+  /** Stops what cannot keep running as a part of `next`. Call it before `start`. */
+  stopChanged(next: ServiceWorkload): Promise<void>;
+  /** Stops the containers that made the last `inspect` fail, or the whole service if the cause lies elsewhere. */
+  stopFailing(name: string): Promise<void>;
+  /** Reports that `inspect` may have a new result. Not every change is reported. Returns its cancellation. */
+  onChange(listener: (name: string) => void): () => void;
+  probe(request: ProbeRequest): Promise<ProbeResult>;
+  hasSystemd(): boolean;
+  /** The agent outlives the workloads in a shutdown. Their ends and failed starts are then no failures. */
+  isSystemStopping(): Promise<boolean>;
+}
+
 /** Something on a node that a person should know of before the node is unplugged or removed. */
 export interface Holding {
   readonly kind: string;
@@ -136,14 +167,8 @@ export interface Workloads {
   launcher(): Promise<Launch>;
   /** The same for the strict sandbox. `directory` is for the sandbox's own files. */
   strictLauncher(directory: string): Promise<StrictLaunch>;
-  readonly services: Driver & {
-    homeOf(name: string): string;
-    /** Stops what cannot keep running as a part of `next`. Call it before `start`. */
-    stopChanged(next: ServiceWorkload): Promise<void>;
-    /** Stops the containers that made the last `inspect` fail, or the whole service if the cause lies elsewhere. */
-    stopFailing(name: string): Promise<void>;
-  };
-  containers(): Promise<ContainerEngine>;
+  readonly services: Services;
+  readonly containers: ContainerEngine;
   /** Lists work that is not one process, such as a pool worker between jobs, until `work` settles. */
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result>;
   list(): readonly WorkloadIdentity[];

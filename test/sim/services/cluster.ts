@@ -130,7 +130,7 @@ export class Cluster {
     const isReady = !hasExited && behaviour !== 'deaf' && this.now - process.startsAt >= node.startMs;
     node.hasData ||= isReady && this.#writesData;
     const mustStop = process.health.observe(
-      { pid: hasExited ? 0 : process.pid, restarts: 0, exit: 'exited' },
+      { pid: hasExited ? 0 : process.pid, restarts: 0 },
       isReady ? null : 'no response',
       this.now,
     );

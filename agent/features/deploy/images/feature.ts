@@ -16,7 +16,7 @@ export const images: Feature = {
   service: () => import('./service.ts'),
   background: (platform, wake) => {
     const { store, directory } = platform;
-    const announce = (): void => platform.announce({ skills: containerSkills() });
+    const announce = (): void => platform.announce({ skills: containerSkills(platform.workloads.containers) });
     const check = (): void => {
       if (store.local.list('trusted/images/', { limit: 1 }).entries.length > 0 || existsSync(directory)) wake();
     };

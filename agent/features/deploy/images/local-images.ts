@@ -1,6 +1,6 @@
 /** Loads the mesh's images into this node's Podman. What is loaded starts without the object store. */
 import { existsSync } from 'node:fs';
-import { mkdir, open, readdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { type BundledFile, type LoadedImage, localImage } from '#agent/platform/workloads/containers.ts';
@@ -15,7 +15,6 @@ import type { Library } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { digestOf, hexOf, OCI, parseDocument, plainManifest, variantsOf } from './manifests.ts';
 
-const PODMAN_STORAGE = '/var/lib/containers';
 const UNSYNCED_BYTES_MAX = 4 * 1_024 * 1_024;
 const check = z.object({
   command: z.array(z.string()),
@@ -47,7 +46,7 @@ export class LocalImages {
 
   /** Somebody may have removed an image from Podman, so it asks. */
   async load(digests: readonly string[]): Promise<readonly LoadedImage[]> {
-    const present = await (await this.#platform.workloads.containers()).images();
+    const present = await this.#platform.workloads.containers.images();
     for (const digest of digests) if (!present.includes(digest)) this.#loaded.delete(digest);
     const images: LoadedImage[] = [];
     for (const digest of digests) images.push(await this.#loadOnce(digest));
@@ -103,7 +102,7 @@ export class LocalImages {
     for (const name of bundles) if (await isRemoved(`sha256:${name}`)) await rm(join(this.#bundles(), name));
     for (const digest of [...this.#loaded.keys()]) {
       if (!(await isRemoved(digest))) continue;
-      await (await this.#platform.workloads.containers()).unload(digest);
+      await this.#platform.workloads.containers.unload(digest);
       this.#loaded.delete(digest);
       this.#file.writeJson([...this.#loaded.values()]);
     }
@@ -121,11 +120,10 @@ export class LocalImages {
       throw new Fault(errors['RN-IMAGE-002'], `the image ${name} is not for the architecture of ${node}`);
     const needed =
       variant.layers.reduce((sum, { size }) => sum + size, 0) * LIMITS.unpackedFactor + LIMITS.reserveBytes;
-    const { bavail, bsize } = await statfs(existsSync(PODMAN_STORAGE) ? PODMAN_STORAGE : '/var/lib');
+    const freeBytes = await workloads.containers.freeBytes();
     const full = (detail: string): Fault =>
       new Fault(errors['RN-IMAGE-007'], `the disk of ${node} is too full for the image ${name}: ${detail}`);
-    if (bavail * bsize < needed)
-      throw full(`it needs ${formatBytes(needed)}, and ${formatBytes(bavail * bsize)} are free`);
+    if (freeBytes < needed) throw full(`it needs ${formatBytes(needed)}, and ${formatBytes(freeBytes)} are free`);
 
     const layout = join(dataDisk.folder('images') ?? directory, `loading-${hexOf(digest)}`);
     const blob = (each: string): string => join(layout, 'blobs/sha256', hexOf(each));
@@ -141,7 +139,7 @@ export class LocalImages {
       await writeFile(blob(digestOf(manifest)), manifest);
       for (const each of [variant.config, ...variant.layers])
         await writePaced(blob(each.digest), this.#library.content(objects, each.digest, each.size));
-      await (await workloads.containers()).load(layout, digest);
+      await workloads.containers.load(layout, digest);
     } catch (error) {
       throw /no space left/i.test(messageOf(error)) ? full('no space is left') : error;
     } finally {

@@ -1,6 +1,6 @@
 /** The images feature inside the running agent. */
 import { missingSupport } from '#agent/features/deploy/volumes/public/support.ts';
-import { CONTAINERS_SKILL, containerSkills } from '#agent/platform/workloads/containers.ts';
+import { containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
@@ -102,8 +102,9 @@ function ignoreLostQuorum(error: unknown): void {
 }
 
 async function setUp(platform: Platform): Promise<string> {
-  const wasThere = containerSkills().includes(CONTAINERS_SKILL) && missingSupport() === null;
-  if (!wasThere) await (await platform.workloads.containers()).install();
-  platform.announce({ skills: containerSkills() });
+  const engine = platform.workloads.containers;
+  const wasThere = engine.isInstalled() && missingSupport() === null;
+  if (!wasThere) await engine.install();
+  platform.announce({ skills: containerSkills(engine) });
   return wasThere ? 'Podman was already installed' : 'Podman is installed';
 }

@@ -1,6 +1,4 @@
 /** Starts an isolated copy of an app on data from a backup, checks it, and removes it. It is no service of the mesh. */
-import { existsSync } from 'node:fs';
-import { mkdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { startPeriodOf } from './public/containers.ts';
@@ -15,7 +13,6 @@ import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
-import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { CONTAINER_DATA } from '#agent/platform/workloads/systemd-driver.ts';
 import type { ServiceWorkload } from '#agent/platform/workloads/workloads.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -26,8 +23,8 @@ import { prepareGroup } from './local-containers.ts';
 import type { Parts } from './parts.ts';
 import { checkPort } from './probe.ts';
 import { workloadOf } from './supervisor.ts';
-import { unpack } from './backup-host-paths.ts';
 import { endpointsOf, isolated } from './saved-service.ts';
+import { HOST_PATHS, type HostPaths } from './host-paths.ts';
 
 /** Longer than any service's name may be. */
 const COPY = 'temporary-copy-of-an-app-in-a-backup-drill';
@@ -47,10 +44,12 @@ interface Result {
 
 export class Drills {
   readonly #parts: Parts;
+  readonly #paths: HostPaths;
   readonly #oneAtATime = new Semaphore(1);
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#paths = parts.platform.machine.use(HOST_PATHS);
   }
 
   /** On the app's own node if it has one, which has its images and secrets. A scheduled backup acts as the agent. */
@@ -99,10 +98,10 @@ export class Drills {
     const paths = await this.#unpackVolumes(Object.keys(saved.volumes ?? {}), bytes, upload);
 
     const hostPaths = dataPathsOf(saved);
-    const found = await Promise.all(hostPaths.map((path) => stat(path).catch(() => undefined)));
+    const found = await Promise.all(hostPaths.map((path) => this.#paths.kindOf(path)));
     const spec = isolated(
       saved,
-      hostPaths.filter((_, index) => found[index]?.isDirectory() !== false),
+      hostPaths.filter((_, index) => found[index] !== 'file'),
     );
     const assignment = { name: COPY, version: versionOf(spec), spec };
     const group = await prepareGroup(platform, assignment);
@@ -138,13 +137,11 @@ export class Drills {
   async #unpackVolumes(names: readonly string[], bytes: number, upload: PartReader): Promise<Record<string, string>> {
     const folder = this.#folder();
     if (folder === undefined) throw new Error('the data disk is missing');
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    const { bavail, bsize } = await statfs(folder);
-    if (bavail * bsize < bytes + SPARE_BYTES)
+    if ((await this.#paths.create(folder)) < bytes + SPARE_BYTES)
       throw new Error(`${this.#parts.platform.members.self().name} has no room for a copy of ${formatBytes(bytes)}`);
     for (const name of names) {
-      await mkdir(join(folder, name));
-      await unpack(join(folder, name), upload.next());
+      await this.#paths.create(join(folder, name));
+      await this.#paths.unpack(join(folder, name), upload.next());
     }
     return Object.fromEntries(names.map((name) => [name, join(folder, name)]));
   }
@@ -174,11 +171,11 @@ export class Drills {
   /** The copy publishes no port, so the request goes to the container. Returns why it failed. */
   async #checkPort(spec: ServiceSpec): Promise<string | null> {
     if (spec.port === undefined) return null;
-    const engine = await this.#parts.platform.workloads.containers();
+    const { containers, services } = this.#parts.platform.workloads;
     let failure: string | null = `no container has port ${spec.port}`;
     for (const { container, port } of endpointsOf(spec, spec.port)) {
-      const host = engine.addressOf(COPY, container);
-      if (host !== undefined) failure = await checkPort(spec.port, spec.health, { host, port });
+      const host = await containers.addressOf(COPY, container);
+      if (host !== undefined) failure = await checkPort(services, spec.port, spec.health, { host, port });
       if (failure === null) break;
     }
     return failure;
@@ -192,8 +189,9 @@ export class Drills {
   /** The folder is made first and removed last, so without it nothing is left. */
   async #remove(): Promise<void> {
     const folder = this.#folder();
-    if (folder === undefined || !existsSync(folder)) return;
+    if (folder === undefined || (await this.#paths.kindOf(folder)) !== 'folder') return;
     await this.#parts.platform.workloads.services.stop(COPY);
-    await runAsRoot({ script: 'rm -rf --one-file-system -- "$@"', words: [join(CONTAINER_DATA, COPY), folder] });
+    await this.#paths.remove(join(CONTAINER_DATA, COPY));
+    await this.#paths.remove(folder);
   }
 }

@@ -1,54 +1,19 @@
 /** Reads and fills the host paths of a service as root. */
 import { errors } from './public/errors.ts';
 import { dataPathsOf } from './public/host-data.ts';
-import { TAR_OPTIONS } from '#agent/features/deploy/volumes/public/tar-options.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { quoted } from '#agent/platform/workloads/container-arguments.ts';
-import { MOUNT_FUNCTIONS } from '#agent/platform/workloads/container-mounts.ts';
-import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Permissions } from './permissions.ts';
 import { Records } from './records.ts';
-
-const TAR = quoted(['tar', ...TAR_OPTIONS]);
-/** The only member of the archive of a path that is a file. */
-const SINGLE_FILE = '.robonet-file';
-/** Inside the path, so that it is on the same disk. */
-const STAGING = '.robonet-restore';
-
-/** The empty mount point of an absent disk must not replace the backup of its files. */
-const PACK = `${MOUNT_FUNCTIONS}
-[ -e "$1" ] || refuse "it does not exist"
-host_path "$1"
-if [ -d "$1" ]; then exec ${TAR} --sort=name -c -f - -C "$1" .; fi
-exec ${TAR} -c -h -f - --transform='s/.*/${SINGLE_FILE}/' -C "$(dirname "$1")" "./$(basename "$1")"`;
-
-const STAGE = `${MOUNT_FUNCTIONS}
-host_path "$1"
-if [ ! -d "$1" ] || ls -A "$1" | grep -qvxF -e lost+found -e ${STAGING}; then exit; fi
-rm -rf "$1/${STAGING}"; mkdir -m 700 "$1/${STAGING}"; echo staged`;
-
-const COMMIT = `staging=$1/${STAGING}
-if [ -f "$staging/${SINGLE_FILE}" ]; then
-  mv -T "$staging/${SINGLE_FILE}" "$1${STAGING}"; rm -r "$staging"; rmdir "$1"; mv -T "$1${STAGING}" "$1"
-else
-  chown --reference="$staging" "$1"; chmod --reference="$staging" "$1"
-  find "$staging" -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv -t "$1" {} +; rm -r "$staging"
-fi
-sync -f "$1"`;
-
-/** The archive cannot write outside the folder. */
-export async function unpack(folder: string, input: AsyncIterable<Uint8Array>): Promise<void> {
-  await runAsRoot({ script: `${TAR} -xp -f - -C "$1"; cat >/dev/null`, words: [folder], input, confinedTo: folder });
-}
+import { HOST_PATHS } from './host-paths.ts';
 
 export async function* packHostPath(platform: Platform, name: string, path: string): AsyncGenerator<Uint8Array> {
   requireGrant(platform, name, path);
   try {
-    yield* streamAsRoot({ script: PACK, words: [path] });
+    yield* platform.machine.use(HOST_PATHS).pack(path);
   } catch (error) {
     throw faultOf(path, error);
   }
@@ -65,10 +30,7 @@ export async function fillHostPath(
   await new Records(platform.store).definitions.get(name);
   requireGrant(platform, name, path);
   try {
-    if ((await runAsRoot({ script: STAGE, words: [path] })) === '') return false;
-    await unpack(`${path}/${STAGING}`, archive);
-    await runAsRoot({ script: COMMIT, words: [path] });
-    return true;
+    return await platform.machine.use(HOST_PATHS).fill(path, archive);
   } catch (error) {
     throw faultOf(path, error);
   }

@@ -23,6 +23,7 @@ const replicaStatus = z.object({
   state: z.enum(['starting', 'healthy', 'failing', 'stopping', 'unreachable']),
   restarts: z.int(),
   detail: z.string().nullable().describe('why it is not healthy'),
+  exitCode: z.int().optional().describe('if it is failing because its command exited'),
   failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
   isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
   isUpdating: z.boolean().optional().describe('its clients are held until an update is committed or undone'),

@@ -98,7 +98,7 @@ describe('history', () => {
 });
 
 describe('health', () => {
-  const running = { pid: 7, restarts: 0, exit: '' };
+  const running = { pid: 7, restarts: 0 };
 
   test('three failed checks in a row restart a replica', () => {
     const health = new Health();

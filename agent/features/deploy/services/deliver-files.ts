@@ -6,16 +6,18 @@ import type { FileComparison, FolderListing } from './contract.ts';
 import { adoptFiles, compareFiles, mergeFiles, readManifest, recordSettled } from './owner-files.ts';
 import type { Assignment, Records } from './records.ts';
 import { loadSource, privatePart, publicSource, unsealHere } from './stored-source.ts';
+import { VOLUME_EDITOR } from './volume-editor.ts';
 
 export async function compareHere(
   platform: Platform,
   { name, volume, adopt }: { readonly name: string; readonly volume: string; readonly adopt: boolean },
   listing: FolderListing,
 ): Promise<FileComparison> {
+  const editor = platform.machine.use(VOLUME_EDITOR);
   const path = await (await platform.use('volumes')).folderOf(name, volume);
-  if (adopt && (await readManifest(path)) === undefined) await adoptFiles(path, listing);
-  const comparison = await compareFiles(path, listing);
-  if (adopt) await recordSettled(path, listing, comparison.settled);
+  if (adopt && (await readManifest(editor, path)) === undefined) await adoptFiles(editor, path, listing);
+  const comparison = await compareFiles(editor, path, listing);
+  if (adopt) await recordSettled(editor, path, listing, comparison.settled);
   return comparison;
 }
 
@@ -26,10 +28,12 @@ export async function deliverFiles(
   { name, version, spec }: Assignment,
   paths: Readonly<Record<string, string>>,
 ): Promise<void> {
+  const editor = platform.machine.use(VOLUME_EDITOR);
   for (const [volume, digest] of ownerFilesOf(spec)) {
     const path = paths[volume];
     const reference = records.sourceOf(name, version);
-    if (path === undefined || reference === undefined || (await readManifest(path))?.digest === digest) continue;
+    if (path === undefined || reference === undefined || (await readManifest(editor, path))?.digest === digest)
+      continue;
     const stored = await loadSource(platform, reference.digest);
     const folder = stored.folders[volume];
     if (folder === undefined) continue;
@@ -49,7 +53,7 @@ export async function deliverFiles(
       ...source,
       files: { ...source.files, ...privatePart.parse(JSON.parse(text)).files },
     });
-    const kept = await mergeFiles(path, digest, tree, folder);
+    const kept = await mergeFiles(editor, path, digest, tree, folder);
     if (kept.length > 0) warn(`the app has also changed ${kept.slice(0, 5).join(', ')}`);
   }
 }

@@ -36,7 +36,7 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   const failing = updated.find((replica) => replica.state === 'failing');
   const isHealthy = isComplete === true || state === 'healthy';
   const unhealthy = (text: string, effect: string = errors['RN-SERVICE-003'].effect): Fault =>
-    new Fault(errors['RN-SERVICE-003'], text, { effect, next: adviceFor(deployment, view, failing?.detail ?? '') });
+    new Fault(errors['RN-SERVICE-003'], text, { effect, next: adviceFor(deployment, view, failing?.exitCode) });
 
   if (undo !== undefined) {
     const cause = `version ${version.slice(0, 7)} of ${name} failed: ${undo.reason}`;
@@ -63,7 +63,11 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   return { phase: 'rolling-out', progress, error: null, ...(waitsForNode && { unplaced }) };
 }
 
-function adviceFor({ kind, undo }: Deployment, { name, spec, previous }: ServiceView, detail: string): string {
+function adviceFor(
+  { kind, undo }: Deployment,
+  { name, spec, previous }: ServiceView,
+  exitCode: number | undefined,
+): string {
   const isApp = spec.containers !== undefined && !(MAIN_CONTAINER in spec.containers);
   const canRollBack = previous !== null && kind !== 'rollback';
   const otherwise = (command: string): string => (undo === undefined ? `, or run \`robonet ${command}\`.` : '.');
@@ -71,8 +75,9 @@ function adviceFor({ kind, undo }: Deployment, { name, spec, previous }: Service
     return `Read \`robonet app logs ${name}\`. If it cannot use the newer data, run \`robonet app rollback ${name} --with-data\`.`;
   if (isApp)
     return `Read \`robonet app logs ${name}\`. Then correct the file and run \`robonet app up\`${otherwise(`app ${canRollBack ? 'rollback' : 'down'} ${name}`)}`;
-  const hint = detail.endsWith('exited with code 0')
-    ? 'A service must stay in the foreground; for a command that ends, use `robonet run`.'
-    : `Read \`robonet service logs ${name}\`.`;
+  const hint =
+    exitCode === 0
+      ? 'A service must stay in the foreground; for a command that ends, use `robonet run`.'
+      : `Read \`robonet service logs ${name}\`.`;
   return `${hint} Correct it with \`robonet service update ${name}\`${otherwise(canRollBack ? `service update ${name} --rollback` : `service stop ${name}`)}`;
 }

@@ -1,18 +1,19 @@
 /** Turns observations of one version of a replica into its state. Pure. */
 import type { ReplicaStatus } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
+import { describeExit, type Exit, exitCodeOf } from '#agent/platform/workloads/exit.ts';
 
 interface Observation {
   /** 0 between an exit and the restart. */
   readonly pid: number;
   readonly restarts: number;
-  readonly exit: string;
+  readonly exit?: Exit | undefined;
   readonly containers?: ReplicaStatus['containers'];
 }
 
 export class Health {
   readonly #startPeriodMs: number;
-  #state: Pick<ReplicaStatus, 'state' | 'detail' | 'isBlocked'> = { state: 'starting', detail: null };
+  #state: Pick<ReplicaStatus, 'state' | 'detail' | 'isBlocked' | 'exitCode'> = { state: 'starting', detail: null };
   #process = { pid: 0, since: 0, hasPassed: false, failedChecks: 0 };
   /** The supervisor's counts, which begin at zero whenever the agent starts the replica. Undefined until an adopted replica is seen. */
   #supervised: { readonly restarts: number; readonly exits: number } | undefined;
@@ -91,8 +92,8 @@ export class Health {
     const exits = restarts + Number(pid === 0);
     const seen = this.#supervised?.exits ?? restarts;
     this.#supervised = { restarts, exits: Math.max(seen, exits) };
-    if (exits > seen)
-      this.fail(pid === 0 ? `the command ${exit}` : 'the command exited and was restarted', exits - seen);
+    if (exits > seen && pid === 0) this.fail(describeExit(exit), exits - seen, exitCodeOf(exit));
+    else if (exits > seen) this.fail('the command exited and was restarted', exits - seen);
     // A container that nothing restarts exits only once, so each look at it counts against a new version.
     const staysDown = containers.some(({ state }) => state === 'failed');
     this.#countEarly(Math.max(Number(staysDown), exits - seen));
@@ -125,8 +126,8 @@ export class Health {
     return false;
   }
 
-  fail(detail: string, failures = 1): void {
-    this.#state = { state: 'failing', detail };
+  fail(detail: string, failures = 1, exitCode?: number): void {
+    this.#state = { state: 'failing', detail, ...(exitCode !== undefined && { exitCode }) };
     this.#failures += failures;
     this.#isStable = false;
   }

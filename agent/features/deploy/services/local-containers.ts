@@ -1,5 +1,4 @@
 /** What containers need on this node besides their supervisor: images, and commands from outside. */
-import { stat } from 'node:fs/promises';
 import { PassThrough } from 'node:stream';
 import {
   CONTAINERS_SKILL,
@@ -22,10 +21,11 @@ import type { ImageUse } from '#agent/features/deploy/images/contract.ts';
 import type { Parts } from './parts.ts';
 import { peersOf, type PlacedService } from './peers.ts';
 import type { Assignment } from './records.ts';
+import { HOST_PATHS } from './host-paths.ts';
 
 /** Loads the images. Throws if the containers cannot start, so that the running version stays up. */
 export async function prepareGroup(platform: Platform, { name, spec }: Assignment): Promise<ContainerGroup> {
-  const [images, engine] = await Promise.all([platform.use('images'), platform.workloads.containers()]);
+  const images = await platform.use('images');
   const loaded = await images.load(imagesOf(spec));
   const containers = Object.entries(effectiveContainers(spec)).map(([key, each]) => {
     const image = loaded.find(({ digest }) => digest === each.pin?.digest);
@@ -36,9 +36,10 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
     bundlesOf(spec).map(async (digest) => [digest, await images.files(digest)] as const),
   );
   const group = { containers: Object.fromEntries(containers), bundles: Object.fromEntries(bundles) };
-  const [taken] = await engine.takenPorts(name, group);
+  const [taken] = await platform.workloads.containers.takenPorts(name, group);
   if (taken !== undefined) throw new Error(`another program listens on port ${taken}`);
   const [device] = await missingPaths(
+    platform,
     Object.values(effectiveContainers(spec)).flatMap(({ devices = [] }) => devices.map(({ source }) => source)),
   );
   if (device !== undefined) throw new Error(`the device ${device} does not exist`);
@@ -75,19 +76,13 @@ export function currentPeers(parts: Parts, own: Pick<Assignment, 'name' | 'spec'
 export async function renewPeers(parts: Parts, name: string, version: string): Promise<void> {
   const spec = parts.records.placementOf(name).versions[version];
   if (spec === undefined) return;
-  const engine = await parts.platform.workloads.containers();
-  await engine.setPeers(name, currentPeers(parts, { name, spec }));
+  await parts.platform.workloads.containers.setPeers(name, currentPeers(parts, { name, spec }));
 }
 
 /** A path in a folder that the agent may not enter does not count as missing. */
-export async function missingPaths(paths: readonly string[]): Promise<readonly string[]> {
-  const isMissing = (path: string): Promise<boolean> =>
-    stat(path).then(
-      () => false,
-      ({ code }: NodeJS.ErrnoException) => code === 'ENOENT' || code === 'ENOTDIR',
-    );
-  const results = await Promise.all(paths.map(isMissing));
-  return paths.filter((_path, index) => results[index]);
+export async function missingPaths({ machine }: Platform, paths: readonly string[]): Promise<readonly string[]> {
+  const kinds = await Promise.all(paths.map((path) => machine.use(HOST_PATHS).kindOf(path)));
+  return paths.filter((_path, index) => kinds[index] === 'missing');
 }
 
 /** Loads the images of the services that could move to this node, so that a failover does not wait for them. */
@@ -192,9 +187,8 @@ export async function* execInContainer(
 ): AsyncGenerator<ExecOutput> {
   parts.records.find(name);
   checkCaller(parts, name, principal, 'run commands in it');
-  const child = await parts.platform.workloads
-    .containers()
-    .then((engine) => engine.attach(name, container, command, { user, terminal, oneOff, archive }))
+  const child = await parts.platform.workloads.containers
+    .attach(name, container, command, { user, terminal, oneOff, archive })
     .catch((error: unknown) => Promise.reject(refused(error)));
   if (terminal !== undefined) {
     for await (const item of driveTerminal(child, readTerminalInput(input), signal))

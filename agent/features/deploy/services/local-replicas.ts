@@ -3,7 +3,6 @@ import * as z from 'zod';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
-import { containerSkills } from '#agent/platform/workloads/containers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { secretValuesOf } from './public/containers.ts';
@@ -16,7 +15,7 @@ import { assignment, type Assignment } from './records.ts';
 import { Replica } from './replica.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
 import { Updater } from './updater.ts';
-import { PortHold } from '#agent/platform/workloads/port-hold.ts';
+import { portHoldOf } from '#agent/platform/workloads/port-hold.ts';
 
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
@@ -36,6 +35,8 @@ export class LocalReplicas {
     this.#parts = parts;
     this.#secrets = secrets;
     this.#supervisor = supervisor;
+    const unsubscribe = supervisor.onChange((name) => this.#replicas.get(name)?.onProcessChange());
+    parts.platform.signal.addEventListener('abort', unsubscribe);
     this.#file = parts.platform.state.file({ name: 'replicas.json', isCache: true });
     try {
       this.#saved = this.#file.readJson((json) => savedState.parse(json)).value ?? this.#saved;
@@ -67,8 +68,8 @@ export class LocalReplicas {
     if (this.#wasCurrent && !signal.aborted)
       for (const name of await this.#supervisor.adopt())
         if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
-    if (containerSkills().length > 0 && !signal.aborted) {
-      const engine = await this.#parts.platform.workloads.containers();
+    const engine = this.#parts.platform.workloads.containers;
+    if (engine.isInstalled() && !signal.aborted) {
       await engine.removeLeftovers(
         this.report().replicas.flatMap(({ name, state }) => (state === 'stopping' ? [] : name)),
       );
@@ -119,7 +120,7 @@ export class LocalReplicas {
   }
 
   async restartContainer(name: string, container: string | undefined): Promise<void> {
-    const engine = await this.#parts.platform.workloads.containers();
+    const engine = this.#parts.platform.workloads.containers;
     const restart = engine.restart(name, container);
     await (this.#replicas.get(name)?.expectRestart(restart) ?? restart);
   }
@@ -132,7 +133,7 @@ export class LocalReplicas {
   #add(first: Assignment): void {
     const replica = new Replica(first, {
       supervisor: this.#supervisor,
-      updater: new Updater(this.#parts, first.name, new PortHold(this.#parts.platform.runDirectory, first.name)),
+      updater: new Updater(this.#parts, first.name, portHoldOf(this.#parts.platform.machine, first.name)),
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),

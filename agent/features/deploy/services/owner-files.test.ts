@@ -18,7 +18,9 @@ import { SourceTree } from './public/compose/source-tree.ts';
 import { compareHere } from './deliver-files.ts';
 import { planFolders } from './deployment-folders.ts';
 import { compareFiles, mergeFiles } from './owner-files.ts';
+import { VOLUME_EDITOR } from './volume-editor.ts';
 
+const editor = VOLUME_EDITOR.linux();
 let folder, volume;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'owner-files-'));
@@ -30,7 +32,13 @@ afterEach(() => rmSync(folder, { recursive: true }));
 function merge(texts, { mode = 0o644, host = 'laptop', unread = [] } = {}) {
   const files = Object.entries(texts).map(([path, text]) => [path, { mode, content: btoa(text) }]);
   const root = { content: null, isPartial: unread.length > 0, unread };
-  return mergeFiles(volume, '1', new SourceTree({ host, files: { ...Object.fromEntries(files), '.': root } }), '.');
+  return mergeFiles(
+    editor,
+    volume,
+    '1',
+    new SourceTree({ host, files: { ...Object.fromEntries(files), '.': root } }),
+    '.',
+  );
 }
 const read = (...paths) => paths.map((path) => readFileSync(join(volume, path), 'utf8'));
 
@@ -55,7 +63,7 @@ test('no link that the app made is read or written through', async () => {
   const paths = ['file', 'folder/key', 'folder/new'];
   expect(await merge(Object.fromEntries(paths.map((path) => [path, 'x'])))).toEqual(paths);
   const hashes = [...paths, '../outside/key'].map((path) => [path, 'x']);
-  expect(JSON.stringify(await compareFiles(volume, { hashes, unread: [] }))).not.toContain('private');
+  expect(JSON.stringify(await compareFiles(editor, volume, { hashes, unread: [] }))).not.toContain('private');
   expect([readdirSync(outside), ...read('file')]).toEqual([['key'], 'private']);
 });
 
@@ -114,7 +122,7 @@ test('a crowded subfolder hides no configuration, and what is left out is named,
 
 /** Plans for a running app whose volume is the test's folder. */
 async function plan(files, ownerFiles?) {
-  const platform = { use: () => ({ folderOf: () => volume }) };
+  const platform = { machine: { use: () => editor }, use: () => ({ folderOf: () => volume }) };
   const draft = {
     name: 'home',
     current: { containers: { web: { mounts: [{ type: 'volume', source: 'dir.config', ownerFiles }] } } },

@@ -3,14 +3,12 @@
  * records what the owner delivered last. It is the base of a three-way comparison of each file.
  */
 import { hash } from 'node:crypto';
-import { basename, dirname, join } from 'node:path';
-import { Readable } from 'node:stream';
 import * as z from 'zod';
 import type { SourceTree } from './public/compose/source-tree.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
-import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import type { FileComparison, FolderListing } from './contract.ts';
+import type { VolumeEditor } from './volume-editor.ts';
 
 const manifest = z.object({
   digest: z.string(),
@@ -27,41 +25,6 @@ const PATHS_PER_SCRIPT = 100;
 const CONFLICTS_SHOWN = 5;
 const MISSING = 'missing';
 
-/** The app can put a link anywhere in its volume. `enter FILE` changes to the file's folder unless a link leads there. */
-const FUNCTIONS = `root=$(realpath -e "$1"); shift
-enter() { folder=$root/$1; folder=\${folder%/*}; name=./\${1##*/}; cd -P "$folder" 2>/dev/null && [ "$PWD" = "$folder" ]; }
-show() { dd if="$name" iflag=nofollow,nonblock,fullblock bs=64K count="$1" status=none; }
-`;
-
-const HASH = `parent=; for path; do
-  full=$root/$path
-  if [ "\${full%/*}" != "$parent" ]; then parent=\${full%/*}; resolved=$(realpath -m "$parent"); fi
-  if [ "$resolved" != "$parent" ] || [ -L "$full" ]; then echo other
-  elif [ ! -e "$full" ]; then echo ${MISSING}
-  elif enter "$path" && [ -f "$name" ]; then show 256 | sha256sum | cut -c1-64
-  else echo other; fi
-done`;
-
-/** Takes a path, mode and size for each file, and the contents on standard input. What is new gets its folder's owner. */
-const WRITE = `create() {
-  if enter "$1"; then return 0; fi
-  case $1 in */*) create "\${1%/*}";; *) exit 1;; esac
-  mkdir -m 755 "$name"; chown -h --reference=. "$name"; enter "$1"
-}
-while [ $# -gt 0 ]; do
-  create "$1"; model=.; mode=$2
-  if [ -f "$name" ]; then model=$name; mode=$(printf %o $((0$(stat -c %a "$name") & 0666 | 0$2 & 0111))); fi
-  rm -f .robonet-new
-  (umask 077; dd of=.robonet-new conv=excl,fsync iflag=fullblock,count_bytes bs=64K count="$3" status=none)
-  [ "$(stat -c %s .robonet-new)" = "$3" ]
-  exec 3<.robonet-new
-  [ "$(readlink /proc/self/fd/3)" = "$PWD/.robonet-new" ]
-  chown --reference="$model" /proc/self/fd/3; chmod "$mode" /proc/self/fd/3
-  mv -T .robonet-new "$name"; sync .; shift 3
-done`;
-
-const DELETE = 'for path; do if enter "$path"; then rm -f "$name"; sync .; fi; done';
-
 const contentOf = ({ content }: BundledFile): Buffer => Buffer.from(content ?? '', 'base64');
 
 export function listingOf(tree: SourceTree, folder: string): FolderListing {
@@ -77,32 +40,37 @@ export function listingOf(tree: SourceTree, folder: string): FolderListing {
 const isUnread = ({ unread }: FolderListing, path: string): boolean =>
   unread.some((each) => each === '' || `${path}/`.startsWith(`${each}/`));
 
-/** No volume's name starts with a dot. */
-const manifestPath = (volume: string): string => join(dirname(volume), `.${basename(volume)}.delivered`);
-
-export async function readManifest(volume: string): Promise<Manifest | undefined> {
-  const text = await runAsRoot({ script: '[ ! -f "$1" ] || cat "$1"', words: [manifestPath(volume)] });
+export async function readManifest(editor: VolumeEditor, volume: string): Promise<Manifest | undefined> {
+  const text = await editor.readManifest(volume);
   return text === '' ? undefined : manifest.parse(JSON.parse(text));
 }
 
-async function writeManifest(volume: string, content: Manifest): Promise<void> {
-  const bytes = Buffer.from(JSON.stringify(content));
-  await runAsRoot({
-    script:
-      'umask 077; rm -f "$1.new"; dd of="$1.new" conv=excl,fsync status=none; [ "$(stat -c %s "$1.new")" = "$2" ]; mv -T "$1.new" "$1"',
-    words: [manifestPath(volume), String(bytes.length)],
-    input: Readable.from([bytes]),
-  });
+async function writeManifest(editor: VolumeEditor, volume: string, content: Manifest): Promise<void> {
+  await editor.writeManifest(volume, JSON.stringify(content));
 }
 
 /** Records the files as delivered, without writing them. */
-export function adoptFiles(volume: string, { hashes, executables, origin }: FolderListing): Promise<void> {
-  return writeManifest(volume, { digest: '', hashes, executables, origin, owned: hashes.map(([path]) => path) });
+export function adoptFiles(
+  editor: VolumeEditor,
+  volume: string,
+  { hashes, executables, origin }: FolderListing,
+): Promise<void> {
+  return writeManifest(editor, volume, {
+    digest: '',
+    hashes,
+    executables,
+    origin,
+    owned: hashes.map(([path]) => path),
+  });
 }
 
-export async function compareFiles(volume: string, listing: FolderListing): Promise<FileComparison> {
+export async function compareFiles(
+  editor: VolumeEditor,
+  volume: string,
+  listing: FolderListing,
+): Promise<FileComparison> {
   const wanted = new Map(listing.hashes);
-  const delivered = await readManifest(volume);
+  const delivered = await readManifest(editor, volume);
   const base = new Map(delivered?.hashes);
   const hasNewContent = (path: string): boolean => wanted.get(path) !== base.get(path);
   const executables = new Set(listing.executables);
@@ -121,7 +89,7 @@ export async function compareFiles(volume: string, listing: FolderListing): Prom
     deleted: [],
   };
   for (const paths of batchesOf([...edited, ...dropped], PATHS_PER_SCRIPT)) {
-    const actual = (await runAsRoot({ script: FUNCTIONS + HASH, words: [volume, ...paths] })).split('\n');
+    const actual = await editor.hashes(volume, paths);
     for (const [index, path] of paths.entries()) {
       if (!wanted.has(path)) {
         if (actual[index] !== MISSING) result.removed.push(path);
@@ -138,44 +106,50 @@ export async function compareFiles(volume: string, listing: FolderListing): Prom
     result.deleted = deletable;
     result.removed = result.removed.filter((path) => !owned.has(path));
   }
-  for (const conflict of result.conflicts.slice(0, CONFLICTS_SHOWN)) {
-    const script = `${FUNCTIONS}if enter "$1" && [ -f "$name" ] && [ ! -L "$name" ]; then show 1; fi`;
-    conflict.text = await runAsRoot({ script, words: [volume, conflict.path] });
-  }
+  for (const conflict of result.conflicts.slice(0, CONFLICTS_SHOWN))
+    conflict.text = await editor.preview(volume, conflict.path);
   return result;
 }
 
 /** Makes the files that both sides have made the same the new base, before the app can change them again. */
-export async function recordSettled(volume: string, listing: FolderListing, settled: readonly string[]): Promise<void> {
-  const delivered = await readManifest(volume);
+export async function recordSettled(
+  editor: VolumeEditor,
+  volume: string,
+  listing: FolderListing,
+  settled: readonly string[],
+): Promise<void> {
+  const delivered = await readManifest(editor, volume);
   if (delivered === undefined || settled.length === 0) return;
   const hashes = new Map([...delivered.hashes, ...listing.hashes.filter(([path]) => settled.includes(path))]);
-  await writeManifest(volume, { ...delivered, hashes: [...hashes] });
+  await writeManifest(editor, volume, { ...delivered, hashes: [...hashes] });
 }
 
 /** Can be repeated after a power cut. Returns the files that stay, because the app has changed them too. */
-export async function mergeFiles(volume: string, digest: string, tree: SourceTree, folder: string): Promise<string[]> {
+export async function mergeFiles(
+  editor: VolumeEditor,
+  volume: string,
+  digest: string,
+  tree: SourceTree,
+  folder: string,
+): Promise<string[]> {
   const listing = listingOf(tree, folder);
-  if ((await readManifest(volume)) === undefined) {
+  if ((await readManifest(editor, volume)) === undefined) {
     // Such data comes from a backup or an import. A file that it lacks, such as an old journal, was deleted by the app.
-    const hasData = (await runAsRoot({ script: 'ls -A "$1" | head -n 1', words: [volume] })) !== '';
-    await adoptFiles(volume, hasData ? listing : { ...listing, hashes: [] });
+    const hasData = !(await editor.isEmpty(volume));
+    await adoptFiles(editor, volume, hasData ? listing : { ...listing, hashes: [] });
   }
-  const { sent, conflicts, deleted, removed } = await compareFiles(volume, listing);
-  for (const paths of batchesOf(deleted, PATHS_PER_SCRIPT))
-    await runAsRoot({ script: FUNCTIONS + DELETE, words: [volume, ...paths], confinedTo: volume });
+  const { sent, conflicts, deleted, removed } = await compareFiles(editor, volume, listing);
+  for (const paths of batchesOf(deleted, PATHS_PER_SCRIPT)) await editor.delete(volume, paths);
   for (const batch of batchesOf(
     tree.bundle(folder).filter(({ path }) => sent.includes(path)),
     PATHS_PER_SCRIPT,
   ))
-    await runAsRoot({
-      script: FUNCTIONS + WRITE,
-      words: [volume, ...batch.flatMap((file) => [file.path, file.mode.toString(8), String(contentOf(file).length)])],
-      input: Readable.from(batch.map(contentOf)),
-      confinedTo: volume,
-    });
+    await editor.write(
+      volume,
+      batch.map((file) => ({ ...file, content: contentOf(file) })),
+    );
 
-  const before = await readManifest(volume);
+  const before = await readManifest(editor, volume);
   const base = new Map(before?.hashes);
   const wanted = new Map(listing.hashes);
   const isInFolder = (path: string): boolean => wanted.has(path) || isUnread(listing, path);
@@ -187,6 +161,6 @@ export async function mergeFiles(volume: string, digest: string, tree: SourceTre
   ]);
   const owned = [...(before?.owned ?? []).filter(isInFolder), ...sent.filter((path) => !base.has(path))];
   const { executables, origin } = listing;
-  await writeManifest(volume, { digest, hashes: [...hashes], executables, origin, owned });
+  await writeManifest(editor, volume, { digest, hashes: [...hashes], executables, origin, owned });
   return kept;
 }

@@ -1,7 +1,4 @@
 /** Health checks. They connect only to this machine and its containers. */
-import { get } from 'node:http';
-import { messageOf } from '#core/node/command-line/report.ts';
-import { describeFailure, probePort } from '#mesh/transport/probe.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Assignment } from './records.ts';
@@ -17,7 +14,7 @@ export async function probe(
 ): Promise<string | null> {
   const { port, health, healthCommand } = assignment.spec;
   if (port !== undefined) {
-    const failure = await checkPort(port, health);
+    const failure = await checkPort(supervisor, port, health);
     if (failure !== null) return failure;
     if (!(await supervisor.ownsPort(assignment.name, port))) return `another program listens on port ${String(port)}`;
   }
@@ -39,26 +36,13 @@ export async function probe(
 
 /** The request is the same whichever `address` serves the node's `port`. */
 export async function checkPort(
+  services: Pick<Supervisor, 'probe'>,
   port: number,
   health: ServiceSpec['health'],
   address: { readonly host: string; readonly port: number } = { host: '127.0.0.1', port },
 ): Promise<string | null> {
-  const silent = (why: string): string => `port ${String(port)} does not respond (${why})`;
-  if (health === undefined) {
-    const why = describeFailure(await probePort(address, { connectMs: LIMITS.responseMsMax }));
-    return why === null ? null : silent(why);
-  }
-  const headers = { host: new URL(`http://127.0.0.1:${port}`).host };
-  const target = { ...address, headers, signal: AbortSignal.timeout(LIMITS.responseMsMax) };
-  try {
-    const status = await new Promise<number>((resolve, reject) => {
-      get({ ...target, path: health, agent: false }, (response) => resolve(response.resume().statusCode ?? 0)).on(
-        'error',
-        reject,
-      );
-    });
-    return status >= 200 && status < 400 ? null : `GET ${health} returned ${String(status)}`;
-  } catch (error) {
-    return silent(target.signal.aborted ? 'timeout' : messageOf(error));
-  }
+  const http = health === undefined ? undefined : { path: health, host: new URL(`http://127.0.0.1:${port}`).host };
+  const { failure, status = 0 } = await services.probe({ ...address, http, timeoutMs: LIMITS.responseMsMax });
+  if (failure !== null) return `port ${String(port)} does not respond (${failure})`;
+  return health === undefined || (status >= 200 && status < 400) ? null : `GET ${health} returned ${String(status)}`;
 }

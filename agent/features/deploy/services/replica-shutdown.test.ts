@@ -1,26 +1,15 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import { Replica } from './replica.ts';
 import { idleUpdater } from '#test/kit/idle-updater.ts';
 
-vi.mock('#agent/platform/sandbox/execution.ts');
-vi.mock('#agent/platform/workloads/root-unit.ts', async (original) => ({
-  ...(await original()),
-  hasSystemd: () => true,
-}));
-
 /** The status after a start that fails while systemd reports this state. */
 async function afterFailedStart(systemState) {
-  outputOf.mockImplementation(async (command) => ({
-    code: 1,
-    stdout: command.join(' ') === 'systemctl is-system-running' ? `${systemState}\n` : '',
-    stderr: '',
-  }));
   const stopped = new AbortController();
   onTestFinished(() => stopped.abort());
   const onFailing = vi.fn();
   const supervisor = {
     inspect: async () => undefined,
+    isSystemStopping: async () => systemState === 'stopping',
     prepare: vi.fn(),
     start: () => Promise.reject(new Error('the unit did not start')),
   };

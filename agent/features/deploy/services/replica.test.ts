@@ -5,7 +5,7 @@ import { Replica } from './replica.ts';
 import { idleUpdater } from '#test/kit/idle-updater.ts';
 
 test('a restart that somebody asked for is no failure', async () => {
-  let running = { version: '1', pid: 8, restarts: 1, exit: '', unready: undefined };
+  let running = { version: '1', pid: 8, restarts: 1, unready: undefined };
   const stopped = new AbortController();
   onTestFinished(() => stopped.abort());
   const replica = new Replica(
@@ -32,7 +32,7 @@ test('a crash loop is reported once', async () => {
   const stopped = new AbortController();
   onTestFinished(() => stopped.abort());
   const onFailing = vi.fn();
-  const supervisor = { inspect: async () => ({ version: '1', pid: 0, restarts, exit: 'exited with code 3' }) };
+  const supervisor = { inspect: async () => ({ version: '1', pid: 0, restarts, exit: { kind: 'exited', code: 3 } }) };
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
     { supervisor, updater: idleUpdater(), signal: stopped.signal, onFailing },
@@ -75,10 +75,10 @@ test('unavailable volumes make a replica fail, but do not count against its vers
 test('failed checks restart a replica only once its node has memory again', async () => {
   const stopped = new AbortController();
   onTestFinished(() => stopped.abort());
-  const running = { version: '1', pid: 8, restarts: 0, exit: '' };
+  const running = { version: '1', pid: 8, restarts: 0 };
   const inspect = vi.fn(async () => ({ ...running, unready: 'container db is unhealthy' }));
   inspect.mockResolvedValueOnce(running).mockRejectedValueOnce(new Error('systemctl failed'));
-  const supervisor = { inspect, stopFailing: vi.fn() };
+  const supervisor = { inspect, isSystemStopping: async () => false, stopFailing: vi.fn() };
   const lacksMemory = vi.fn(() => true);
   const host = { supervisor, lacksMemory, updater: idleUpdater(), signal: stopped.signal, onFailing: vi.fn() };
   const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
@@ -121,7 +121,7 @@ test('a slow inspection lengthens the pause before the next one', async () => {
   onTestFinished(() => mono.mockRestore());
   const inspect = vi.fn(async () => {
     now += 1_000;
-    return { version: '1', pid: 8, restarts: 0, exit: '', unready: 'starting' };
+    return { version: '1', pid: 8, restarts: 0, unready: 'starting' };
   });
   const host = { supervisor: { inspect }, updater: idleUpdater(), signal: stopped.signal };
   const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);

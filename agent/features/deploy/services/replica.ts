@@ -1,7 +1,6 @@
 /** One service on this node: starts the assigned version or adopts it from an earlier agent, checks its health, and stops it. */
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import { type AttachedVolumes, PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
-import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { startPeriodOf } from './public/containers.ts';
@@ -85,6 +84,11 @@ export class Replica {
     await restart.finally(() => this.#startOver());
   }
 
+  /** A failing replica keeps its pace, which spaces its restarts and counts its failed checks. */
+  onProcessChange(): void {
+    if (this.#health.status.state !== 'failing') this.loop.wake();
+  }
+
   #startOver(): void {
     this.#failureReportedAt = -Infinity;
     this.#health = new Health(startPeriodOf(this.assignment.spec));
@@ -96,7 +100,9 @@ export class Replica {
     try {
       return await (this.#isWanted ? this.#check(this.assignment, health) : this.#stop());
     } catch (error) {
-      if (await isSystemStopping()) health.wait('the node is shutting down');
+      // If systemd does not respond, the first error is the one to report.
+      const isStopping = await this.#host.supervisor.isSystemStopping().catch(() => false);
+      if (isStopping) health.wait('the node is shutting down');
       else if (this.#host.updater.reject(messageOf(error))) return 0;
       else health.fail(messageOf(error), this.#isStarved() ? 0 : 1);
       return Math.max(LIMITS.checkMs, health.backoffMs);

@@ -92,7 +92,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const preparation = new Preparation(parts, secrets);
   const drills = new Drills(parts);
   health.loop('removing the copy of an interrupted drill').runUntilDone(() => drills.removeLeftovers());
-  const kills = new MemoryKills(platform.runDirectory);
+  const kills = new MemoryKills(platform);
   platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () =>
     kills.check(local.report().replicas.length > 0),
   );
@@ -186,7 +186,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     rpc: {
       'services.job': ({ name, id }) => jobs.find(name, id),
       'services.missing-here': ({ paths }, { from, principal }) => {
-        if (from === members.self().aid || platform.authority.actsAsAdmin(principal)) return missingPaths(paths);
+        if (from === members.self().aid || platform.authority.actsAsAdmin(principal))
+          return missingPaths(platform, paths);
         throw new Fault('RN-MESH-131', 'only an admin may look for paths on another node', { next: USE_ADMIN_KEY });
       },
       'services.restart-here': (target, { principal }) => restartContainer(parts, local, target, principal),

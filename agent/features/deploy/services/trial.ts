@@ -5,6 +5,7 @@ import { effectiveContainers, startPeriodOf } from './public/containers.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ProcessState } from './supervisor.ts';
+import { describeExit, exitCodeOf } from '#agent/platform/workloads/exit.ts';
 
 export type Verdict = { readonly state: 'passed' } | { readonly state: 'waiting' | 'failed'; readonly detail: string };
 
@@ -33,7 +34,7 @@ export class Trial {
     const isDown = pid === 0;
     this.#earlierRestarts ??= restarts;
     const exits = restarts - this.#earlierRestarts + Number(isDown);
-    const exitText = isDown ? `the command ${exit}` : (this.#firstExit?.text ?? 'a container exited');
+    const exitText = isDown ? describeExit(exit) : (this.#firstExit?.text ?? 'a container exited');
     if (exits > 0) this.#firstExit = { at: this.#firstExit?.at ?? now, text: exitText };
     const problem = isDown ? exitText : failure;
     if (problem !== null) this.#ready = undefined;
@@ -47,7 +48,7 @@ export class Trial {
     );
     if (hasEnded) return { state: 'failed', detail: problem };
     // Some programs exit once after a migration, and rely on being restarted.
-    const mayRestart = exit.endsWith('exited with code 0') || this.#spec.startPeriodMs !== undefined;
+    const mayRestart = exitCodeOf(exit) === 0 || this.#spec.startPeriodMs !== undefined;
     const exitsMax = mayRestart ? LIMITS.crashLoopFailures : 1;
     if (isDown && exits >= exitsMax && !this.#mayAwaitOthers(running, now)) return { state: 'failed', detail: problem };
     // The owner's start period overrules an image's check, which knows nothing of a long migration.

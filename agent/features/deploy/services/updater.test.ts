@@ -16,7 +16,7 @@ const NEW = { name: 'shop', version: 'new', spec: specOf('web:2') };
 const stateOf = (web, restarts = 0) => ({
   pid: ['failed', 'restarting'].includes(web) ? 0 : 1,
   restarts,
-  exit: 'exited with code 1',
+  exit: { kind: 'exited', code: 1 },
   unready: web === 'running' ? undefined : `web is ${web}`,
   containers: [
     { name: 'web', state: web },

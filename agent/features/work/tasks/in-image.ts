@@ -54,6 +54,7 @@ export function withImages(launch: Launch, platform: Platform): Launch {
       exited,
       stop,
       describeExit: () => child?.describeExit() ?? 'was not started',
+      killedBy: () => child?.killedBy() ?? null,
     };
   };
 }

@@ -5,6 +5,8 @@ export interface VolumeFiles {
   read(path: string): string | undefined;
   /** Durable when it returns, like a write with fsync. Throws if the disk is full, hung, read-only or gone. */
   write(path: string, content: string): void;
+  list(): readonly string[];
+  remove(path: string): void;
 }
 
 export interface FakeHost {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseKills } from './memory-kills.ts';
+import { parseKills } from './memory-watch.ts';
 
 test('a kill is attributed to its victim, not to the unit that asked for memory', () => {
   const log = `[   12.500000] oom-kill:constraint=CONSTRAINT_NONE,nodemask=(null),cpuset=robonet-service-db.service,mems_allowed=0,global_oom,task_memcg=/system.slice/robonet-container-photos.ml.service/libpod-payload-1f,task=python3,pid=812,uid=0

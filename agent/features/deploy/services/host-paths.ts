@@ -1,0 +1,59 @@
+/** The port to the node's own folders that apps mount, and to the copies in a drill. It acts as root. */
+import { mkdir, stat, statfs } from 'node:fs/promises';
+import { TAR_OPTIONS } from '#agent/features/deploy/volumes/public/tar-options.ts';
+import type { Port } from '#agent/platform/machine/machine.ts';
+import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
+import { HOST_PATHS_SCRIPT } from './shell/scripts.ts';
+
+export interface HostPaths {
+  /** `unknown` inside a folder that the agent may not enter. A device counts as a file. */
+  kindOf(path: string): Promise<'file' | 'folder' | 'missing' | 'unknown'>;
+  /** A tar archive. Throws if the path or its disk is missing. */
+  pack(path: string): AsyncIterable<Uint8Array>;
+  /** Returns false, and changes nothing, if the path holds files. A broken archive leaves it empty. */
+  fill(path: string, archive: AsyncIterable<Uint8Array>): Promise<boolean>;
+  /** Creates a private folder, and returns the free bytes of its disk. */
+  create(folder: string): Promise<number>;
+  /** The archive cannot write outside the folder, which must exist. */
+  unpack(folder: string, archive: AsyncIterable<Uint8Array>): Promise<void>;
+  remove(folder: string): Promise<void>;
+}
+
+const scriptFor = (action: string, path: string): RootScript => ({
+  script: HOST_PATHS_SCRIPT,
+  words: [action, path, ...TAR_OPTIONS],
+});
+
+const linux: HostPaths = {
+  kindOf: (path) =>
+    stat(path).then(
+      (found) => (found.isDirectory() ? 'folder' : 'file'),
+      ({ code }: NodeJS.ErrnoException) => (code === 'ENOENT' || code === 'ENOTDIR' ? 'missing' : 'unknown'),
+    ),
+  pack: (path) => streamAsRoot(scriptFor('pack', path)),
+  fill: async (path, archive) => {
+    const staging = await runAsRoot(scriptFor('stage', path));
+    if (staging === '') return false;
+    await linux.unpack(staging, archive);
+    await runAsRoot(scriptFor('commit', path));
+    return true;
+  },
+  create: async (folder) => {
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    const { bavail, bsize } = await statfs(folder);
+    return bavail * bsize;
+  },
+  unpack: async (folder, input) => {
+    await runAsRoot({ ...scriptFor('unpack', folder), input, confinedTo: folder });
+  },
+  remove: async (folder) => {
+    await runAsRoot(scriptFor('remove', folder));
+  },
+};
+
+export const HOST_PATHS: Port<HostPaths> = {
+  name: 'the disk of a host path',
+  deadlines: { kindOf: MINUTE, create: MINUTE, pack: HOUR, remove: HOUR, fill: 14 * DAY, unpack: 14 * DAY },
+  linux: () => linux,
+};

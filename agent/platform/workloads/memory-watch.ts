@@ -1,0 +1,79 @@
+/** The port to the memory guard, and to the kernel's record of the processes that it has killed for lack of memory. */
+import { readFileSync } from 'node:fs';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import type { Port } from '../machine/machine.ts';
+import { sinceBoot } from './fence.ts';
+import { MemoryGuard } from './memory-guard.ts';
+import { runAsRoot } from './root-script.ts';
+import { hasSystemd } from './root-unit.ts';
+import { KILLED_UNITS } from './shell/scripts.ts';
+
+const TICK_MS = 10;
+const UNIT = /robonet-(?:container|service)-([a-z0-9-]+)(?:\.([^/\s]+))?\.service/g;
+
+export interface Kill {
+  /** Since boot. */
+  readonly at: number;
+  readonly process: string;
+  /** Its own limit was reached, not the end of the node's memory. Undefined without the kernel's log. */
+  readonly isAtLimit?: boolean;
+  readonly isByGuard?: boolean;
+  readonly service: string | undefined;
+  readonly container: string | undefined;
+}
+
+/** Takes the output of `dmesg`. Without the memory controller, the kernel names no unit. */
+export function parseKills(log: string): readonly Kill[] {
+  const lines = log.matchAll(/^\[ *([\d.]+)\].* oom-kill:constraint=(\w+)(.*?),task=(.*),pid=\d+/gm);
+  return [...lines].map(([, seconds, constraint, groups = '', process = '']) => {
+    const [[, service, container] = []] = (groups.split('task_memcg=')[1] ?? '').matchAll(UNIT);
+    const isAtLimit = constraint === 'CONSTRAINT_MEMCG';
+    return { at: Number(seconds) * SECOND, process, isAtLimit, service, container };
+  });
+}
+
+export interface MemoryWatch {
+  /** Does nothing the second time, or without systemd. */
+  startGuard(): Promise<void>;
+  /** The guard's last kill in each workload. */
+  guardKills(): readonly Kill[];
+  /** Includes those since the last call. Empty if there are none. */
+  kernelKills(): Promise<readonly Kill[]>;
+}
+
+export const MEMORY_WATCH: Port<MemoryWatch> = {
+  name: 'the memory guard',
+  deadlines: { startGuard: 3 * MINUTE, kernelKills: 3 * MINUTE },
+  linux: ({ runDirectory }) => {
+    const guard = new MemoryGuard(runDirectory);
+    let knownCount: number | undefined;
+    return {
+      startGuard: () => (hasSystemd() ? guard.start() : Promise.resolve()),
+      guardKills: () =>
+        guard.kills().map(({ at, unit, process }) => {
+          const [[, service, container] = []] = unit.matchAll(UNIT);
+          return { at, process, service, container, isAtLimit: false, isByGuard: true };
+        }),
+      kernelKills: async () => {
+        if (!hasSystemd()) return [];
+        const count = Number(/^oom_kill (\d+)/m.exec(readFileSync('/proc/vmstat', 'latin1'))?.[1] ?? 0);
+        const kills = count === (knownCount ?? 0) ? [] : await readKernelLog(knownCount !== undefined);
+        knownCount = count;
+        return kills;
+      },
+    };
+  },
+};
+
+/** If the log is closed or names no unit, the units themselves tell of a recent kill. */
+async function readKernelLog(isRecent: boolean): Promise<readonly Kill[]> {
+  const log = await runAsRoot({ script: 'dmesg 2>/dev/null | grep -F oom-kill: || :', words: [] });
+  // A node in a container sees its host's log, also from before its own start.
+  const startTicks = Number(readFileSync('/proc/1/stat', 'latin1').split(' ')[21]);
+  const kills = parseKills(log).filter(({ at }) => at >= startTicks * TICK_MS);
+  if (isRecent && !log.includes('task_memcg=')) {
+    const units = (await runAsRoot({ script: KILLED_UNITS, words: [] })).matchAll(UNIT);
+    for (const [, service, container] of units) kills.push({ at: sinceBoot(), process: '', service, container });
+  }
+  return kills;
+}

@@ -1,0 +1,19 @@
+import { get } from 'node:http';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { describeFailure, probePort } from '#mesh/transport/probe.ts';
+import type { ProbeRequest, ProbeResult } from './workloads.ts';
+
+export async function probe({ host, port, http, timeoutMs }: ProbeRequest): Promise<ProbeResult> {
+  if (http === undefined)
+    return { failure: describeFailure(await probePort({ host, port }, { connectMs: timeoutMs })) };
+  const signal = AbortSignal.timeout(timeoutMs);
+  const options = { host, port, signal, path: http.path, headers: { host: http.host }, agent: false };
+  try {
+    const status = await new Promise<number>((resolve, reject) => {
+      get(options, (response) => resolve(response.resume().statusCode ?? 0)).on('error', reject);
+    });
+    return { failure: null, status };
+  } catch (error) {
+    return { failure: signal.aborted ? 'timeout' : messageOf(error) };
+  }
+}

@@ -1,0 +1,183 @@
+/** The port to systemd and Podman. Features reach it through `platform.workloads`. Its drivers load on first use. */
+import { existsSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { MINUTE } from '#core/time/time.ts';
+import type { MachineFolders, Port } from '../machine/machine.ts';
+import { type Confinement, confinementHere } from '../sandbox/this-machine.ts';
+import type { ContainerDriver } from './container-driver.ts';
+import type { ContainerEngine } from './containers.ts';
+import type * as Podman from './podman.ts';
+import type { Driver, Services } from './workloads.ts';
+
+const SYSTEMD_HOMES = '/var/lib/robonet-services';
+const PODMAN_STORAGE = '/var/lib/containers';
+/** One file of each line must exist. Netavark came with Podman 4. */
+const PODMAN_FILES = [
+  ['/usr/bin/podman', '/usr/local/bin/podman'],
+  ['/usr/lib/podman/netavark', '/usr/libexec/podman/netavark'],
+];
+const QUERY_MS = 3 * MINUTE;
+/** Longer than the longest stop timeout of a container. A start may have to stop some first. */
+const CHANGE_MS = 15 * MINUTE;
+
+export interface ServiceManager extends Services, ContainerEngine {
+  /** Why this machine cannot confine a process, or null. */
+  missingSandbox(): string | null;
+}
+
+export const SERVICE_MANAGER: Port<ServiceManager> = {
+  name: 'the service manager',
+  deadlines: {
+    start: CHANGE_MS,
+    stop: CHANGE_MS,
+    stopChanged: CHANGE_MS,
+    stopFailing: CHANGE_MS,
+    restart: CHANGE_MS,
+    close: CHANGE_MS,
+    removeLeftovers: CHANGE_MS,
+    inspect: QUERY_MS,
+    adopt: QUERY_MS,
+    logs: QUERY_MS,
+    exec: QUERY_MS,
+    ownsPort: QUERY_MS,
+    probe: MINUTE,
+    folders: QUERY_MS,
+    isSystemStopping: QUERY_MS,
+    install: 31 * MINUTE,
+    load: 61 * MINUTE,
+    images: QUERY_MS,
+    unload: QUERY_MS,
+    freeBytes: MINUTE,
+    takenPorts: QUERY_MS,
+    attach: MINUTE,
+    addressOf: MINUTE,
+    setPeers: QUERY_MS,
+    upgradeFirewalls: QUERY_MS,
+  },
+  linux: (folders) => linuxServiceManager(new Drivers(folders)),
+};
+
+const hasSystemd = (): boolean => existsSync('/run/systemd/system');
+const podman = (): Promise<typeof Podman> => import('./podman.ts');
+
+function linuxServiceManager(drivers: Drivers): ServiceManager {
+  const lastChanges = new Map<string, Promise<void>>();
+  /** Each change of a service waits for the one before, also if that has passed its deadline. */
+  const inOrder = (name: string, change: () => Promise<void>): Promise<void> => {
+    const result = lastChanges.get(name)?.then(change, change) ?? change();
+    lastChanges.set(name, result);
+    return result.finally(() => {
+      if (lastChanges.get(name) === result) lastChanges.delete(name);
+    });
+  };
+  const stop = async (name: string): Promise<void> => (await drivers.of(name)).stop(name);
+  const stopPart = (name: string, work: (driver: ContainerDriver) => Promise<void>): Promise<void> =>
+    inOrder(name, () => (drivers.hasContainers(name) ? drivers.containers().then(work) : stop(name)));
+  return {
+    hasSystemd,
+    missingSandbox: () => {
+      const here = drivers.confinement();
+      return here.kind === 'none' ? here.why : null;
+    },
+    isSystemStopping: async () => (await import('./shutdown.ts')).isSystemStopping(),
+    start: (spec) =>
+      inOrder(spec.name, async () => {
+        const driver = await (spec.group === undefined ? drivers.commands() : drivers.containers());
+        await driver.start(spec);
+      }),
+    stop: (name) => inOrder(name, () => stop(name)),
+    stopChanged: (next) => stopPart(next.name, (driver) => driver.stopChanged(next)),
+    stopFailing: (name) => stopPart(name, (driver) => driver.stopFailing(name)),
+    inspect: async (name) => (await drivers.of(name)).inspect(name),
+    onChange: (listener) => {
+      drivers.listeners.add(listener);
+      return () => drivers.listeners.delete(listener);
+    },
+    adopt: async () => (await drivers.commands()).adopt(),
+    logs: async (...query) => (await drivers.commands()).logs(...query),
+    exec: async (spec, ...command) => (await drivers.of(spec.name)).exec(spec, ...command),
+    ownsPort: async (name, port) => (await drivers.of(name)).ownsPort(name, port),
+    probe: async (request) => (await import('./port-probe.ts')).probe(request),
+    folders: async () => (await drivers.commands()).folders(),
+    homeOf: (name) => join(drivers.homes(), name),
+    close: () => drivers.close(),
+
+    isInstalled: () => hasSystemd() && PODMAN_FILES.every((paths) => paths.some((path) => existsSync(path))),
+    install: async () => (await podman()).installPodman(),
+    images: async () => (await podman()).loadedImages(),
+    load: async (layout, digest) => (await podman()).loadImage(layout, digest),
+    unload: async (digest) => (await podman()).unloadImage(digest),
+    freeBytes: async () => {
+      const { bavail, bsize } = await statfs(existsSync(PODMAN_STORAGE) ? PODMAN_STORAGE : '/var/lib');
+      return bavail * bsize;
+    },
+    takenPorts: async (...query) => (await drivers.containers()).takenPorts(...query),
+    attach: async (...command) => (await drivers.containers()).attach(...command),
+    restart: async (...target) => (await drivers.containers()).restart(...target),
+    addressOf: async (...target) => (await drivers.containers()).addressOf(...target),
+    setPeers: async (service, peers) => (await drivers.containers()).setPeers(service, peers),
+    upgradeFirewalls: async () => (await drivers.containers()).upgradeFirewalls(),
+    removeLeftovers: async (services) => (await drivers.containers()).removeLeftovers(services),
+  };
+}
+
+class Drivers {
+  readonly listeners = new Set<(service: string) => void>();
+  readonly #folders: MachineFolders;
+  readonly #containerFolders: string;
+  #confinement: Confinement | undefined;
+  #commands: Promise<Driver> | undefined;
+  #containers: Promise<ContainerDriver> | undefined;
+
+  constructor(folders: MachineFolders) {
+    this.#folders = folders;
+    this.#containerFolders = join(folders.runDirectory, 'containers');
+  }
+
+  confinement(): Confinement {
+    if (this.#confinement === undefined || this.#confinement.kind === 'none') this.#confinement = confinementHere();
+    return this.#confinement;
+  }
+
+  homes(): string {
+    return this.#usesSystemd() ? SYSTEMD_HOMES : `${this.#folders.stateDirectory}-services`;
+  }
+
+  hasContainers(name: string): boolean {
+    return existsSync(join(this.#containerFolders, name));
+  }
+
+  of(name: string): Promise<Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'stop'>> {
+    return this.hasContainers(name) ? this.containers() : this.commands();
+  }
+
+  containers(): Promise<ContainerDriver> {
+    this.#containers ??= import('./container-driver.ts').then(
+      ({ ContainerDriver }) => new ContainerDriver(this.#containerFolders),
+    );
+    return this.#containers;
+  }
+
+  commands(): Promise<Driver> {
+    this.#commands ??= this.#loadCommandDriver();
+    return this.#commands;
+  }
+
+  async close(): Promise<void> {
+    await (await this.#commands)?.close();
+  }
+
+  async #loadCommandDriver(): Promise<Driver> {
+    const { runDirectory } = this.#folders;
+    if (this.#usesSystemd()) return new (await import('./systemd-driver.ts')).SystemdDriver(runDirectory);
+    const here = this.confinement();
+    const { ProcessDriver } = await import('./process-driver.ts');
+    return new ProcessDriver(this.homes(), runDirectory, here.kind === 'own-user' ? here.places : []);
+  }
+
+  /** Also while D-Bus is missing, so that units are found and stopped. */
+  #usesSystemd(): boolean {
+    return this.confinement().kind !== 'own-user' && hasSystemd();
+  }
+}

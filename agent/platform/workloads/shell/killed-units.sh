@@ -1,0 +1,7 @@
+# shellcheck shell=sh
+# Prints the units that count an out-of-memory kill in their control group, or have just ended by SIGKILL.
+grep -rls '^oom_kill [1-9]' --include=memory.events --include=memory.oom_control \
+  /sys/fs/cgroup/system.slice/robonet-* /sys/fs/cgroup/memory/system.slice/robonet-* || true
+# A container's unit ends a moment after its process.
+sleep 5
+journalctl -q -o cat --since=-20s _PID=1 | grep -E 'Main process exited.*status=(137|9/KILL)' || true

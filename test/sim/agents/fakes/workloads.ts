@@ -1,0 +1,110 @@
+/** The fakes that run one machine's apps, connected to each other. */
+import { HOST_PATHS } from '#agent/features/deploy/services/host-paths.ts';
+import { VOLUME_EDITOR } from '#agent/features/deploy/services/volume-editor.ts';
+import type { Port } from '#agent/platform/machine/machine.ts';
+import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { type Kill, MEMORY_WATCH, type MemoryWatch } from '#agent/platform/workloads/memory-watch.ts';
+import { type Hold, PORT_HOLDS, type PortHolds } from '#agent/platform/workloads/port-hold.ts';
+import { SERVICE_MANAGER } from '#agent/platform/workloads/service-manager.ts';
+import { fakeHostPaths, fakeVolumeEditor } from './app-files.ts';
+import { type AskPromiser, FakeFences } from './fences.ts';
+import type { FakeHost } from './host.ts';
+import { memoryFiles, type Program, type ProgramFactory } from './programs.ts';
+import { FakeServiceManager } from './service-manager.ts';
+
+export class FakeWorkloads<Running extends Program = Program> {
+  readonly manager: FakeServiceManager<Running>;
+  readonly fences: FakeFences;
+  readonly hostFolders = new Map<string, Uint8Array>();
+  readonly #host: FakeHost;
+  /** By service. Null if rules were asked for, but none is in place. */
+  readonly #holds = new Map<string, Hold | null>();
+  #kills: readonly Kill[] = [];
+
+  constructor(host: FakeHost, createProgram: ProgramFactory<Running>, askPromiser?: AskPromiser) {
+    this.#host = host;
+    this.fences = new FakeFences(host, (service) => this.manager.end(service, 'killed'), askPromiser);
+    this.manager = new FakeServiceManager(host, {
+      createProgram,
+      isFenceActive: (service) => this.fences.isActiveNow(service),
+      // The copy in a drill starts on empty volumes.
+      folderAt: (path) => (this.hostFolders.has(path) ? memoryFiles() : host.volumeAt(path)),
+    });
+  }
+
+  /** For `createMachine`. Undefined for a port that is not one of these. */
+  open<Calls extends object>(port: Port<Calls>): Calls | undefined {
+    const fakes = new Map<unknown, () => object>([
+      [SERVICE_MANAGER, () => this.manager.open()],
+      [FENCES, () => this.fences],
+      [PORT_HOLDS, () => this.#portHolds()],
+      [MEMORY_WATCH, () => this.#memoryWatch()],
+      [HOST_PATHS, () => fakeHostPaths(this.#host, this.hostFolders)],
+      [VOLUME_EDITOR, () => fakeVolumeEditor(this.#host)],
+    ]);
+    return fakes.get(port)?.() as Calls | undefined;
+  }
+
+  /** The program that a client's new TCP connection to this port of the machine reaches. */
+  reach(port: number): Running | undefined {
+    const process = this.manager.listenerOn(port);
+    if (process === undefined) return undefined;
+    const isHeld = [...this.#holds].some(
+      ([service, hold]) =>
+        hold !== null &&
+        (hold.published.some((each) => each.port === port) ||
+          (hold.usesHostNetwork && service === process.workload.name)),
+    );
+    return isHeld ? undefined : process.program;
+  }
+
+  /** As the memory guard does. */
+  killForMemory(service: string): void {
+    const process = this.manager.services.get(service)?.processes.find(({ program }) => program !== undefined);
+    if (process === undefined) return;
+    const container = process.spec && process.name;
+    this.#kills = [
+      ...this.#kills,
+      { at: sinceBoot(), process: service, service, container, isAtLimit: false, isByGuard: true },
+    ];
+    process.crash();
+  }
+
+  /** Stops the services, and resolves when the fences have ended. Then stop the agent, and call `powerCut`. */
+  shutDown(): Promise<void> {
+    this.manager.isSystemStopping = true;
+    for (const name of this.manager.services.keys()) this.manager.end(name, 'stopped');
+    return this.fences.shutDown();
+  }
+
+  powerCut(): void {
+    for (const name of this.manager.services.keys()) this.manager.end(name, 'killed');
+    this.manager.isSystemStopping = false;
+    this.fences.powerCut();
+    this.#holds.clear();
+    this.#kills = [];
+  }
+
+  #portHolds(): PortHolds {
+    const holds = this.#holds;
+    return {
+      isActive: (service) => holds.has(service),
+      apply: async (service, hold) => {
+        if (JSON.stringify(holds.get(service)) === JSON.stringify(hold)) return;
+        if (!holds.has(service)) holds.set(service, null);
+        await this.#host.call('holds.apply', 20, () => holds.set(service, hold));
+      },
+      release: async (service) => {
+        if (holds.has(service)) await this.#host.call('holds.release', 20, () => holds.delete(service));
+      },
+    };
+  }
+
+  #memoryWatch(): MemoryWatch {
+    return {
+      startGuard: () => Promise.resolve(),
+      guardKills: () => this.#kills,
+      kernelKills: () => this.#host.call('memory.kernelKills', 1, () => []),
+    };
+  }
+}
