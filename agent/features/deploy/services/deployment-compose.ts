@@ -1,6 +1,9 @@
 /** The definition that a Compose source asks for. */
 import { errors } from './public/compose/errors.ts';
-import { locate, privateText, readSource, refusal } from './public/compose/read-source.ts';
+import { locate, privateText, type Reading, readSource, refusal } from './public/compose/read-source.ts';
+import { readRestricted } from './public/compose/restricted-edit.ts';
+import { SourceTree } from './public/compose/source-tree.ts';
+import type { PortsInUse } from './public/compose/translation/publish.ts';
 import { pendingDigest } from './public/compose/translation/mounts.ts';
 import { isWebPort } from '#agent/features/deploy/ingress/public/publication.ts';
 import { PRIVATE_VALUES } from './public/containers.ts';
@@ -23,17 +26,29 @@ async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
   return { names, holder: (await acting.use('volumes')).holderOf(name)?.node };
 }
 
-function translate({ name, current, parts }: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
+function readForCaller(
+  { name, restrictedEdit }: Draft,
+  source: AppSource,
+  volumes: ExistingVolumes,
+  ports?: PortsInUse,
+): ReturnType<typeof readSource> {
+  if (restrictedEdit === undefined) return readSource(name, source, volumes.names, ports);
+  const read = (each: AppSource): Reading => readSource(name, each, volumes.names, ports);
+  return { ...readRestricted(restrictedEdit, source, read), tree: new SourceTree(source) };
+}
+
+function translate(draft: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
+  const { name, current, parts } = draft;
   const own = current === undefined ? [] : publicationFor(name, current).ports.filter(isWebPort);
   const others = parts.records.all().flatMap(({ key, value }) => (key === name ? [] : occupiedBy(key, value.spec)));
   const ports = { own: own.map(({ target }) => target), others: others.map(({ port }) => port) };
-  const { tree, project, app, findings } = readSource(name, source, volumes.names, ports);
+  const { tree, project, app, findings } = readForCaller(draft, source, volumes, ports);
   if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
   return { source, tree, project, app };
 }
 
 export async function checkSource(draft: Draft, source: AppSource): Promise<OutputOf<Api['services.check']>> {
-  const { tree, findings } = readSource(draft.name, source, (await volumesOf(draft)).names);
+  const { tree, findings } = readForCaller(draft, source, await volumesOf(draft));
   return { errors: locate(findings.errors, tree.directory), warnings: locate(findings.warnings, tree.directory) };
 }
 

@@ -1,4 +1,5 @@
 /** What the parts of a plan share while it is made. */
+import type { RestrictedEdit } from './public/compose/restricted-edit.ts';
 import type { DeploymentPlan, Effect } from './public/deployment.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -27,6 +28,8 @@ export interface Draft {
   readonly effects: Effect[];
   readonly imports: (DeploymentPlan['imports'][number] & { readonly isRequired: boolean })[];
   readonly steps: Step[];
+  /** Set if the source has stored private files that `by` may not read. */
+  restrictedEdit?: RestrictedEdit;
   /** A secret that a step stores, so that no node has it yet. */
   pendingSecret?: string;
   /** By its name in the Compose file, each volume that has another name in the mesh. */

@@ -132,7 +132,7 @@ async function planEdits(draft: Draft, translation: Translation, folder: Folder,
     );
     return false;
   }
-  if (conflicts.length > 0) throw conflictFault(name, translation, folder, conflicts);
+  if (conflicts.length > 0) throw conflictFault(draft, translation, folder, conflicts);
   for (const file of sent)
     effects.push({ kind: 'file-sent', level: 'change', subject: `${path}/${file}`, text: `send ${path}/${file}` });
   for (const subject of deleted.map((file) => `${path}/${file}`))
@@ -145,16 +145,17 @@ async function planEdits(draft: Draft, translation: Translation, folder: Folder,
   return isEdited || deleted.length > 0;
 }
 
+/** The files are private, so a manager gets only their names. */
 function conflictFault(
-  name: string,
+  { name, by }: Draft,
   { tree }: Translation,
   folder: Folder,
   conflicts: FileComparison['conflicts'],
 ): Fault {
   const lines = conflicts.flatMap(({ path, text }) => {
     const own = tree.read(`${folder.path}/${path}`);
-    const isShown = text !== undefined && own.kind === 'text' && !`${text}${own.text}`.includes('\0');
-    const both = isShown ? differenceOf(own.text, text) : [];
+    const isText = text !== undefined && own.kind === 'text' && !`${text}${own.text}`.includes('\0');
+    const both = isText && by.isManager !== true ? differenceOf(own.text, text) : [];
     return [`both you and ${name} have changed ${folder.path}/${path}`, ...both];
   });
   return new Fault(errors['RN-APP-001'], lines.join('\n'), {

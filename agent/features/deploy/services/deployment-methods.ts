@@ -3,6 +3,7 @@ import type { Target } from './public/deployment.ts';
 import { serviceSpec } from './public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext, ApiHandlers } from '#agent/platform/contract/contract.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Applied } from './contract.ts';
 import type { Parts } from './parts.ts';
 import type { Registry } from './registry.ts';
@@ -40,6 +41,10 @@ export function deploymentMethods(
       const reference = records.sourceOf(name, version);
       if (reference === undefined) return null;
       if (!withPrivate) return publicSource(platform, await loadSource(platform, reference.digest));
+      if (principal.isManager === true)
+        throw new Fault('RN-MESH-131', `only an admin may read the private files of ${name}`, {
+          next: 'Use an admin device.',
+        });
       const view = await wholeSource(platform, name, reference.digest, principal);
       const text = `the private files of ${name} were read`;
       platform.authority.record(principal, { code: 'SERVICE_SOURCE_READ', severity: 'info', text });

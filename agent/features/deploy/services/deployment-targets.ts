@@ -8,7 +8,7 @@ import type { ServiceSpec } from './public/spec.ts';
 import { rolledBack, versionOf } from './public/versions.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { wholeSource } from './stored-source.ts';
+import { loadSource, wholeSource } from './stored-source.ts';
 import type { Draft } from './deployment-draft.ts';
 import { movedTag, planImages } from './deployment-images.ts';
 import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
@@ -45,15 +45,25 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
   }
 }
 
-export async function sourceOf({ parts, name, by }: Draft, target: Target): Promise<AppSource> {
+export async function sourceOf(draft: Draft, target: Target): Promise<AppSource> {
+  const { parts, name, by } = draft;
   if (target.kind === 'compose') return target.source;
   if (target.kind !== 'edit') throw refused(`the target ${target.kind} has no files`, 'Use the kind compose or edit.');
   const reference = parts.records.sourceOf(name);
   if (reference === undefined)
     throw refused(`the mesh has no Compose file of ${name}`, 'Run `robonet app up` in its folder.');
-  // An edited file could put a private value where the plan shows it.
-  const reader = Object.keys(target.files ?? {}).length === 0 ? by : { ...by, isManager: false };
+  const editedFiles = Object.keys(target.files ?? {});
+  // An edited app could send its private values anywhere, so a manager needs the rights of the node that serves it.
+  const reader = editedFiles.length === 0 ? by : { ...by, isManager: false };
   const { source } = await wholeSource(parts.platform, name, reference.digest, reader);
+  const privateFiles = by.isManager === true ? (await loadSource(parts.platform, reference.digest)).withheld : [];
+  if (privateFiles.length > 0)
+    draft.restrictedEdit = {
+      base: source,
+      privateFiles,
+      editedFiles,
+      editedVariables: Object.keys(target.variables ?? {}),
+    };
   return editSource(source, target.files, target.variables);
 }
 

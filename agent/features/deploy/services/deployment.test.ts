@@ -208,6 +208,24 @@ test('a manager may replace private values, but not edit a file that could show 
   );
 });
 
+test('a manager on the only voter edits an app, but sees no private value', async () => {
+  const name = 'journal';
+  await deploy(name, compose({ environment: { KEY: '${KEY}' } }, { '.env': 'KEY=hunter1' }));
+  const { api } = a
+    .platform('ui')
+    .as({ kind: 'operator', name: 'phone', node: a.node.status().self.aid, role: 'admin', isManager: true });
+  const edit = (web) => ({ name, target: { kind: 'edit', files: { 'compose.yaml': composeFile(web) } } });
+  for (const method of ['services.plan', 'services.deploy'])
+    await expect(api.call(method, edit({ working_dir: '/${KEY}' }))).rejects.toThrow('could show a private value');
+  expect(JSON.stringify(await api.call('services.check', edit({ restart: '${KEY}' })))).not.toContain('hunter');
+  expect(JSON.stringify(await api.call('services.plan', edit({ environment: { B: '${KEY}' } })))).not.toContain(
+    'hunter',
+  );
+  await expect(api.call('services.source', { name, withPrivate: true })).rejects.toThrow('only an admin');
+  const injected = { kind: 'edit', variables: { 'TAG=${KEY}\nA': '' } };
+  await expect(api.call('services.plan', { name, target: injected })).rejects.toThrow('variables');
+});
+
 test("the agent's parser reads neither its node's files nor its environment", async () => {
   const directory = project('node', { 'node.env': 'A=1', '.env': 'NAME=file' });
   vi.stubEnv('NAME', 'environment');
