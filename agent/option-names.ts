@@ -33,6 +33,7 @@ declare module '#core/node/command-line/invocation.ts' {
     follow: true;
     force: true;
     guest: true;
+    ifCopied: true;
     input: true;
     interactive: true;
     json: true;

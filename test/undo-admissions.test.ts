@@ -51,6 +51,14 @@ test("the undo bans its machines, but not the owner's, an admin's, or one that a
   expect((await undo('--keep-nodes', '--yes')).err).toContain('not reverted: invited');
   expect(banned()).toEqual([]);
 
+  // The first ban leaves the second machine with the last copy.
+  const { workloads } = a.platform('members');
+  const holdings = workloads.holdings.bind(workloads);
+  const lastCopy = { kind: 'objects', name: 'store', text: 'some stored files', blocks: false };
+  workloads.holdings = async (aid) => (isBanned('invited') ? [lastCopy] : holdings(aid));
+  expect([(await undo('--yes')).err, banned()]).toEqual([expect.stringContaining(lastCopy.text), ['invited']]);
+  workloads.holdings = holdings;
+
   const { code, err } = await undo('--yes');
   expect([code, banned()], err).toEqual([0, ['invited', 'approved']]);
   expect(err.match(/(?<=not reverted: )\w+/g)).toEqual(['signed', 'holder', 'owners']);

@@ -81,3 +81,9 @@ export const noSuitableNode = [
   EXIT.unavailable,
   'no node meets the requirements, or the agent is not running',
 ] as const;
+
+/** For a command that removes a node or its data. */
+export const onlyCopyOptions: readonly OptionSpec[] = [
+  { flags: '-y, --yes', text: 'do not ask if the node has data that may exist nowhere else' },
+  { flags: '--if-copied', text: 'fail if the node has such data' },
+];

@@ -111,7 +111,7 @@ chmod 0755 "$1/agent"; chown 0:0 "$1/agent"; mv -f "$1/agent" "$2"
 export const serviceScript = `
 set -eu
 dir=$1; program=$2; purge=$3; shift 3
-{ if [ "$purge" = purge ]; then printf '%s agent uninstall --purge\\n' "$program"; else printf '%s agent uninstall\\n' "$program"; fi
+{ if [ "$purge" = purge ]; then printf '%s agent uninstall --purge --yes\\n' "$program"; else printf '%s agent uninstall\\n' "$program"; fi
   for path in "$@"; do case $path in "$program"|/usr/local/bin) ;; *) printf 'rm -rf %s\\n' "$path" ;; esac; done
 } > "$dir/undo/40-service"
 exec "$program" agent install --json

@@ -188,6 +188,16 @@ describe.skipIf(problem !== null)(
       expect(installed()).toEqual([]);
     });
 
+    it('undo stops at the only copies that the agent finds', async () => {
+      await provision(target('admin'));
+      const file = join(mesh.mesh, 'only-copies');
+      writeFileSync(file, JSON.stringify({ type: 'error', error: { code: 'RN-MEMBER-001', message: 'stored files' } }));
+      const refused = await provision('--undo', target('admin'), '--json');
+      rmSync(file);
+      expect(refused.json()).toMatchObject({ hosts: [{ error: { code: 'RN-PROV-082', message: 'stored files' } }] });
+      expect((await provision('--undo', target('admin'))).code).toBe(0);
+    });
+
     it('undo deletes no volume without --force', async () => {
       await provision(target('admin'));
       const volumes = join(mesh.mesh, 'volumes');

@@ -7,7 +7,7 @@ import { agentCommand } from '#provisioner/target/paths.ts';
 import { readReply, type Reply } from '#provisioner/sponsor/agent-replies.ts';
 import { quoteWord } from '#provisioner/ssh/quoting.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
-import { volumeListSchema, volumesFault } from './volumes.ts';
+import { onlyCopiesFault, PURGE_CHECK, volumeListSchema, volumesFault } from './volumes.ts';
 
 export interface LeaveOptions {
   readonly dryRun: boolean;
@@ -33,7 +33,7 @@ export async function leaveMesh(
   { agent, hostname }: Facts,
   { dryRun, force, report, signal }: LeaveOptions,
 ): Promise<boolean> {
-  if (agent === null || (agent.running ? agent.meshId === null : !agent.ledger)) return false;
+  if (agent === null) return false;
   const ask = async <Value>(words: readonly string[], schema: z.ZodType<Value>): Promise<Reply<Value>> =>
     readReply(await root.run({ argv: [agentCommand, ...words, '--json'], timeoutMs: 3 * MINUTE, signal }), schema);
   const warn = (text: string): false => {
@@ -42,7 +42,14 @@ export async function leaveMesh(
   };
   const cannotLeave = (why: string): false =>
     warn(`it cannot leave its mesh (${why}); on a member run: robonet node forget ${quoteWord(hostname)}`);
+  const checkData = async (known: Fault | null = null): Promise<false> => {
+    const fault = known ?? onlyCopiesFault(await ask(PURGE_CHECK, z.object({})));
+    if (fault === null) return false;
+    if (!force) throw fault;
+    return warn(`${fault.message}; --force deletes its volumes and stored files`);
+  };
 
+  if (agent.running ? agent.meshId === null : !agent.ledger) return checkData();
   if (!agent.running) {
     if (dryRun)
       return warn(
@@ -57,10 +64,8 @@ export async function leaveMesh(
     throw new Fault('RN-PROV-080', `${hostname} may be a voter, and its agent does not answer: ${status.message}`);
   }
   const { mesh, self: node } = status.value;
-  if (mesh === null) return false;
-  const volumes = volumesFault(node.name, await ask(['volume', 'list'], volumeListSchema));
-  if (volumes !== null && !force) throw volumes;
-  if (volumes !== null) warn(`${volumes.message}; --force deletes its volumes`);
+  if (mesh === null) return checkData();
+  await checkData(volumesFault(node.name, await ask(['volume', 'list'], volumeListSchema)));
   if (!dryRun) report({ kind: 'waiting', text: `leaving the mesh ${mesh.name}` });
   const reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], departureSchema);
   if (reply.kind === 'reply') {

@@ -79,7 +79,8 @@ show() {
 }
 case "$1 $2" in
   "agent install") mkdir -p $S; : > $S/running ;;
-  "agent uninstall") if [ "$3" = --purge ]; then rm -rf $S; else rm -f $S/running; fi ;;
+  "agent uninstall") if [ "$3" = --dry-run ]; then cat ${mesh}/only-copies 2>/dev/null || echo '{"v":1,"type":"dry-run"}'
+    elif [ "$3" = --purge ]; then rm -rf $S; else rm -f $S/running; fi ;;
   status*) show ;;
   init*) : > $S/member; show ;;
   join*) read token

@@ -3,6 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { closeForGood } from '#agent/features/cluster/members/public/close-node.ts';
+import { noteOnlyCopies, onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -17,6 +18,7 @@ export async function restore(invocation: Invocation, context: VerbContext): Pro
   const formerAid = (await client.call('config.reflashed', {})).find((board) => board.aid === aid)?.formerAid;
   const former = status.nodes.find((node) => node.aid === formerAid);
   if (former !== undefined) {
+    noteOnlyCopies(former.name, await onlyCopiesOn(client, former, context.signal), context);
     const steps = [
       `permanently close the former identity of ${former.name} (${former.fingerprint})`,
       ...lines.map((line) => `apply ${line}`),

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const identity: Feature = {
   name: 'identity',
-  requires: ['approvals', 'discovery', 'status', 'voters'],
+  requires: ['approvals', 'discovery', 'members', 'status', 'voters'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

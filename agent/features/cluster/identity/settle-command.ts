@@ -3,6 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
+import { noteOnlyCopies, onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
 import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -21,6 +22,9 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
     ? null
     : findNode(await client.call('status', {}, { signal: context.signal }), typed);
   const what = node === null ? typed : `${node.name} (${node.fingerprint})`;
+  // A ban is urgent and can be lifted, so it asks no question.
+  if (node !== null)
+    noteOnlyCopies(node.name, await onlyCopiesOn(client, node, context.signal, { distrust: true }), context);
   const hasVote = node !== null && node.voter && !node.self;
   const dependants = await dependantsOf(client, { node: node?.aid ?? typed, isBan: true }, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);

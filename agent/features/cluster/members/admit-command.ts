@@ -18,6 +18,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/node/state/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
+import { confirmDeparture } from './public/only-copies.ts';
 import { closeForGood } from './public/close-node.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
@@ -153,9 +154,12 @@ export async function approve(invocation: Invocation, context: VerbContext): Pro
   const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
   const client = clientFor(invocation);
   const replaces = invocation.text('replaces');
+  if (replaces !== undefined) {
+    const former = findNode(await client.call('status', {}, { signal: context.signal }), replaces);
+    await confirmDeparture(client, former, invocation, context);
+  }
   if (invocation.flag('dryRun')) {
     const status = await checkWritable(client, context);
-    if (replaces !== undefined) findNode(status, replaces);
     checkWaiting(status, fingerprint, true);
     return sayWould(
       context,

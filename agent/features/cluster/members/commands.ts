@@ -4,6 +4,7 @@ import {
   agentSilent,
   nodeArgument,
   noStartOption,
+  onlyCopyOptions,
   parseCount,
   peerOption,
   reasonOption,
@@ -51,7 +52,7 @@ export const commands: readonly CommandGroup[] = [
             name: 'forget',
             summary: 'remove a member that will not come back',
             arguments: [nodeArgument],
-            options: [dryRunOption],
+            options: [...onlyCopyOptions, dryRunOption],
             examples: [['robonet node forget attic-pi --dry-run', 'show what would be removed']],
             exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
             run: async (invocation, context) => (await import('./node-command.ts')).forgetNode(invocation, context),
@@ -62,7 +63,11 @@ export const commands: readonly CommandGroup[] = [
             description:
               'Run this on a voter. Every node then refuses the identity, and lists the date and its replacement.',
             arguments: [nodeArgument],
-            options: [{ flags: '--replaced-by <node>', text: 'the member that replaced it' }, dryRunOption],
+            options: [
+              { flags: '--replaced-by <node>', text: 'the member that replaced it' },
+              ...onlyCopyOptions,
+              dryRunOption,
+            ],
             examples: [
               [
                 'robonet node close attic-pi --replaced-by attic-pi-2',
@@ -184,7 +189,7 @@ export const commands: readonly CommandGroup[] = [
         summary: 'leave the mesh',
         options: [
           { flags: '--voters-lost', text: 'leave without a quorum, when most voters are permanently lost' },
-          { flags: '-y, --yes', text: "do not ask if the node holds a service's data" },
+          ...onlyCopyOptions,
           dryRunOption,
         ],
         examples: [

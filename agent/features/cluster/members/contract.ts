@@ -18,6 +18,7 @@ import type {
   NodeView,
   Ordered,
 } from '#mesh/node/state/views.ts';
+import { errors } from './public/errors.ts';
 
 const fingerprint = z.string().min(16).max(40);
 const peers = z.array(address).max(64).default([]);
@@ -26,6 +27,7 @@ const meshName = z.string().min(1).max(64);
 const holdings = z.object({ holdings: z.array(holdingSchema).readonly() });
 
 export const contract = {
+  errors,
   rpc: {
     'members.own-holdings': {
       summary: 'The workloads and data on this node.',
@@ -39,7 +41,10 @@ export const contract = {
       summary: 'The workloads and data on a node. For one that does not respond, what the other members know.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ node: nodeReference }),
+      input: z.strictObject({
+        node: nodeReference,
+        distrust: z.boolean().optional().describe('do not ask the node itself'),
+      }),
       output: holdings,
     },
     'members.revert-node': { ...revertNodeMethod, safeguard: 'transient' },

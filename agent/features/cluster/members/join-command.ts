@@ -4,8 +4,7 @@ import { localClient, socketPath } from '#agent/cli/connection.ts';
 import { outlook } from '#agent/features/cluster/approvals/public/approval.ts';
 import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
 import { firstAdmin, recordOperator } from '#agent/features/cluster/approvals/public/operators.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
-import { holdingsOn } from './public/holdings.ts';
+import { confirmDeparture } from './public/only-copies.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { printStatus } from '#agent/features/cluster/status/public/print-status.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -231,23 +230,6 @@ async function untilMember(
   }
 }
 
-/** Unlike a drain, `leave` moves no data. A script is only warned, because nothing is deleted. */
-async function warnOfData(
-  client: AgentClient,
-  { self }: StatusAnswer,
-  invocation: Invocation,
-  { output, signal }: VerbContext,
-): Promise<void> {
-  const holdings = await holdingsOn(client, self, signal);
-  const data = holdings.filter(({ kind, folder }) => kind === 'volume' || folder !== undefined);
-  if (data.length === 0) return;
-  const services = [...new Set(data.map(({ name }) => name))].join(', ');
-  output.complain(printable(`This node holds the data of ${services}, which does not move when it leaves.`));
-  output.note(printable(`To move what can move, first run \`robonet node drain ${self.name}\`.`));
-  const asks = process.stdin.isTTY && !invocation.flag('yes') && !invocation.flag('dryRun');
-  if (asks) await confirm(signal);
-}
-
 export async function leaveMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = localClient(invocation);
   const before = await client.call('status', {}, { signal: context.signal });
@@ -264,7 +246,8 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
     );
   const dependants =
     name === undefined || before.nodes.length < 2 ? [] : await dependantsOf(client, { node: before.self.aid }, context);
-  if (before.nodes.length > 1) await warnOfData(client, before, invocation, context);
+  if (before.state === 'member' || before.nodes.length > 1)
+    await confirmDeparture(client, before.self, invocation, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);
   if (invocation.flag('dryRun'))
     return sayWould(

@@ -22,8 +22,33 @@ test('leave names the services whose data stays behind', async () => {
   for (const flags of [['--dry-run'], ['--yes']])
     expect(await holder.robonet(['leave', ...flags])).toMatchObject({
       code: 0,
-      err: expect.stringMatching(/holds the data of notes[^]*robonet node drain holder/),
+      err: expect.stringMatching(/nowhere else: the volumes of notes[^]*robonet node drain holder/),
     });
+});
+
+test('each command that removes a node names its only copies, and a sentence refuses', async () => {
+  const mesh = await startAgents(['founder', 'attic'], { join: 'token' });
+  onTestFinished(() => mesh.stop());
+  const [founder, attic] = mesh.agents;
+  const volume = { kind: 'volume', name: 'notes', text: 'the volumes of notes have not moved yet', blocks: true };
+  for (const agent of mesh.agents)
+    vi.spyOn(agent.platform('members').workloads, 'holdings').mockResolvedValue([volume]);
+  for (const command of ['forget', 'close', 'bar'])
+    expect((await founder.robonet(['node', command, 'attic', '--dry-run'])).err).toContain(volume.text);
+  const { code, err } = await founder.robonet(['do', 'remove attic from the mesh', '--yes']);
+  expect([code, err, attic.node.status().state]).toEqual([1, expect.stringContaining(volume.text), 'member']);
+});
+
+test('stored files count only while no other node has them', async () => {
+  const mesh = await startAgents(['founder', 'attic']);
+  onTestFinished(() => mesh.stop());
+  const [founder, attic] = mesh.agents;
+  const holdings = async (node) => (await founder.client.call('members.holdings', { node })).holdings;
+  await founder.client.call('objects.put', { name: 'photo' }, { body: [Buffer.alloc(50_000, 'photo')] });
+  await eventually(async () => expect(await holdings('founder')).toEqual([]));
+  await attic.stop();
+  await eventually(async () => expect(await holdings('founder')).toMatchObject([{ kind: 'objects' }]));
+  await eventually(async () => expect(await holdings('attic')).toEqual([]));
 });
 
 test('a node that is promoted while it leaves gives up its vote first', async () => {

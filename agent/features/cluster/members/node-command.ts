@@ -32,6 +32,7 @@ import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
 import { closeForGood } from './public/close-node.ts';
+import { confirmDeparture } from './public/only-copies.ts';
 import { holdingLine, holdingsOn, wouldLeave } from './public/holdings.ts';
 
 /** Finds a closed identity. A current node takes precedence, because a successor may have the same name. */
@@ -172,6 +173,7 @@ function conditionLine(condition: Condition, now: number): string {
 export async function forgetNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = await clientOfOtherMember(invocation, context.signal);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
+  await confirmDeparture(client, node, invocation, context);
   const folders = (await holdingsOn(client, node, context.signal)).filter(({ folder }) => folder !== undefined);
   const dependants = await dependantsOf(client, { node: node.aid }, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);
@@ -201,6 +203,7 @@ export async function closeNode(invocation: Invocation, context: VerbContext): P
   const node = findNode(status, invocation.argument(0) ?? '');
   const replacedBy = invocation.text('replacedBy');
   const successor = replacedBy === undefined ? null : findNode(status, replacedBy);
+  await confirmDeparture(client, node, invocation, context);
   if (invocation.flag('dryRun'))
     return dryRun(
       client,

@@ -28,11 +28,16 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
   return {
     rpc: { 'members.own-holdings': () => known(members.self().aid) },
     api: {
-      'members.holdings': async ({ node: reference }, { signal }) => {
+      'members.holdings': async ({ node: reference, distrust = false }, { signal }) => {
         const { aid, self, liveness } = members.find(reference);
-        if (self || liveness !== 'up') return known(aid);
+        if (self || distrust || liveness !== 'up') return known(aid);
         try {
-          return await rpc.call(aid, 'members.own-holdings', {}, { signal });
+          const [own, seen] = await Promise.all([rpc.call(aid, 'members.own-holdings', {}, { signal }), known(aid)]);
+          // An older agent, or one without the store's key, does not report its stored files.
+          const unreported = seen.holdings.filter(
+            ({ kind }) => kind === 'objects' && !own.holdings.some((each) => each.kind === kind),
+          );
+          return { holdings: [...own.holdings, ...unreported] };
         } catch (error) {
           if (!isFault(error)) throw error;
           return known(aid); // it has just gone, or its agent is too old

@@ -15,11 +15,13 @@ export async function revertAdmissions(platform: Platform, request: RevertReques
 
   const unsigned = unsignedAdmissions(platform, request.node);
   const bans: NonNullable<RevertReport['bans']> = [];
+  const held = new Map<string, string>();
   for (const { aid, name, invitation = aid } of members) {
     const isUnsigned = unsigned.has(aid) || unsigned.has(invitation);
     if (!isUnsigned || aid === platform.members.self().aid) continue;
     const holdings = await workloads.holdings(aid);
     if (holdings.length === 0) bans.push({ aid, name });
+    else held.set(name, `, but ${holdings.map(({ text }) => text).join(', and ')}`);
   }
   const verified = platform.members.list().filter(({ aid }) => (unsigned.get(aid) ?? -1) >= request.since);
   const report = revertReport(
@@ -27,7 +29,7 @@ export async function revertAdmissions(platform: Platform, request: RevertReques
     open.map(({ tokenId, label }) => ({ name: label ?? tokenId, action: 'revoke it' })),
     Array.from(new Set([...members, ...verified].map(({ name }) => name)), (name) => ({
       name,
-      reason: `it joined through that node; if it is not yours, run \`robonet node bar ${name} --reason unknown\``,
+      reason: `it joined through that node${held.get(name) ?? ''}; if it is not yours, run \`robonet node bar ${name} --reason unknown\``,
     })),
   );
   return { ...report, ...(bans.length > 0 && { bans }) };

@@ -87,7 +87,8 @@ export const vocabulary: Vocabulary = {
       nouns: ['from mesh, from cluster, out of mesh, out of cluster'],
       also: 'node, permanently, for good, old, dead, broken, completely, entirely',
       slots: { node: { type: 'node', isRequired: true, isSingle: true } },
-      command: ({ node }) => ['node', 'forget', node],
+      // The plan that the user confirms does not name the node's data.
+      command: ({ node }) => ['node', 'forget', node, '--if-copied'],
     }),
     commandFrame({
       method: 'forget',

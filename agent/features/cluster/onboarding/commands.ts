@@ -1,5 +1,12 @@
 /** The onboarding commands. Their handlers load only when they run. */
-import { agentSilent, ignoredYesOption, nodeArgument, noStartOption, refused } from '#agent/cli/options.ts';
+import {
+  agentSilent,
+  ignoredYesOption,
+  onlyCopyOptions,
+  nodeArgument,
+  noStartOption,
+  refused,
+} from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -120,9 +127,21 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'uninstall',
         summary: 'stop the agent and remove its service',
-        options: [dryRunOption, { flags: '--purge', text: 'also delete its identity, state and configuration' }],
-        examples: [['sudo robonet agent uninstall --purge', 'leaves no trace; run `robonet leave` first']],
-        exits: [[EXIT.notPermitted, 'not root']],
+        options: [
+          dryRunOption,
+          {
+            flags: '--purge',
+            text: 'also delete its identity, configuration and state, with the volumes and stored files in it',
+          },
+          ...onlyCopyOptions,
+        ],
+        examples: [
+          ['sudo robonet agent uninstall --purge', 'after `robonet leave`; asks before it deletes an only copy'],
+        ],
+        exits: [
+          [EXIT.failed, 'the purge could delete an only copy'],
+          [EXIT.notPermitted, 'not root'],
+        ],
         run: async (invocation, context) => (await import('./service-command.ts')).uninstallAgent(invocation, context),
       },
       {

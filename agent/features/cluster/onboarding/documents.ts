@@ -18,6 +18,7 @@ export const documents = {
   service: documentOf('service', {
     action: text,
     steps: z.array(text).optional(),
+    kept: z.array(text).optional().describe('after a purge: folders with data that it has left'),
     running: flag.optional(),
     changed: flag.optional(),
     role: roleView.optional().describe('after `colonize on`'),

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const onboarding: Feature = {
   name: 'onboarding',
-  requires: ['approvals', 'discovery', 'hardware', 'status'],
+  requires: ['approvals', 'discovery', 'hardware', 'members', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

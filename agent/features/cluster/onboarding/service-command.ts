@@ -1,7 +1,12 @@
 /** `agent install`, `uninstall`, `start`, `stop`, `supervise`: the agent as a service of this machine. */
-import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
+import { type AgentClient, createClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { applianceFacts } from './colonize/appliance.ts';
 import { planOff } from './colonize/plan.ts';
+import { type AgentKnowledge, purgeEffects } from '#agent/service/purge.ts';
+import { confirmRemoval, onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
+import { printable } from '#core/terminal/table.ts';
+import { containerData, volumePool } from '#provisioner/target/paths.ts';
 import { describeStep, type ServiceStep } from '#agent/service/plan.ts';
 import {
   hasSystemd,
@@ -15,6 +20,7 @@ import {
 import { shareSocket } from '#agent/service/socket-group.ts';
 import { answering } from '#agent/cli/connection.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -35,15 +41,46 @@ export async function installAgent(invocation: Invocation, context: VerbContext)
 
 export async function uninstallAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const purge = invocation.flag('purge');
+  const kept = purge ? await confirmPurge(invocation, context) : undefined;
   const steps = [...(purge ? planOff(applianceFacts()) : []), ...(await uninstallPlan(purge))];
-  if (await changed(steps, invocation, context, 'uninstall', 'the agent is not installed')) {
+  if (await changed(steps, invocation, context, 'uninstall', 'the agent is not installed', kept)) {
     context.output.line(
       purge
-        ? 'The agent and all its data are removed.'
+        ? 'The agent and its state are removed.'
         : 'The agent is uninstalled. Its identity and state remain in /var/lib/robonet (--purge removes them).',
     );
   }
+  for (const folder of kept ?? []) context.output.line(printable(`The data in ${folder} stays.`));
   return undefined;
+}
+
+/** Returns the folders with data that the purge leaves. */
+async function confirmPurge(invocation: Invocation, context: VerbContext): Promise<readonly string[]> {
+  if (process.getuid?.() !== 0) {
+    context.output.note('Only root can see which data a purge deletes.');
+    return [];
+  }
+  const agent = await askAgent(createClient(SOCKET_PATH), context.signal);
+  const homes = [containerData, `${STATE_DIRECTORY}-services`];
+  const { copies, keptFolders } = purgeEffects({ state: STATE_DIRECTORY, pool: volumePool, homes }, agent);
+  const advice = {
+    member: 'To keep it, first run `robonet node drain NODE` or `robonet store backup`.',
+    silent: 'To check for other copies, first run `robonet agent start`.',
+    'outside-mesh': 'Check that the mesh or a backup has it.',
+  }[agent.kind];
+  await confirmRemoval({ node: 'this node', copies, deletes: true, advice }, invocation, context);
+  return keptFolders;
+}
+
+async function askAgent(client: AgentClient, signal: AbortSignal): Promise<AgentKnowledge> {
+  try {
+    const { state, self } = await client.call('status', {}, { signal });
+    if (state !== 'member') return { kind: 'outside-mesh' };
+    return { kind: 'member', copies: await onlyCopiesOn(client, self, signal) };
+  } catch (error) {
+    if (!isFault(error) || signal.aborted) throw error;
+    return { kind: 'silent' };
+  }
 }
 
 /** Runs the steps and returns whether any ran. Prints its own message for a dry run or an empty plan. */
@@ -53,6 +90,7 @@ export async function changed(
   context: VerbContext,
   action: string,
   nothing: string,
+  kept?: readonly string[],
 ): Promise<boolean> {
   const { output } = context;
   if (invocation.flag('dryRun')) {
@@ -63,7 +101,12 @@ export async function changed(
     output.detail(describeStep(step));
   });
   for (const warning of warnings) output.note(warning);
-  output.document('service', { action, steps: steps.map(describeStep), changed: steps.length > 0 });
+  output.document('service', {
+    action,
+    steps: steps.map(describeStep),
+    changed: steps.length > 0,
+    ...(kept && { kept }),
+  });
   if (steps.length === 0) output.line(`nothing to do: ${nothing}.`);
   return steps.length > 0;
 }

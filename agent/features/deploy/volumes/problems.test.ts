@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { REPLICATION_SKILL } from './public/support.ts';
-import { Problems } from './problems.ts';
+import { holdingsOn, Problems } from './problems.ts';
 
 /** This node, `a`, holds the volume of `db`, and `b` is its standby. */
 function setUp(reportOfStandby) {
@@ -22,6 +22,25 @@ function setUp(reportOfStandby) {
   const holder = { replicator: { statusOf: () => undefined } };
   return { set, problems: new Problems(parts, { all: () => [{ set, holder }] }) };
 }
+
+test.each([
+  ['up', 0],
+  ['down', 1],
+])('a standby whose holder is %s has %i only copies', (liveness, count) => {
+  const nodes = [
+    { aid: 'a', liveness },
+    { aid: 'b', liveness: 'up' },
+  ];
+  const members = {
+    list: () => nodes,
+    get: (aid) => nodes.find((node) => node.aid === aid),
+    online: () => nodes.filter((node) => node.liveness === 'up'),
+  };
+  const entries = [{ key: 'db', value: setUp({}).set.record }];
+  expect(holdingsOn({ platform: { members }, sets: { local: { list: () => ({ entries }) } } }, 'b')).toHaveLength(
+    count,
+  );
+});
 
 test.each([
   ['an intact', { snapshots: ['1-1-10'] }, 'robonet volume move db --to b'],

@@ -282,10 +282,18 @@ export class Problems {
   }
 }
 
+function lastStandbyCopy(parts: Parts, name: string, { holder, standbys }: VolumeSet, node: string): Holding[] {
+  const hasOtherCopy = [holder, ...standbys].some((other) => other !== node && isOnline(parts, other));
+  if (hasOtherCopy || !standbys.includes(node)) return [];
+  const text = `every other node with the volumes of ${name} is offline`;
+  return [{ kind: 'volume', name, text, blocks: false, folder: name, next: `Run \`robonet volume show ${name}\`.` }];
+}
+
 /** Volumes that can move block a drain until they have. The others are named as data that stays. */
 export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
   return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
-    if (value.holder !== node || isEmpty(value)) return [];
+    if (isEmpty(value)) return [];
+    if (value.holder !== node) return lastStandbyCopy(parts, name, value, node);
     if (canMove(value) && value.standbys.length > 0)
       return [
         {

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const sentinel: Feature = {
   name: 'sentinel',
-  requires: ['approvals', 'identity', 'status', 'voters'],
+  requires: ['approvals', 'identity', 'members', 'status', 'voters'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),

@@ -27,6 +27,7 @@ import {
   statusOf,
   unreachable,
 } from './health.ts';
+import { holdingsOn } from './only-copies.ts';
 import { isExposed, KeyRotation } from './key-rotation.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { Mover } from './move.ts';
@@ -355,6 +356,7 @@ export function start(platform: Platform): Service<'objects'> {
         ? []
         : [{ name: 'objectsAtRisk', value: status.degraded, text: `store: ${summary(status)}` }];
     },
+    drain: (node) => holdingsOn(platform, lifecycle.engine?.node.unlocked, node),
     metrics: () => (lifecycle.engine === undefined ? [] : metricsOf(lifecycle.engine.node)),
     stop: () => {
       for (const unsubscribe of subscriptions) unsubscribe();

@@ -4,6 +4,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { approved, dryRun, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { holdingLine, holdingsOn, wouldLeave } from '#agent/features/cluster/members/public/holdings.ts';
+import { onlyCopiesOn, type OnlyCopy } from '#agent/features/cluster/members/public/only-copies.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -87,7 +88,10 @@ export async function retireNode(invocation: Invocation, context: VerbContext): 
   const name = printable(node.name);
   if (node.self) throw new Fault('RN-CLI-001', 'a node cannot retire itself', { next: 'Run this on another node.' });
   checkReachable(node);
-  requireNoData(name, await holdingsOn(client, node, signal));
+  requireNoData(
+    name,
+    (await holdingsOn(client, node, signal)).filter(({ folder }) => folder !== undefined),
+  );
   const what = `move the services, data and vote of ${name} to other nodes, and remove it from the mesh for good`;
   if (invocation.flag('dryRun'))
     return dryRun(client, { kind: 'act', operation: 'drain', targets: [node.aid] }, context, what);
@@ -99,7 +103,11 @@ export async function retireNode(invocation: Invocation, context: VerbContext): 
     throw new Fault('RN-MESH-023', `${name} went offline before it was drained`, {
       next: 'Power it on, and run this again.',
     });
-  requireNoData(name, await holdingsOn(client, node, signal));
+  // The drain has confirmed the copies of stored files exactly.
+  requireNoData(
+    name,
+    (await onlyCopiesOn(client, node, signal)).filter(({ kind }) => kind !== 'objects'),
+  );
   const dependants = await dependantsOf(client, { node: node.aid }, context);
   output.document('node', await approved(client, await client.call('forget', { node: node.aid }), context));
   output.line(`${name} is no longer a member, and is safe to unplug. Its disks were not erased.`);
@@ -107,8 +115,8 @@ export async function retireNode(invocation: Invocation, context: VerbContext): 
   return undefined;
 }
 
-function requireNoData(name: string, holdings: readonly Holding[]): void {
-  const staying = holdings.filter(({ folder }) => folder !== undefined).map(({ text }) => text);
+function requireNoData(name: string, copies: readonly OnlyCopy[]): void {
+  const staying = copies.map(({ text }) => text);
   if (staying.length === 0) return;
   throw new Fault('RN-MESH-072', printable(`${name} has data that cannot move: ${staying.join('; ')}`), {
     effect: 'It is still a member.',
@@ -117,7 +125,7 @@ function requireNoData(name: string, holdings: readonly Holding[]): void {
 }
 
 function wouldDo(holdings: readonly Holding[], node: string): readonly string[] {
-  const running = holdings.filter(({ kind, folder }) => kind !== 'task' && folder === undefined);
+  const running = holdings.filter(({ kind, folder }) => kind !== 'task' && kind !== 'objects' && folder === undefined);
   return [
     ...running.map(({ kind, name, blocks }) => `${blocks ? 'wait for' : 'not move'} ${kind} ${name}`),
     ...wouldLeave(holdings, node),

@@ -46,6 +46,7 @@ export class Repair {
   readonly #reader: Reader;
   #health = new Uint8Array(256);
   #topology = '';
+  #countedTopology = '';
   #auditedAt = 0;
   #auditedSeq = 0;
   #retry = { at: Number.POSITIVE_INFINITY, delay: 0 };
@@ -61,6 +62,11 @@ export class Repair {
     return this.#topology === this.#currentTopology() && this.#retry.at === Number.POSITIVE_INFINITY;
   }
 
+  /** Whether the copies have been counted since the nodes last changed. */
+  get isCounted(): boolean {
+    return this.#countedTopology === this.#currentTopology();
+  }
+
   /** Reachable copies of the version's record or of its least replicated chunk, whichever is fewer. */
   copiesOf({ seq, copies, isInline }: Entry, nodes: readonly ReachableNode[], chunkCopies?: number): number {
     const { env, cluster } = this.#context;
@@ -74,18 +80,20 @@ export class Repair {
     );
   }
 
-  /** Audited versions with fewer copies than wanted, and those of them with none. */
-  shortfall(): { readonly degraded: number; readonly unavailable: number } {
+  /** Audited versions with fewer copies than wanted, with one, and with none. */
+  shortfall(): { readonly degraded: number; readonly single: number; readonly unavailable: number } {
     const wanted = this.#context.cluster.copiesWanted();
     let degraded = 0;
+    let single = 0;
     let unavailable = 0;
     for (const value of this.#health) {
       if ((value & TRASHED) !== 0) continue;
       const copies = (value & ~UNSETTLED) - 1;
       if (copies >= 0 && copies < wanted) degraded += 1;
+      if (copies === 1) single += 1;
       if (copies === 0) unavailable += 1;
     }
-    return { degraded, unavailable };
+    return { degraded, single, unavailable };
   }
 
   /** Audits everything after a change of the nodes, and otherwise only new and unsettled versions. */
@@ -108,6 +116,7 @@ export class Repair {
     const pendingBytes = await this.#audit(after, isChosen, async () => undefined);
     this.pendingBytes = (after === 0 ? 0 : this.pendingBytes) + pendingBytes;
     this.#auditedSeq = until;
+    this.#countedTopology = this.#topology;
     const isUnsettled = (): boolean => this.#health.some((value) => value >= UNSETTLED);
     if (isUnsettled()) {
       this.#retry.at = env.elapsed();

@@ -1,0 +1,14 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-MEMBER-001': {
+    title: 'the node has data that may exist nowhere else',
+    why: 'No other node is known to have a complete copy of the volumes or files that the message names.',
+    effect: 'Nothing was changed.',
+    changedNothing: true,
+    next: 'Move the data with `robonet node drain NODE`, or save it with `robonet store backup`.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+});

@@ -1,0 +1,32 @@
+/** Whether the store would lose files with a node. The audit counts copies by version and not by node, so this errs towards yes. */
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import type { Unlocked } from './engine/storage-node.ts';
+
+const AUDIT_WAIT_MS = 2_000;
+const POLL_MS = 100;
+
+export async function holdingsOn(
+  { clock }: Platform,
+  store: Unlocked | undefined,
+  node: string,
+): Promise<readonly Holding[]> {
+  if (store === undefined) return [];
+  const isDraining = store.cluster.reachable().some((each) => each.id === node && each.isDraining);
+  const awaitsAudit = (): boolean => !isDraining && !store.repair.isCounted;
+  for (let waitedMs = 0; awaitsAudit() && waitedMs < AUDIT_WAIT_MS; waitedMs += POLL_MS) await clock.sleep(POLL_MS);
+  if (!mayHaveOnlyCopy(store, node)) return [];
+  const text = 'some stored files have no known copy on another node';
+  // A drain waits for stored files by its own count.
+  return [{ kind: 'objects', name: 'store', text, blocks: false, next: 'Run `robonet store status`.' }];
+}
+
+function mayHaveOnlyCopy({ cluster, catalog, repair, env }: Unlocked, node: string): boolean {
+  if (!env.members().some(({ id }) => id === node)) return false;
+  const reachable = cluster.reachable();
+  const isReachable = reachable.some(({ id }) => id === node);
+  if (isReachable && reachable.length === 1) return catalog.totals().objects > 0;
+  if (cluster.peer(node).report?.usedBytes === 0) return false;
+  const { single, unavailable } = repair.shortfall();
+  return !repair.isCounted || (isReachable ? single : unavailable) > 0;
+}
