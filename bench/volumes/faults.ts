@@ -7,7 +7,7 @@ import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lossesOf } from '#agent/features/deploy/volumes/describe.ts';
 import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/limits.ts';
-import { POOL } from '#agent/features/deploy/volumes/pool.ts';
+import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { runCommand } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';

@@ -1,5 +1,5 @@
 /** Inside the lab: `first-copy.ts MEGABYTES ROUNDS`. Copies one snapshot to a standby, and then with `btrfs send` through ssh. */
-import { POOL } from '#agent/features/deploy/volumes/pool.ts';
+import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { median } from '#bench/statistics.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { SQLITE } from './database.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CONVERT } from '#agent/features/deploy/volumes/pool-format.ts';
+import { CONVERT } from '#agent/features/deploy/volumes/disk/shell/scripts.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { tinyImage } from './stage/container-image.ts';
 import { useLan } from './stage/lan.ts';

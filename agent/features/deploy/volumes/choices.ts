@@ -24,15 +24,19 @@ export interface StandbyCopy {
   readonly newest: Snapshot | undefined;
   /** Since the holder of this epoch last had the same contents. Null if the standby does not know. */
   readonly ageMs: number | null;
+  readonly windowMs?: number | undefined;
+}
+
+/** Whether the copy may take over by itself. */
+export function isRecent({ ageMs, windowMs = LIMITS.roundMs }: Pick<StandbyCopy, 'ageMs' | 'windowMs'>): boolean {
+  return ageMs !== null && ageMs <= LIMITS.takeoverAgeMsMax + windowMs - LIMITS.roundMs;
 }
 
 /** Undefined if the service must wait for its holder or for its owner's decision. `copies` are those that can run it. */
 export function chooseSuccessor(set: VolumeSet, copies: readonly StandbyCopy[]): string | undefined {
   if (set.isPinned || set.isPaused) return undefined;
-  const recent = copies.flatMap(({ node, newest, ageMs }) =>
-    newest !== undefined && ageMs !== null && ageMs <= LIMITS.takeoverAgeMsMax && set.standbys.includes(node)
-      ? [{ node, newest }]
-      : [],
+  const recent = copies.flatMap(({ node, newest, ...age }) =>
+    newest !== undefined && isRecent(age) && set.standbys.includes(node) ? [{ node, newest }] : [],
   );
   return recent.sort((a, b) => compareSnapshots(b.newest, a.newest) || (a.node < b.node ? -1 : 1))[0]?.node;
 }

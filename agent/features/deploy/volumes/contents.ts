@@ -3,10 +3,8 @@ import { join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Demand } from './contract.ts';
 import { refused, unavailable } from './public/errors.ts';
-import { createFolder, deleteFolders, missingFolders, setAside } from './folders.ts';
 import { localFolderOf, type LocalSet } from './local-set.ts';
 import { type VolumeKind, volumesOfKind } from './records.ts';
-import { missingSupport } from './public/support.ts';
 
 export function pathOf(set: LocalSet, name: string, kind: VolumeKind): string {
   return join(
@@ -48,7 +46,7 @@ function usableBase({ copy: { snapshots }, record: { base, epoch } }: LocalSet):
 export async function kindFor(set: LocalSet, name: string, copies: number | undefined): Promise<VolumeKind> {
   if (copies === 1) return 'local';
   if (set.record.volumes[name] === 'replicated') return 'replicated';
-  if (missingSupport() !== null) return 'local';
+  if (set.parts.pool.disk.missingSupport() !== null) return 'local';
   return set.parts.pool.open().then(
     () => 'replicated',
     (error: unknown) => {
@@ -64,6 +62,7 @@ export async function kindFor(set: LocalSet, name: string, copies: number | unde
 /** Creates the volumes that are new, and converts those whose kind has changed. The service must not be running. Returns their paths. */
 export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise<Record<string, string>> {
   const { parts, service } = set;
+  const { disk } = parts.pool;
   const paths: Record<string, string> = {};
   for (const [name, { copies }] of Object.entries(wanted)) {
     const before = Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined;
@@ -74,17 +73,16 @@ export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise
     // The mount would hide a folder of the same name that the service already has in its home.
     const source =
       before === undefined ? join(parts.platform.workloads.services.homeOf(service), name) : pathOf(set, name, before);
-    if (before !== undefined && (await missingFolders([source])).length > 0)
-      throw missing(service, `its volume ${name}`);
+    if (before !== undefined && !(await disk.hasVolume(source))) throw missing(service, `its volume ${name}`);
     if (before === kind) continue;
-    if (before !== undefined) await setAside(path, asidePathOf(set, path));
-    const isCopied = await createFolder(path, source);
+    if (before !== undefined) await disk.setAside(path, asidePathOf(set, path));
+    const isCopied = await disk.createVolume(path, source);
     await set.write((record) => ({
       ...record,
       volumes: { ...record.volumes, [name]: kind },
       isPinned: record.isPinned || kind === 'local',
     }));
-    if (isCopied) await deleteFolders([source]);
+    if (isCopied) await disk.deleteFolder(source);
   }
   return paths;
 }

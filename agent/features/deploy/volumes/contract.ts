@@ -94,6 +94,8 @@ export const imported = z.object({
 const report = z.object({
   snapshots,
   ageMs,
+  /** How long the holder may leave a change uncopied. Absent for one round. */
+  windowMs: z.number().optional(),
   missesHolder: z.boolean().optional(),
   isDiskFull: z.boolean().optional(),
   damage: z.string().optional(),

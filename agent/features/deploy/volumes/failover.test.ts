@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { canFailOver } from './choices.ts';
 import { demandFor } from './placement.ts';
-import { LIST, Recovery } from './recovery.ts';
+import { Recovery } from './recovery.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 import { takeOverFrom } from './takeover.ts';
+import { LIST_EARLIER } from './disk/shell/scripts.ts';
 
 const clock = vi.hoisted(() => ({ now: 0 }));
 vi.mock('#agent/platform/workloads/fence.ts', () => ({ sinceBoot: () => clock.now }));
@@ -107,8 +108,8 @@ test("recovery from a standby's disk skips the snapshot that was being received"
   const cwd = mkdtempSync(join(tmpdir(), 'old-disk-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const disk = `(mkdir -p pool/db.1; cd pool/db.1; mkdir -p partial snapshots/1-9-0/data snapshots/1-10-0/data snapshots/1-11-0/data
-    ln -s earlier: partial/1-11-0); mountpoint() { false; }`;
-  expect(execFileSync('sh', ['-euc', `${disk}\n${LIST}`, 'sh', '.'], { cwd, encoding: 'utf8' })).toBe(
-    'replicated db.1 ./pool/db.1/snapshots/1-10-0/data\n',
+    ln -s earlier: partial/1-11-0)`;
+  expect(execFileSync('sh', ['-euc', `${disk}\n${LIST_EARLIER}`, 'sh', './pool', '.'], { cwd, encoding: 'utf8' })).toBe(
+    './pool/db.1/snapshots/1-10-0/data\n',
   );
 });

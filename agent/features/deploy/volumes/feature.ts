@@ -1,7 +1,7 @@
 /** Folders that follow their service to another node. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { missingSupport, REPLICATION_SKILL } from './public/support.ts';
+import { REPLICATION_SKILL } from './public/support.ts';
 import { findOldFolders } from './old-folders.ts';
 
 const SUPPORT_CHECK_MS = 60_000;
@@ -28,10 +28,11 @@ export const volumes: Feature = {
   service: () => import('./service.ts'),
   background: (platform, wake) => {
     const { store, state, workloads } = platform;
-    const announce = (): void =>
-      platform.announce({
-        skills: missingSupport() === null && workloads.refusal() === null ? [REPLICATION_SKILL] : [],
-      });
+    const announce = async (): Promise<void> => {
+      const { volumeDisk } = await import('./disk/port.ts');
+      const canReplicate = platform.machine.use(volumeDisk).missingSupport() === null && workloads.refusal() === null;
+      platform.announce({ skills: canReplicate ? [REPLICATION_SKILL] : [] });
+    };
     const check = (): void => {
       if (
         store.local.list(SETS, { limit: 1 }).entries.length > 0 ||
@@ -39,10 +40,13 @@ export const volumes: Feature = {
       )
         wake();
     };
-    announce();
     platform.loop(
       'looking for btrfs',
-      { every: SUPPORT_CHECK_MS, wakeOn: [(again) => platform.liveSettings.onChange(/^tasks$/, again)] },
+      {
+        every: SUPPORT_CHECK_MS,
+        startNow: true,
+        wakeOn: [(again) => platform.liveSettings.onChange(/^tasks$/, again)],
+      },
       announce,
     );
     platform.loop('looking for old volumes', { every: SUPPORT_CHECK_MS, startNow: true }, async () => {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { packFolder, unpackBeside } from './folders.ts';
+import { linuxFolders } from './disk/linux-folders.ts';
 
 vi.mock('#agent/platform/workloads/root-script.ts', () => ({
   streamAsRoot: ({ script, words }) => [execFileSync('sh', ['-euc', script, 'sh', ...words])],
@@ -23,7 +24,7 @@ test.each(['gnu', 'posix', 'ustar'])('only a complete %s archive is unpacked', a
   writeFileSync(join(root, 'source/a'), Buffer.alloc(1024));
   writeFileSync(join(root, 'source/b'), 'last');
   const archive = execFileSync('tar', [`--format=${format}`, '-c', '-C', join(root, 'source'), 'a', 'b']);
-  const unpack = (bytes) => unpackBeside(join(root, 'data'), [bytes]);
+  const unpack = (bytes) => unpackBeside(linuxFolders, join(root, 'data'), [bytes]);
 
   expect(readdirSync(await unpack(archive))).toEqual(['a', 'b']);
   const betweenFiles = format === 'posix' ? 2560 : 1536;
@@ -43,7 +44,9 @@ test('one entry is packed by its exact name, and never through a link', async ()
   writeFileSync(join(root, 'other'), 'outside');
   symlinkSync(root, join(volume, 'link'));
   const read = async (path) =>
-    execFileSync('tar', ['-xO'], { input: Buffer.concat(await Array.fromAsync(packFolder(volume, path))) }).toString();
+    execFileSync('tar', ['-xO'], {
+      input: Buffer.concat(await Array.fromAsync(packFolder(linuxFolders, volume, path))),
+    }).toString();
   expect(await read('-x/a *\\n')).toBe('inside');
   expect(await read('link')).toBe('');
   for (const path of ['link/other', 'absent']) await expect(read(path)).rejects.toThrow('has no file or folder');

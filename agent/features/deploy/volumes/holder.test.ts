@@ -1,16 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { deleteFolders, replaceFolder, unpackBeside } from './folders.ts';
 import { Holder } from './holder.ts';
 import { keptSnapshots } from './records.ts';
-
-vi.mock('./folders.ts', () => ({
-  STAGING: '.incoming',
-  deleteFolders: vi.fn(),
-  missingFolders: async () => [],
-  replaceFolder: vi.fn(),
-  unpackBeside: vi.fn(),
-}));
 
 /** The holder `a` after a restart in epoch 2, with a valid lease. Its standby `b` has not been asked yet. */
 function restarted(own, standby, pool = {}, guard = {}) {
@@ -85,14 +76,16 @@ test('a holder whose disk is full sends what it has, and reports that it is brok
 
 test('an import takes its snapshot and replaces the volume only with a whole archive and a quorum', async () => {
   const own = ['2-3-30'];
-  const { holder, read } = restarted(own, []);
-  unpackBeside.mockRejectedValueOnce(new Error('incomplete')).mockResolvedValue('/live/.incoming');
+  const disk = { unpack: vi.fn(), deleteFolder: vi.fn(), setAside: vi.fn(), hasVolume: async () => true };
+  const { holder, read } = restarted(own, [], { disk });
+  disk.unpack.mockRejectedValueOnce(new Error('incomplete'));
   read.mockRejectedValueOnce(new Error('no quorum'));
   await expect(holder.unpack('data', false, [])).rejects.toThrow('incomplete');
   await expect(holder.unpack('data', false, [])).rejects.toThrow('no quorum');
-  expect([own, replaceFolder.mock.calls, deleteFolders.mock.calls]).toEqual([['2-3-30'], [], [[['/live/.incoming']]]]);
+  expect([own, disk.setAside.mock.calls]).toEqual([['2-3-30'], []]);
+  expect(disk.deleteFolder.mock.calls).toEqual([['/live/.incoming'], ['/live/.incoming']]);
   expect(await holder.unpack('data', false, [])).toBe('2-7-90');
-  expect(replaceFolder).toHaveBeenCalledOnce();
+  expect(disk.setAside).toHaveBeenCalledOnce();
 });
 
 test.each([

@@ -11,12 +11,12 @@ import { asidePathOf, isLiveLost, kindFor, openLive, pathOf, prepare } from './c
 import type { Demand, Update } from './contract.ts';
 import { refused, unavailable } from './public/errors.ts';
 import { fetchSnapshot } from './fetch.ts';
-import { deleteFolders, missingFolders, packFolder, replaceFolder, unpackBeside } from './folders.ts';
+import { packFolder, unpackBeside } from './folders.ts';
 import { handedOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { canReplicate, isOnline, memberOf, nameOf } from './parts.ts';
-import { POOL } from './pool.ts';
+import { POOL } from './disk/calls.ts';
 import { type VolumeSet, volumesOfKind, withFork, withMark, withoutTrial } from './records.ts';
 import { Replicator } from './replicator.ts';
 import { demandFor, hasVotersForFailover } from './placement.ts';
@@ -97,8 +97,7 @@ export class Holder {
       await disk.run(async () => {
         if (this.#set.record.epoch !== this.epoch) return;
         await openLive(this.#set);
-        await this.replicator.refresh();
-        this.replicator.sendAll();
+        await this.replicator.round();
         this.#requireNewest();
         // After the transfer, so that the standby that takes over has all that could be written.
         if (this.#set.parts.pool.isDiskFull)
@@ -187,7 +186,7 @@ export class Holder {
       if (!this.#set.record.standbys.includes(to)) await this.#set.write((record) => this.#wanted(record));
       // The second pass sends what was written during a long first one.
       for (let pass = 0; pass < 2 && !this.#set.fence.isStopping; pass += 1)
-        await disk.run(() => this.#snapshot()).then(() => this.#flushPatiently(to));
+        await disk.run(() => this.#snapshot()).then(() => this.replicator.flushPatiently(to));
       await this.#whileStopped(async () => {
         const base = await this.#snapshot();
         await this.replicator.flush(to);
@@ -214,7 +213,7 @@ export class Holder {
         await this.#set.retireLives(undo === null ? [] : [undo]);
         return undo;
       });
-    }).finally(this.#hold(snapshot));
+    }).finally(this.replicator.hold(snapshot));
   }
 
   /** See `Volumes.beginUpdate`. */
@@ -236,7 +235,7 @@ export class Holder {
     return this.#exclusive('restoring a snapshot', async () => {
       await fetchSnapshot(set, restore);
       await this.#whileStopped(begin);
-    }).finally(this.#hold(restore));
+    }).finally(this.replicator.hold(restore));
   }
 
   /** See `Volumes.commitUpdate`. */
@@ -283,27 +282,27 @@ export class Holder {
   /** Returns the snapshot or the folder with the earlier contents. */
   unpack(name: string, isLocal: boolean, archive: AsyncIterable<Uint8Array>): Promise<string | null> {
     const set = this.#set;
+    const { disk } = set.parts.pool;
     const replace = async (): Promise<string | null> => {
       const before = Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined;
       const { copies } = set.parts.demandOf?.(set.service)?.volumes[name] ?? { copies: isLocal ? 1 : undefined };
       const kind = before ?? (await kindFor(set, name, copies));
       if (kind === 'replicated') await openLive(set, true);
       const path = pathOf(set, name, kind);
-      const unpacked = await unpackBeside(path, archive);
+      const unpacked = await unpackBeside(disk, path, archive);
       let snapshot: string | null = null;
       try {
         // The quorum may have been lost during a long upload.
         await set.read();
         // Only now, or refused imports would push out the snapshots that undo earlier ones.
-        if (before === 'replicated' && (await missingFolders([path])).length === 0)
-          snapshot = await this.#snapshot('undo');
+        if (before === 'replicated' && (await disk.hasVolume(path))) snapshot = await this.#snapshot('undo');
       } catch (error) {
-        await deleteFolders([unpacked]);
+        await disk.deleteFolder(unpacked);
         throw error;
       }
       const aside = asidePathOf(set, path);
-      const hadFolder = await replaceFolder(path, unpacked, aside);
-      if (snapshot !== null) await deleteFolders([aside]);
+      const hadFolder = await disk.setAside(path, aside, unpacked);
+      if (snapshot !== null) await disk.deleteFolder(aside);
       await set.write((record) => this.#wanted({ ...record, volumes: { ...record.volumes, [name]: kind } }));
       return snapshot ?? (hadFolder ? aside : null);
     };
@@ -312,7 +311,8 @@ export class Holder {
 
   /** A replicated volume is read from a new snapshot. */
   async *pack(name: string): AsyncGenerator<Uint8Array> {
-    if (this.#set.record.volumes[name] === 'local') yield* packFolder(pathOf(this.#set, name, 'local'));
+    if (this.#set.record.volumes[name] === 'local')
+      yield* packFolder(this.#set.parts.pool.disk, pathOf(this.#set, name, 'local'));
     else yield* this.packSnapshot(name, await this.checkpoint());
   }
 
@@ -320,15 +320,15 @@ export class Holder {
   checkpoint(): Promise<string> {
     return this.#set.disk.run(async () => {
       const snapshot = await this.#snapshot();
-      this.#hold(snapshot)();
+      this.replicator.hold(snapshot)();
       return snapshot;
     });
   }
 
   async *packSnapshot(name: string, snapshot: string, path?: string): AsyncGenerator<Uint8Array> {
-    const release = this.#hold(snapshot);
+    const release = this.replicator.hold(snapshot);
     try {
-      yield* packFolder(`${this.#set.copy.snapshotPath(snapshot)}/${name}`, path);
+      yield* packFolder(this.#set.parts.pool.disk, `${this.#set.copy.snapshotPath(snapshot)}/${name}`, path);
     } finally {
       release();
     }
@@ -452,20 +452,6 @@ export class Holder {
     return this.replicator.snapshot(label);
   }
 
-  /** A new standby may not have seen the record yet, and newer snapshots are taken meanwhile. */
-  async #flushPatiently(to: string): Promise<void> {
-    const startedAt = sinceBoot();
-    for (let attempt = 1; ; attempt += 1) {
-      const error: unknown = await this.replicator.flush(to).catch((reason: unknown) => reason);
-      if (
-        error === undefined ||
-        (this.replicator.statusOf(to).ageMs ?? Infinity) <= sinceBoot() - startedAt + LIMITS.roundMs
-      )
-        return;
-      if (attempt === 3) throw refused(`${nameOf(this.#set.parts, to)} did not get a copy: ${messageOf(error)}`);
-    }
-  }
-
   async #exclusive<Result>(activity: string, work: () => Promise<Result>): Promise<Result> {
     if (this.activity !== null)
       throw refused(`the volumes of ${this.#set.service} are busy: ${this.activity}`, 'Try again when that has ended.');
@@ -473,13 +459,6 @@ export class Holder {
     return work().finally(() => {
       this.activity = null;
     });
-  }
-
-  /** Keeps the snapshot until a while after the returned function is called. */
-  #hold(snapshot: string): () => void {
-    const { reading } = this.replicator;
-    reading.push(snapshot);
-    return () => void systemClock.after(LIMITS.holdMs, () => reading.splice(reading.indexOf(snapshot), 1)).unref();
   }
 
   /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */

@@ -27,7 +27,7 @@ export class Integrity {
     const at = platform.state.retention.elapsed();
     this.#last ??= this.#file.readJson((json) => lastCheck.parse(json)).value ?? this.#save({ errors: 0, at });
     const last = this.#last;
-    const isDue = pool.errorCount !== last.errors || at - last.at >= LIMITS.verifyMs;
+    const isDue = pool.disk.errorCount() !== last.errors || at - last.at >= LIMITS.verifyMs;
     const wasSuspect = sets.some((set) => this.#suspects.has(set));
     for (const set of sets) {
       await set.recheckDamage();
@@ -38,7 +38,7 @@ export class Integrity {
     }
     if (!isDue && !wasSuspect) return;
     // These reads have raised the count. It is not saved while there is damage, so that the next agent finds that too.
-    this.#last = { errors: pool.errorCount, at: isDue ? at : last.at };
+    this.#last = { errors: pool.disk.errorCount(), at: isDue ? at : last.at };
     if (sets.every(({ damage }) => damage.length === 0)) this.#save(this.#last);
   }
 

@@ -3,7 +3,6 @@ import { LocalSet } from './local-set.ts';
 
 const clock = vi.hoisted(() => ({ now: 0 }));
 vi.mock('#agent/platform/workloads/root-unit.ts', () => ({ hasSystemd: () => true }));
-vi.mock('#agent/platform/workloads/root-script.ts', () => ({ runAsRoot: async () => 'taken' }));
 vi.mock('#agent/platform/workloads/fence.ts', () => ({
   sinceBoot: () => clock.now,
   Fence: class {
@@ -108,8 +107,9 @@ test("neither thinning nor a full disk deletes the last update's snapshot", asyn
     node: { record: vi.fn() },
     runDirectory: '/run/robonet',
   };
+  const disk = { snapshot: async () => 'taken', drop: async () => undefined };
   const sets = { local: new Map([['db', { value: { id: '1', marks: [{ snapshot: '1-2-0' }] } }]]) };
-  const set = new LocalSet({ platform, sets, pool: { space: { isCrowded: true } } }, 'db', '1');
+  const set = new LocalSet({ platform, sets, pool: { disk, space: { isCrowded: true } } }, 'db', '1');
   const thin = () => set.copy.snapshot({ epoch: 1, wall: 0, volumes: [], needed: [] });
   for (const prune of [thin, () => set.makeRoom([])]) {
     set.copy.snapshots = Array.from({ length: 20 }, (_, index) => `1-${index}-0`);

@@ -1,7 +1,6 @@
 /** Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed ones. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
@@ -9,12 +8,10 @@ import type { Report } from './contract.ts';
 import { Copy } from './copy.ts';
 import { describeDamage } from './describe.ts';
 import { notFound, refused } from './public/errors.ts';
-import { deleteFolders } from './folders.ts';
 import { Holder } from './holder.ts';
 import type { Versioned } from './lease.ts';
 import { folderNameOf, localFolderOf, LocalSet } from './local-set.ts';
 import { nameOf, type Parts } from './parts.ts';
-import { POOL } from './pool.ts';
 import { swapRecord } from './record-writes.ts';
 import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
 import { Standby } from './standby.ts';
@@ -95,8 +92,7 @@ export class LocalVolumes {
         ? []
         : set.record.standbys.map((node) => [node, holder.replicator.statusOf(node).ageMs] as const);
     return {
-      snapshots: set.copy.snapshots,
-      ageMs: standby.ageMs,
+      ...standby.receiver.report(),
       missesHolder: holder === undefined && standby.missesHolder,
       isDiskFull: this.#parts.pool.isDiskFull,
       damage: set.currentPath === undefined || set.damage.length === 0 ? undefined : describeDamage(set.damage),
@@ -150,9 +146,9 @@ export class LocalVolumes {
       const folder = localFolderOf(this.#parts, service, id);
       // A home has no ID in its path, and may belong to a later service of the same name.
       const done = platform.state.file({ name: `removed-${id}.json`, isCache: true });
-      if (hasSystemd()) await deleteFolders([folder]);
+      if (hasSystemd()) await pool.disk.deleteFolder(folder);
       else if (holder === platform.members.self().aid && !done.isInUse && sets.local.get(service) === undefined) {
-        await deleteFolders(volumes.map((name) => join(folder, name)));
+        for (const name of volumes) await pool.disk.deleteFolder(join(folder, name));
         done.writeJson(true);
       }
       this.#deleted.add(id);
@@ -161,11 +157,9 @@ export class LocalVolumes {
 
   async #foldersOf(service: string): Promise<readonly string[]> {
     const { pool } = this.#parts;
-    const local = join(pool.folder(), 'local');
+    const folder = pool.folder();
     if (pool.exists) await pool.open();
-    const script =
-      'for path in "$1/$3".*/* "$2/$3".*/live-*/* "$2/$3".*/snapshots/*; do [ ! -e "$path" ] || echo "$path"; done';
-    return (await runAsRoot({ script, words: [local, POOL, service] })).split('\n').filter(Boolean);
+    return pool.disk.findData(folder, service);
   }
 
   #start(set: LocalSet, activity: string, step: () => Promise<unknown>): void {

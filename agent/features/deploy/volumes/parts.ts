@@ -3,7 +3,6 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { ChangeWatch } from './change-watch.ts';
 import type { Demand, Report } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Pool } from './pool.ts';
@@ -15,7 +14,6 @@ export interface Parts {
   readonly platform: Platform;
   readonly sets: FeatureStore<VolumeSet>;
   readonly pool: Pool;
-  readonly changes: ChangeWatch;
   readonly promises: PromiseServer;
   /** Undefined until the services feature has connected. */
   demandOf?: (service: string) => Demand | undefined;

@@ -50,15 +50,18 @@ export interface UsableCopy {
   readonly node: string;
   readonly newest: Snapshot;
   readonly ageMs: number | null;
+  readonly windowMs: number | undefined;
 }
 
 /** The intact copies on reachable standbys that can run the service, the newest first. */
 export async function usableCopies(parts: Parts, service: string, record: VolumeSet): Promise<readonly UsableCopy[]> {
   const { candidates } = demandFor(parts, service, record);
   const copyOn = async (node: string): Promise<UsableCopy[]> => {
-    const { snapshots = [], damage, isDiskFull, ageMs = null } = (await reportOf(parts, node, service)) ?? {};
+    const { snapshots = [], damage, isDiskFull, ageMs = null, windowMs } = (await reportOf(parts, node, service)) ?? {};
     const newest = newestOf(snapshots);
-    return newest === undefined || damage !== undefined || isDiskFull === true ? [] : [{ node, newest, ageMs }];
+    return newest === undefined || damage !== undefined || isDiskFull === true
+      ? []
+      : [{ node, newest, ageMs, windowMs }];
   };
   const standbys = record.standbys.filter((node) => candidates.includes(node) && canReplicate(parts, node));
   const copies = (await Promise.all(standbys.map(copyOn))).flat();

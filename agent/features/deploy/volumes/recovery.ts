@@ -6,34 +6,16 @@ import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import type { FoundVolumes } from './contract.ts';
-import { packFolder } from './folders.ts';
 import { takenOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { findOldFolders } from './old-folders.ts';
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, KEYS, serviceName, volumeName } from './records.ts';
+import { EARLIER_POOL } from './disk/calls.ts';
 
-const MOUNT = '/run/robonet-volumes/earlier';
-const UNMOUNT = `! mountpoint -q ${MOUNT} || umount ${MOUNT}`;
-
-/**
- * Prints `KIND SERVICE.ID PATH` for each volume in the holder's subvolume, or else in the newest complete snapshot. The
- * image is mounted writable, because btrfs must replay its log after a power cut.
- */
-export const LIST = `${UNMOUNT}; pool=$1/pool
-if [ -f "$1/pool.img" ]; then
-  mkdir -p ${MOUNT}; chmod 700 ${MOUNT}/..; mount -t btrfs -o loop,noatime,nodev,nosuid "$1/pool.img" ${MOUNT}; pool=${MOUNT}
-fi
-list() { for path in "$3"/*; do [ ! -d "$path" ] || [ -L "$path" ] || printf '%s %s %s\\n' "$1" "\${2##*/}" "$path"; done; }
-complete_snapshots() { for id in $(ls -v "$1/snapshots"); do [ -L "$1/partial/$id" ] || echo "$1/snapshots/$id"; done; }
-for set in "$pool"/*.*; do
-  newest=$({ complete_snapshots "$set"; ls -dv "$set"/live-*; } 2>/dev/null | tail -n 1)
-  [ -z "$newest" ] || list replicated "$set" "$newest"
-done
-for set in "$1"/local/*.*; do list local "$set" "$set"; done`;
+const VOLUME_PATH = /\/([^/]+)\.([0-9a-f]{12})\/(?:live-\d+\/|snapshots\/[^/]+\/)?([^/]+)$/;
 
 interface OldVolume {
   readonly service: string;
@@ -84,7 +66,7 @@ export class Recovery {
         try {
           found.push(...(await this.#recoverFolder(folder, named, dryRun)));
         } finally {
-          await runAsRoot({ script: UNMOUNT, words: [] });
+          await this.#parts.pool.disk.mountEarlier(null);
         }
       });
     }
@@ -99,7 +81,9 @@ export class Recovery {
   }
 
   async #recoverFolder(folder: string, named: string | undefined, dryRun: boolean): Promise<readonly FoundVolumes[]> {
-    const listed = parseVolumes(await runAsRoot({ script: LIST, words: [folder] }));
+    const { disk } = this.#parts.pool;
+    await disk.mountEarlier(folder);
+    const listed = parseVolumes(await disk.listEarlier(folder));
     const kept = listed.filter(({ id }) => this.#parts.platform.store.local.get(KEYS.removed + id) === undefined);
     const found: FoundVolumes[] = [];
     for (const [service, volumes] of Map.groupBy(kept, (volume) => volume.service)) {
@@ -146,7 +130,7 @@ export class Recovery {
     while ((await set.read()).value.waitMs > 0) await clock.sleep(LIMITS.roundMs);
     await this.#local.holder(service).abandonLost();
     for (const { name, isLocal, path } of volumes)
-      await this.#local.holder(service).unpack(name, isLocal, packFolder(path));
+      await this.#local.holder(service).unpack(name, isLocal, this.#parts.pool.disk.pack(path));
     node.record({
       code: 'VOLUME_MOVED',
       severity: 'info',
@@ -159,14 +143,11 @@ export class Recovery {
   }
 }
 
-function parseVolumes(listing: string): readonly OldVolume[] {
-  return [...listing.matchAll(/^(local|replicated) (\S+)\.([0-9a-f]{12}) (.+\/(.+))$/gm)]
-    .map(([, kind, service = '', id = '', path = '', name = '']) => ({
-      service,
-      id,
-      name,
-      path,
-      isLocal: kind === 'local',
-    }))
+function parseVolumes(paths: readonly string[]): readonly OldVolume[] {
+  return paths
+    .map((path) => {
+      const [, service = '', id = '', name = ''] = VOLUME_PATH.exec(path) ?? [];
+      return { service, id, name, path, isLocal: !path.startsWith(EARLIER_POOL) };
+    })
     .filter(({ service, name }) => serviceName.safeParse(service).success && volumeName.safeParse(name).success);
 }

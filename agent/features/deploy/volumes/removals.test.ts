@@ -1,9 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { deleteFolders } from './folders.ts';
 import { KEYS } from './records.ts';
 import { Removals } from './removals.ts';
 
-vi.mock('./folders.ts', () => ({ STAGING: '.incoming', deleteFolders: vi.fn() }));
+const deleteFolder = vi.fn();
 vi.mock('./contents.ts', () => ({ pathOf: (_, name, kind) => `${kind}/${name}` }));
 
 const SNAPSHOTS = ['1-1-10', '1-2-20', '1-3-30', '1-4-40'];
@@ -15,8 +14,8 @@ async function carryOut({ local = {}, agreed = {}, lives = [2] }) {
     prefix.startsWith(KEYS.removedSnapshots) ? SNAPSHOTS.map((key) => ({ key })) : [{ key: 'cache', value: 2 }];
   const store = { at: (prefix) => ({ local: { list: () => ({ entries: entriesAt(prefix) }) } }) };
   const drop = vi.fn();
-  deleteFolders.mockClear();
-  await new Removals({ platform: { store }, pool: {} }).carryOut({
+  deleteFolder.mockClear();
+  await new Removals({ platform: { store }, pool: { disk: { deleteFolder } } }).carryOut({
     service: 'db',
     id: '1',
     self: 'a',
@@ -25,7 +24,7 @@ async function carryOut({ local = {}, agreed = {}, lives = [2] }) {
     disk: { run: (work) => work() },
     read: () => Object.assign(record, agreed),
   });
-  return { snapshots: drop.mock.calls.flat(2), folders: deleteFolders.mock.calls.flat(2) };
+  return { snapshots: drop.mock.calls.flat(2), folders: deleteFolder.mock.calls.flat(2) };
 }
 
 test.each([

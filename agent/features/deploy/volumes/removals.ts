@@ -4,7 +4,6 @@ import { notFound, refused } from './public/errors.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { pathOf } from './contents.ts';
 import { describeRetention } from './describe.ts';
-import { deleteFolders } from './folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { folderNameOf, type LocalSet, retentionOf } from './local-set.ts';
 import { isOnline, nameOf, type Parts } from './parts.ts';
@@ -103,7 +102,8 @@ export class Removals {
         // The volume may have been created again since the local copy of the store was written.
         await set.read();
         if (this.#parts.pool.exists) await copy.load();
-        if (isDue()) await deleteFolders([pathOf(set, name, 'local'), pathOf(set, name, 'replicated')]);
+        for (const kind of ['local', 'replicated'] as const)
+          if (isDue()) await this.#parts.pool.disk.deleteFolder(pathOf(set, name, kind));
       });
       this.#done.add(revision);
     }

@@ -7,10 +7,11 @@ import { SECOND } from '#core/time/time.ts';
 import { missing } from './contents.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { isOnline } from './parts.ts';
+import { isOnline, nameOf } from './parts.ts';
 import { volumesOfKind } from './records.ts';
 import { historyOf, isAhead, type Label, newestOf } from './snapshots.ts';
 import type { Ticket } from './promise-server.ts';
+import { refused } from './public/errors.ts';
 
 const CLOCK_TOLERANCE_MS = 5 * SECOND;
 
@@ -47,7 +48,7 @@ function retryDelayMs(earlierFailures: number, tookMs: number): number {
 
 export class Replicator {
   /** Snapshots that an export reads. */
-  readonly reading: string[] = [];
+  readonly #reading: string[] = [];
   /** Since when this node's disk has been unavailable. */
   brokenSince: number | undefined;
   readonly #set: LocalSet;
@@ -74,7 +75,7 @@ export class Replicator {
   }
 
   /** Call on the disk queue. */
-  async snapshot(label?: Label): Promise<string> {
+  async snapshot(label?: Label, isChanged = false): Promise<string> {
     const { copy, parts, record } = this.#set;
     const at = sinceBoot();
     const clocks = record.standbys
@@ -89,26 +90,27 @@ export class Replicator {
     }
     const volumes = volumesOfKind(record, 'replicated');
     const needed = [record.base, ...this.#needed()];
-    const id = await copy.snapshot({ epoch: this.#epoch, wall, volumes, needed, label });
+    const id = await copy.snapshot({ epoch: this.#epoch, wall, volumes, needed, label, isChanged });
     if (id === undefined) throw missing(this.#set.service, 'one of its volumes');
     this.#newest = { id, at };
     return id;
   }
 
-  /** As `snapshot`, but cheap for volumes that were unchanged at the last look, or that have no standby. */
-  async refresh(): Promise<void> {
-    const { copy, parts, record } = this.#set;
+  /** Takes a snapshot and starts the transfers, as far as they are due. Call in every round, on the disk queue. */
+  async round(): Promise<void> {
+    await this.#refresh();
+    this.sendAll();
+  }
+
+  async #refresh(): Promise<void> {
+    const { copy, record } = this.#set;
     const newest = this.#newest;
     await this.#set.makeRoom(this.#needed());
     if (newest !== undefined && record.standbys.length === 0 && sinceBoot() - newest.at < LIMITS.quietCheckMs) return;
-    if (newest !== undefined && copy.quietGeneration !== undefined) {
-      const { at, generations } = await parts.changes.read();
-      if (generations.get(copy.livePath(this.#epoch)) === copy.quietGeneration) {
-        this.#newest = { id: newest.id, at: Math.max(at, newest.at) };
-        return;
-      }
-    }
-    await this.snapshot();
+    const at = sinceBoot();
+    const isChanged = newest && (await copy.wasWritten(this.#epoch, newest.id));
+    if (newest !== undefined && isChanged === false) this.#newest = { id: newest.id, at };
+    else await this.snapshot(undefined, isChanged);
   }
 
   /** Call once the copy is loaded. A standby whose copy is newer than this node's shows that this node's disk has lost data. */
@@ -202,6 +204,24 @@ export class Replicator {
       throw new Error(peer.failure?.text ?? 'the standby lacks the newest snapshot');
   }
 
+  /** A new standby may not have seen the record yet, and newer snapshots are taken meanwhile. */
+  async flushPatiently(to: string): Promise<void> {
+    const startedAt = sinceBoot();
+    for (let attempt = 1; ; attempt += 1) {
+      const error: unknown = await this.flush(to).catch((reason: unknown) => reason);
+      if (error === undefined || (this.statusOf(to).ageMs ?? Infinity) <= sinceBoot() - startedAt + LIMITS.roundMs)
+        return;
+      if (attempt === 3) throw refused(`${nameOf(this.#set.parts, to)} did not get a copy: ${messageOf(error)}`);
+    }
+  }
+
+  /** Keeps the snapshot until a while after the returned function is called. */
+  hold(snapshot: string): () => void {
+    const reading = this.#reading;
+    reading.push(snapshot);
+    return () => void systemClock.after(LIMITS.holdMs, () => reading.splice(reading.indexOf(snapshot), 1)).unref();
+  }
+
   #start(node: string): Promise<void> {
     const newest = this.#newest;
     const peer = this.#peer(node);
@@ -272,7 +292,7 @@ export class Replicator {
     const parents = peers.map((peer) =>
       peer.snapshots === null ? this.#found.get(this.#set.self) : this.#parentFor(peer),
     );
-    return [...parents, ...peers.flatMap(({ transfer }) => transfer?.needs ?? []), ...this.reading];
+    return [...parents, ...peers.flatMap(({ transfer }) => transfer?.needs ?? []), ...this.#reading];
   }
 
   #parentFor({ snapshots }: Peer): string | undefined {

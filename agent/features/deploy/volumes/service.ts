@@ -1,13 +1,10 @@
 /** The volumes feature inside the running agent. */
-import { join } from 'node:path';
 import { mayRunScheduledBackup } from './scheduled-backup.ts';
 import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { ChangeWatch } from './change-watch.ts';
-import { packFolder } from './folders.ts';
 import { canMove } from './holder.ts';
 import { Integrity } from './integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -36,7 +33,6 @@ export function start(platform: Platform): Service<'volumes'> {
     platform,
     sets: store.at(KEYS.sets, volumeSet),
     pool,
-    changes: new ChangeWatch(pool),
     promises: new PromiseServer(platform),
   };
   const local = new LocalVolumes(parts);
@@ -46,6 +42,7 @@ export function start(platform: Platform): Service<'volumes'> {
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
   const subscriptions = [store.onChange(KEYS.sets, round), members.onChange(round)];
   platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
+  platform.loop('watching the disk of volumes', { every: LIMITS.roundMs }, () => pool.watchProgress());
   platform.loop('measuring the space for volumes', { every: LIMITS.spaceCheckMs }, () => pool.maintain());
   platform.loop('deleting removed volumes', { every: LIMITS.roundMs }, async () => {
     await local.deleteRemoved();
@@ -135,11 +132,11 @@ export function start(platform: Platform): Service<'volumes'> {
     },
     streams: {
       async *'volumes.receive'(input, { from, upload }) {
-        await local.get(input.service).standby.receive(from, input, upload);
+        await local.get(input.service).standby.receiver.receive(from, input, upload);
         yield { text: 'received' };
       },
       async *'volumes.send'({ service, snapshot, parent }, { from }) {
-        yield* local.get(service).standby.send(from, snapshot, parent);
+        yield* local.get(service).standby.receiver.send(from, snapshot, parent);
       },
       async *'volumes.hand-over'({ service, to }) {
         await local.holder(service).handOver(members.find(to).aid);
@@ -162,12 +159,9 @@ export function start(platform: Platform): Service<'volumes'> {
       async *'volumes.pack'({ service, name, snapshot, path, isScheduledBackup }, { from, principal }) {
         const isApproved = isScheduledBackup === true && mayRunScheduledBackup(platform, from);
         if (!isApproved) platform.activity.record(from, 'files', accountedTo(principal));
-        const { set, holder } = local.get(service);
+        const { standby, holder } = local.get(service);
         if (snapshot === undefined) yield* local.holder(service).pack(name);
-        else
-          yield* (
-            holder?.packSnapshot(name, snapshot, path) ?? packFolder(join(set.copy.snapshotPath(snapshot), name), path)
-          );
+        else yield* holder?.packSnapshot(name, snapshot, path) ?? standby.receiver.pack(name, snapshot, path);
       },
     },
     provides: {

@@ -1,12 +1,9 @@
 /** The disk space of the volumes that this node holds. */
-import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { pathOf } from './contents.ts';
 import type { LocalSet } from './local-set.ts';
 
 const VALID_MS = 2 * MINUTE;
-/** du fails if a file disappears meanwhile, but still prints the total. */
-const MEASURE = 'nice timeout 100 du -sxB1 "$1" 2>/dev/null || true';
 
 export class Sizes {
   /** By path. `bytes` is null until a measurement has succeeded. */
@@ -25,10 +22,11 @@ export class Sizes {
     if (before !== undefined && now - before.startedAt < VALID_MS) return before.bytes;
     const entry = { startedAt: now, bytes: before?.bytes ?? null };
     this.#known.set(path, entry);
-    void runAsRoot({ script: MEASURE, words: [path] })
-      .catch(() => '')
-      .then((printed) => {
-        entry.bytes = /^\d/.test(printed) ? Number.parseInt(printed, 10) : null;
+    void set.parts.pool.disk
+      .size(path)
+      .catch(() => null)
+      .then((bytes) => {
+        entry.bytes = bytes;
       });
     return entry.bytes;
   }

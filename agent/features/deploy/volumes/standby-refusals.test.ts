@@ -68,7 +68,7 @@ const next = { epoch: 2, snapshot: '2-2-20', ageMs: 0 };
 
 test("a standby stores the holder's snapshot", async () => {
   const { standby, snapshots } = standbyOf();
-  await standby.receive('a', next, upload());
+  await standby.receiver.receive('a', next, upload());
   expect(snapshots).toEqual(['2-1-10', '2-2-20']);
 });
 
@@ -81,28 +81,30 @@ test.each([
   ['once it is no standby', 'a', next, { standbys: ['c'] }],
 ])('a node refuses a snapshot %s', async (_, from, request, changes) => {
   const { standby, snapshots } = standbyOf(changes);
-  await expect(standby.receive(from, request, upload())).rejects.toThrow(`b takes no snapshots of db from ${from}`);
+  await expect(standby.receiver.receive(from, request, upload())).rejects.toThrow(
+    `b takes no snapshots of db from ${from}`,
+  );
   expect(snapshots).toEqual(['2-1-10']);
 });
 
 test('a standby drops a snapshot whose sender is replaced during the transfer', async () => {
   const { standby, record, snapshots } = standbyOf();
   const replaced = upload(() => Object.assign(record, { holder: 'c', epoch: 3 }));
-  await expect(standby.receive('a', next, replaced)).rejects.toThrow('takes no snapshots');
+  await expect(standby.receiver.receive('a', next, replaced)).rejects.toThrow('takes no snapshots');
   expect(snapshots).toEqual(['2-1-10']);
 });
 
 test("a refused sender does not interrupt the holder's transfer", async () => {
   const { standby, snapshots } = standbyOf();
-  const transfer = standby.receive('a', next, upload());
-  await expect(standby.receive('c', next, upload())).rejects.toThrow('takes no snapshots');
+  const transfer = standby.receiver.receive('a', next, upload());
+  await expect(standby.receiver.receive('c', next, upload())).rejects.toThrow('takes no snapshots');
   await transfer;
   expect(snapshots).toEqual(['2-1-10', '2-2-20']);
 });
 
 test('a standby keeps the reserve of its disk free', async () => {
   const { standby, snapshots } = standbyOf({}, { freeBytes: 99 });
-  await expect(standby.receive('a', next, upload())).rejects.toThrow(/b has only .* free/);
+  await expect(standby.receiver.receive('a', next, upload())).rejects.toThrow(/b has only .* free/);
   expect(snapshots).toEqual(['2-1-10']);
 });
 
@@ -135,7 +137,7 @@ test("the owner's word overrides a pin only if the holder is down and every volu
 });
 
 test('a standby sends its snapshots to no node but the holder', () => {
-  expect(() => standbyOf().standby.send('c', '2-1-10')).toThrow('c does not hold');
+  expect(() => standbyOf().standby.receiver.send('c', '2-1-10')).toThrow('c does not hold');
 });
 
 test.each([

@@ -1,34 +1,21 @@
-/** The standby's side: it receives snapshots, makes promises to the holder, and takes over when the holder is lost. */
-import { handOver } from '#core/node/block-pool.ts';
+/** The standby's side: it makes promises to the holder, and takes over when the holder is lost. */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
-import { formatBytes } from '#core/terminal/size.ts';
 import { chooseSuccessor, type StandbyCopy } from './choices.ts';
 import { refused } from './public/errors.ts';
 import { takenOver, termsOf, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { canReplicate, isAbsent, memberOf, nameOf, reportOf } from './parts.ts';
-import { newestOf, parseSnapshot } from './snapshots.ts';
+import { newestOf } from './snapshots.ts';
 import type { Renewal } from './contract.ts';
 import { takeOverCommand } from './placement.ts';
 import { volumesOfKind } from './records.ts';
-
-const SPACE_CHECK_BYTES = 16 * 1_024 * 1_024;
-
-interface Announced {
-  readonly epoch: number;
-  readonly ageMs: number | null;
-  readonly wall?: number | undefined;
-}
+import type { ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
+import { Receiver } from './receiver.ts';
 
 export class Standby {
+  readonly receiver: Receiver;
   readonly #set: LocalSet;
-  /** When the holder of that epoch last had the contents of the newest snapshot. `wall` is by the holder's clock. */
-  #matched: { readonly epoch: number; readonly at: number; readonly wall: number | undefined } | undefined;
-  #receiving: AbortController | undefined;
-  /** Why this node's copy cannot be used. */
-  #failure: string | null = null;
   /** The epoch whose holder says that its disk has failed. */
   #brokenEpoch: number | undefined;
   /** The revision of the record whose holder has fallen silent. */
@@ -38,12 +25,7 @@ export class Standby {
 
   constructor(set: LocalSet) {
     this.#set = set;
-  }
-
-  get ageMs(): number | null {
-    return this.#failure === null && this.#set.damage.length === 0 && this.#matched?.epoch === this.#set.record.epoch
-      ? Math.max(0, sinceBoot() - this.#matched.at)
-      : null;
+    this.receiver = new Receiver(set);
   }
 
   /** The holder is down, or has not called for a whole lease. */
@@ -51,18 +33,11 @@ export class Standby {
     return this.#isHolderDown() || this.#set.lease.silenceMs(sinceBoot()) >= LIMITS.leaseMs;
   }
 
-  renew(
-    from: string,
-    request: Announced & { readonly revision: number; readonly newest: string | null; readonly isBroken: boolean },
-  ): Renewal {
-    const { entry, lease, copy, damage, parts, guard, service } = this.#set;
+  renew(from: string, request: ParsedInputOf<Rpc['volumes.renew']>): Renewal {
+    const { entry, lease, parts, guard, service } = this.#set;
     const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
     if (isFromHolder) this.#silentRevision = undefined;
     if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
-    if (isFromHolder && request.newest === newestOf(copy.snapshots)?.id) this.#match(request, sinceBoot());
-    // A damaged copy offers no parent, and so gets a whole snapshot.
-    const snapshots =
-      isFromHolder && copy.isLoaded && this.#failure === null ? (damage.length === 0 ? copy.snapshots : []) : null;
     const terms = termsOf(entry.value);
     const promiseToFence = (): boolean => {
       const own = parts.sets.local.get(service);
@@ -74,51 +49,9 @@ export class Standby {
       isPromised,
       isSuperseded: entry.value.holder !== from && entry.value.epoch >= request.epoch,
       ticket: isPromised && !entry.value.isPinned ? parts.promises.issue(service, terms, promiseToFence) : undefined,
-      snapshots,
-      failure: this.#failure,
+      ...this.receiver.onRenewal(request, isFromHolder),
       wall: parts.platform.clock.now().wall,
     };
-  }
-
-  async receive(
-    from: string,
-    request: Announced & { readonly snapshot: string },
-    upload: AsyncIterable<Uint8Array>,
-  ): Promise<void> {
-    const { parts, copy, disk, service, self } = this.#set;
-    const startedAt = sinceBoot();
-    const confirm = (): void => {
-      const { holder, epoch, standbys } = this.#set.record;
-      const snapshot = parseSnapshot(request.snapshot);
-      if (
-        holder !== from ||
-        epoch !== request.epoch ||
-        !standbys.includes(self) ||
-        snapshot.epoch !== epoch ||
-        snapshot.label === 'unreplicated'
-      )
-        throw refused(`${nameOf(parts, self)} takes no snapshots of ${service} from ${nameOf(parts, from)}`);
-    };
-    confirm();
-    this.#receiving?.abort(new Error('the holder has started another transfer'));
-    this.#receiving = new AbortController();
-    const { signal } = this.#receiving;
-    await disk.run(async () => {
-      await copy.load();
-      await this.#requireSpace();
-      const stream = this.#whileSpaceLasts(until(signal, upload));
-      if (this.#set.damage.length > 0 || !copy.snapshots.includes(request.snapshot))
-        await copy.receive(request.snapshot, stream, confirm, [this.#set.record.base]);
-      if (newestOf(copy.snapshots)?.id === request.snapshot) this.#match(request, startedAt);
-    });
-    await this.#set.recheckDamage();
-  }
-
-  /** For a restore on the holder. */
-  send(to: string, snapshot: string, parent: string | undefined): AsyncIterable<Uint8Array> {
-    const { parts, copy, record, service } = this.#set;
-    if (record.holder !== to) throw refused(`${nameOf(parts, to)} does not hold the volumes of ${service}`);
-    return copy.send(snapshot, parent);
   }
 
   /** Runs on every node but the holder, and never waits for the disk. */
@@ -127,25 +60,14 @@ export class Standby {
     this.#set.applyLease();
     if (record.standbys.includes(self) && !this.#isHolderDown()) this.#silentRevision = await this.#findSilence();
     // A stream from a dead node stays open for a minute.
-    if (this.#isHolderLost()) this.#receiving?.abort(new Error('the holder is unreachable'));
+    if (this.#isHolderLost()) this.receiver.interrupt('the holder is unreachable');
     if (record.standbys.includes(self) && !lease.isCurrent) await this.#set.read();
   }
 
   /** Runs on every node but the holder. */
   async round(): Promise<void> {
-    const { parts, copy, disk, self } = this.#set;
-    const { standbys } = this.#set.record;
-    if (!standbys.includes(self) && !parts.pool.exists) return;
-    await disk.run(async () => {
-      await copy.load().catch((error: unknown) => {
-        this.#failure = messageOf(error);
-        throw error;
-      });
-      this.#failure = null;
-      await this.#set.makeRoom([]);
-      await this.#set.retireLives();
-    });
-    if (!standbys.includes(self)) return;
+    await this.receiver.round();
+    if (!this.#set.record.standbys.includes(this.#set.self)) return;
     if (!(await this.#isTakeoverDue())) return;
     // A standby that is cut off also finds the holder lost and itself the successor. This read then waits for its return.
     const entry = await this.#set.read();
@@ -159,7 +81,7 @@ export class Standby {
    */
   takeOver(epoch: number, isHolderOff = false, decidedFor?: number): Promise<number> {
     const { parts, copy, disk, self, service } = this.#set;
-    this.#receiving?.abort(new Error('this node takes over'));
+    this.receiver.interrupt('this node takes over');
     return disk.run(async () => {
       await copy.load();
       const { value, revision } = await this.#set.read();
@@ -172,9 +94,7 @@ export class Standby {
       if (newest === undefined || !value.standbys.includes(self))
         throw refused(`${name} has no copy of the volumes of ${service}`);
       if (value.isPinned && memberOf(parts, value.holder) !== undefined) this.#requireOverride(isHolderOff);
-      const { wall } = parts.platform.clock.now();
-      const ageMs = this.ageMs === null ? Math.max(0, wall - newest.at) : this.ageMs + LIMITS.transitMs;
-      const since = this.ageMs === null ? newest.at : (this.#matched?.wall ?? wall - ageMs);
+      const { ageMs, since } = this.receiver.lagOf(newest);
       const next = takenOver(value, self, newest.id);
       // The former holder may write until its lease ends.
       const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - this.#set.lease.beforeTakeover(value, sinceBoot()));
@@ -254,23 +174,6 @@ export class Standby {
     return isSilentFor(LIMITS.leaseMs) ? entry.revision : undefined;
   }
 
-  /** A copy must not fill the disk that this node's own services write to. */
-  async *#whileSpaceLasts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    let bytes = 0;
-    for await (const piece of stream) {
-      bytes += piece.length;
-      if (bytes >= SPACE_CHECK_BYTES) await this.#requireSpace();
-      bytes %= SPACE_CHECK_BYTES;
-      yield handOver(piece);
-    }
-  }
-
-  async #requireSpace(): Promise<void> {
-    const { parts, self } = this.#set;
-    const { freeBytes, reserveBytes } = await parts.pool.measure();
-    if (freeBytes < reserveBytes) throw refused(`${nameOf(parts, self)} has only ${formatBytes(freeBytes)} free`);
-  }
-
   async #successor(): Promise<string | undefined> {
     const { parts, service, record } = this.#set;
     const demand = parts.demandOf?.(service);
@@ -281,6 +184,7 @@ export class Standby {
         node,
         newest: newestOf(report?.snapshots ?? []),
         ageMs: report?.isDiskFull === true ? null : (report?.ageMs ?? null),
+        windowMs: report?.windowMs,
       };
     };
     return chooseSuccessor(
@@ -289,24 +193,5 @@ export class Standby {
         record.standbys.filter((node) => demand.candidates.includes(node) && canReplicate(parts, node)).map(copyOn),
       ),
     );
-  }
-
-  #match({ epoch, ageMs, wall }: Announced, now: number): void {
-    if (ageMs !== null) this.#matched = { epoch, at: now - ageMs, wall: wall === undefined ? undefined : wall - ageMs };
-  }
-}
-
-/** Throws as soon as `signal` aborts, also while the source is silent. */
-async function* until(signal: AbortSignal, source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const iterator = source[Symbol.asyncIterator]();
-  for (;;) {
-    signal.throwIfAborted();
-    const { promise, resolve, reject } = Promise.withResolvers<IteratorResult<Uint8Array>>();
-    const abort = (): void => reject(signal.reason);
-    signal.addEventListener('abort', abort);
-    iterator.next().then(resolve, reject);
-    const next = await promise.finally(() => signal.removeEventListener('abort', abort));
-    if (next.done === true) return;
-    yield next.value;
   }
 }

@@ -7,6 +7,7 @@ import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf, snapsho
 import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';
 import { compareSnapshots, isAbandoned, newestOf, parseSnapshot } from './snapshots.ts';
 import { hasVotersForFailover, usableCopies } from './placement.ts';
+import { isRecent } from './choices.ts';
 
 const TOO_FEW_VOTERS = 'too few voters are online for an automatic failover';
 
@@ -68,9 +69,7 @@ export async function whyNoFailover(parts: Parts, service: string): Promise<stri
   if (record === undefined) return 'its volumes do not exist yet';
   const pinned = whyPinned(parts, service, record);
   if (pinned !== null && pinned !== TOO_FEW_VOTERS) return pinned;
-  const copy = (await usableCopies(parts, service, record)).find(
-    ({ ageMs }) => (ageMs ?? Infinity) <= LIMITS.takeoverAgeMsMax,
-  );
+  const copy = (await usableCopies(parts, service, record)).find(isRecent);
   if (copy === undefined) return 'no reachable node that can run it has a recent copy';
   // A suspected voter does not pin the record yet, but must not count towards a promise to the owner.
   const hasVoters = hasVotersForFailover(parts, record, ({ self, liveness }) => self || liveness === 'up');

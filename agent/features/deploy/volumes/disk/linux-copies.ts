@@ -1,0 +1,66 @@
+import { batched } from '#agent/platform/control/batched.ts';
+import { batchesOf } from '#agent/platform/control/concurrency.ts';
+import { streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { joinIntoBlocks } from '#core/node/block-pool.ts';
+import { type CopyCalls, type SnapshotOrder, STAGING } from './calls.ts';
+import type { PoolHelpers } from './pool-helpers.ts';
+import { linesOf, outputOf, run } from './run.ts';
+import * as scripts from './shell/scripts.ts';
+
+const IDS_PER_LINK = 100;
+
+export function linuxCopies(helpers: PoolHelpers): CopyCalls {
+  const takeSnapshot = batched(takeSnapshots);
+  return {
+    load: (copy) => linesOf(scripts.LOAD, copy),
+    createLive: (copy, live, origin) =>
+      origin === null
+        ? run(scripts.CREATE_LIVE, copy, live)
+        : run(scripts.CLONE_LIVE, copy, live, origin.base, origin.newest, STAGING, ...origin.volumes),
+    wasWritten: (copy, live, latest) => helpers.wasWritten(`${copy}/${live}`, `${copy}/snapshots/${latest}`),
+    snapshot: async (copy, order) => {
+      const forgetWrites = await helpers.noteWrites(`${copy}/${order.live}`);
+      const outcome = await helpers.timed(takeSnapshot({ copy, ...order }));
+      if (outcome === 'lost') return outcome;
+      if (outcome !== 'taken' && outcome !== 'unchanged') throw new Error(outcome?.replaceAll('\n', '; '));
+      forgetWrites();
+      return outcome;
+    },
+    drop: (copy, subvolumes) => run(scripts.DROP, copy, ...subvolumes),
+    send: (copy, id, parent = '') => joinIntoBlocks(streamAsRoot({ script: scripts.SEND, words: [copy, id, parent] })),
+    receive: async (copy, id, earlier, input) => {
+      // The first word keeps the link from being empty.
+      const lists = batchesOf(['earlier:', ...earlier], IDS_PER_LINK).map((ids) => ids.join(' '));
+      await run(scripts.BEGIN_RECEIVE, copy, id, ...lists);
+      await helpers.receive(copy, input);
+    },
+    commit: (copy, id, kept) => run(scripts.COMMIT_RECEIVE, copy, id, ...kept),
+    usage: async (copy, folders, timeoutMs) => {
+      const output = await outputOf(scripts.USAGE, copy, String(timeoutMs / 1_000), ...folders);
+      return [...output.matchAll(/^ *\d+ +(\d+) +(\d+) +(\S+)$/gm)].map(([, exclusive, shared, path = '']) => ({
+        path,
+        exclusive: Number(exclusive),
+        total: Number(exclusive) + Number(shared),
+      }));
+    },
+    prepareCheck: (copy, subvolume) => run(scripts.PREPARE_CHECK, copy, subvolume),
+    unreadable: async (copy, files) => (await outputOf(scripts.UNREADABLE, copy, ...files)).split('\0').filter(Boolean),
+    removeCopy: (copy) => run(scripts.REMOVE_COPY, copy),
+  };
+}
+
+async function takeSnapshots(orders: readonly (SnapshotOrder & { readonly copy: string })[]): Promise<string[]> {
+  const words = orders.flatMap(({ copy, live, volumes, unlessSameAs = '', id, surplus }) => [
+    copy,
+    live,
+    volumes.join(' '),
+    unlessSameAs,
+    id,
+    surplus.join(' '),
+  ]);
+  const reports = (await outputOf(scripts.SNAPSHOT, ...words)).split('\0');
+  return orders.map(
+    ({ copy }) =>
+      reports.find((report) => report.startsWith(`${copy} `))?.slice(copy.length + 1) ?? 'the snapshot was interrupted',
+  );
+}

@@ -1,0 +1,23 @@
+import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { TAR_OPTIONS } from '../public/tar-options.ts';
+import { type FolderCalls, stagingOf } from './calls.ts';
+import { ask, outputOf, run } from './run.ts';
+import * as scripts from './shell/scripts.ts';
+
+export const linuxFolders: FolderCalls = {
+  hasVolume: (path) => ask(scripts.HAS_VOLUME, path),
+  createVolume: (path, seed) => ask(scripts.CREATE_VOLUME, path, seed, stagingOf(path)),
+  setAside: (path, aside, replacement = '') => ask(scripts.SET_ASIDE, path, aside, replacement),
+  deleteFolder: (path) => run(scripts.DELETE_FOLDER, path),
+  unpack: async (path, input) => {
+    await run(scripts.EMPTY_FOLDER, path);
+    await runAsRoot({ script: scripts.UNPACK, words: [path, ...TAR_OPTIONS], input, confinedTo: path });
+  },
+  hasEntry: (path, entry) => ask(scripts.HAS_ENTRY, path, `./${entry}`),
+  pack: (path, entry) =>
+    streamAsRoot({ script: scripts.PACK, words: [path, entry === undefined ? '.' : `./${entry}`, ...TAR_OPTIONS] }),
+  size: async (path) => {
+    const printed = await outputOf(scripts.SIZE, path);
+    return /^\d/.test(printed) ? Number.parseInt(printed, 10) : null;
+  },
+};

@@ -1,0 +1,95 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { isDiskFull } from '#core/node/full-disk.ts';
+import { SECOND } from '#core/time/time.ts';
+import { missingSupport } from '../public/support.ts';
+import { type DiskSpace, EARLIER_POOL, POOL, type PoolCalls } from './calls.ts';
+import type { PoolHelpers } from './pool-helpers.ts';
+import { linesOf, outputOf, run } from './run.ts';
+import * as scripts from './shell/scripts.ts';
+
+const IMAGE = 'pool.img';
+const SECTOR_BYTES = 4_096;
+/** The state of the file system, not of the mount, which the agent's sandbox may show as read-only. */
+const MOUNT_LINE = new RegExp(`^(?:\\S+ ){4}${POOL} .* - btrfs \\S+ (ro|rw)`, 'm');
+/** The table of mounts is long on a node with many containers, and every volume asks in every round. */
+const MOUNT_STATE_VALID_MS = SECOND;
+
+type MountState = ReturnType<PoolCalls['mountState']>;
+
+export function linuxPool(helpers: PoolHelpers): PoolCalls {
+  /** The pool's folder under /sys/fs/btrfs, or empty. */
+  let sysfs = '';
+  let known: { readonly state: MountState; readonly at: number } | undefined;
+
+  const mountState = (): MountState => {
+    const at = systemClock.mono();
+    if (known === undefined || at - known.at >= MOUNT_STATE_VALID_MS)
+      known = { at, state: MOUNT_LINE.exec(readFileSync('/proc/self/mountinfo', 'utf8'))?.[1] as MountState };
+    return known.state;
+  };
+  const attribute = (...path: readonly string[]): string =>
+    sysfs !== '' && existsSync(join(sysfs, ...path)) ? readFileSync(join(sysfs, ...path), 'latin1') : '';
+  const ofEachDevice = (group: string, name: string): readonly string[] =>
+    sysfs !== '' && existsSync(join(sysfs, group))
+      ? readdirSync(join(sysfs, group)).map((device) => attribute(group, device, name))
+      : [];
+
+  return {
+    missingSupport,
+    hasFolder: existsSync,
+    makeFolder: (folder) => void mkdirSync(folder, { recursive: true, mode: 0o700 }),
+    hasPool: (folder) => [IMAGE, 'pool'].some((name) => existsSync(join(folder, name))),
+    isFull: (folder) => existsSync(folder) && isDiskFull(folder),
+    mountState,
+    hasLargeSectors: (folder) => Number(attribute('sectorsize')) > SECTOR_BYTES && existsSync(join(folder, IMAGE)),
+    errorCount: () => {
+      // Linux before 5.14 does not tell.
+      const counts = ofEachDevice('devinfo', 'error_stats')
+        .join('')
+        .matchAll(/^(?:read|corruption)_errs (\d+)/gm);
+      return counts.reduce((sum, [, count]) => sum + Number(count), 0);
+    },
+    progress: () => {
+      const devices = ofEachDevice('devices', 'stat').map((line) => line.trim().split(/\s+/).map(Number));
+      return {
+        isWaiting: helpers.isWaiting || devices.some(({ 8: inFlight = 0 }) => inFlight > 0),
+        completed: devices.reduce((sum, { 0: reads = 0, 4: writes = 0 }) => sum + reads + writes, 0),
+      };
+    },
+    measure: (folder) => measure(folder, mountState() === 'rw'),
+    convert: async (folder) => {
+      if (existsSync(join(folder, IMAGE))) await run(scripts.CONVERT, join(folder, IMAGE), POOL);
+    },
+    mount: async (folder, bytes, growthBytes) => {
+      await helpers.stopIdle();
+      sysfs = await outputOf(scripts.MOUNT, POOL, folder, String(bytes), String(growthBytes));
+      known = undefined;
+    },
+    unmount: async () => {
+      await helpers.stopIdle();
+      await run(scripts.UNMOUNT, POOL);
+      known = undefined;
+    },
+    mountEarlier: (folder) => run(scripts.MOUNT_EARLIER, EARLIER_POOL, folder ?? ''),
+    listEarlier: (folder) => linesOf(scripts.LIST_EARLIER, EARLIER_POOL, folder),
+    findData: (folder, service) => linesOf(scripts.FIND_DATA, POOL, folder, service),
+  };
+}
+
+async function measure(folder: string, isMounted: boolean): Promise<DiskSpace> {
+  const { bavail, blocks, bsize } = await statfs(folder);
+  const image = await stat(join(folder, IMAGE)).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? undefined : Promise.reject(error),
+  );
+  const pool = isMounted ? await statfs(POOL) : undefined;
+  return {
+    freeBytes: bavail * bsize,
+    totalBytes: blocks * bsize,
+    imageBytes: image?.size,
+    allocatedBytes: 512 * (image?.blocks ?? 0),
+    poolFreeBytes: pool === undefined ? Infinity : pool.bavail * pool.bsize,
+  };
+}

@@ -1,0 +1,87 @@
+import { dirname } from 'node:path';
+import { KeyedLock } from '#agent/platform/control/concurrency.ts';
+import type { Port } from '#agent/platform/machine/machine.ts';
+import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
+import type { VolumeDisk } from './calls.ts';
+import { linuxCopies } from './linux-copies.ts';
+import { linuxFolders } from './linux-folders.ts';
+import { linuxPool } from './linux-pool.ts';
+import { PoolHelpers } from './pool-helpers.ts';
+
+const LOOKUP_MS = 2 * MINUTE;
+/** A sync may have to write a gigabyte of cached data to a card. */
+const SYNC_MS = 15 * MINUTE;
+/** For work on each of a million files. */
+const WALK_MS = 6 * HOUR;
+/** 500 GB at 1 MB/s. */
+const BULK_MS = 7 * DAY;
+
+export const volumeDisk: Port<VolumeDisk> = {
+  name: 'the disk that holds volumes',
+  deadlines: {
+    measure: LOOKUP_MS,
+    convert: BULK_MS,
+    mount: SYNC_MS,
+    unmount: SYNC_MS,
+    mountEarlier: SYNC_MS,
+    listEarlier: LOOKUP_MS,
+    findData: LOOKUP_MS,
+    load: SYNC_MS,
+    createLive: WALK_MS,
+    wasWritten: SYNC_MS,
+    snapshot: SYNC_MS,
+    drop: SYNC_MS,
+    send: SYNC_MS,
+    receive: BULK_MS,
+    commit: SYNC_MS,
+    usage: SYNC_MS,
+    prepareCheck: SYNC_MS,
+    unreadable: BULK_MS,
+    removeCopy: WALK_MS,
+    hasVolume: LOOKUP_MS,
+    createVolume: BULK_MS,
+    setAside: SYNC_MS,
+    deleteFolder: WALK_MS,
+    unpack: BULK_MS,
+    hasEntry: LOOKUP_MS,
+    pack: SYNC_MS,
+    size: LOOKUP_MS,
+  },
+  linux: () => {
+    const helpers = new PoolHelpers();
+    return inOrder({ ...linuxPool(helpers), ...linuxCopies(helpers), ...linuxFolders });
+  },
+};
+
+/** Runs the calls that conflict one after another, so that none overtakes one whose caller has stopped waiting. */
+export function inOrder(disk: VolumeDisk): VolumeDisk {
+  const lock = new KeyedLock();
+  const onMounts =
+    <Input extends unknown[]>(call: (...input: Input) => Promise<void>) =>
+    (...input: Input): Promise<void> =>
+      lock.run('mounts', () => call(...input));
+  const onService =
+    <Input extends unknown[], Result>(call: (path: string, ...input: Input) => Promise<Result>) =>
+    (path: string, ...input: Input): Promise<Result> =>
+      lock.run(/\/[a-z0-9-]+\.[0-9a-f]{12}(?=\/|$)/.exec(path)?.[0] ?? dirname(path), () => call(path, ...input));
+  return {
+    ...disk,
+    convert: onMounts(disk.convert),
+    mount: onMounts(disk.mount),
+    unmount: onMounts(disk.unmount),
+    mountEarlier: onMounts(disk.mountEarlier),
+    load: onService(disk.load),
+    createLive: onService(disk.createLive),
+    snapshot: onService(disk.snapshot),
+    drop: onService(disk.drop),
+    receive: onService(disk.receive),
+    commit: onService(disk.commit),
+    prepareCheck: onService(disk.prepareCheck),
+    removeCopy: onService(disk.removeCopy),
+    hasVolume: onService(disk.hasVolume),
+    createVolume: onService(disk.createVolume),
+    setAside: onService(disk.setAside),
+    deleteFolder: onService(disk.deleteFolder),
+    unpack: onService(disk.unpack),
+  };
+}

@@ -1,0 +1,16 @@
+import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+
+export const outputOf = (script: string, ...words: readonly string[]): Promise<string> => runAsRoot({ script, words });
+
+export async function run(script: string, ...words: readonly string[]): Promise<void> {
+  await outputOf(script, ...words);
+}
+
+export async function linesOf(script: string, ...words: readonly string[]): Promise<readonly string[]> {
+  return (await outputOf(script, ...words)).split('\n').filter(Boolean);
+}
+
+/** For a script that prints something to say yes. */
+export async function ask(script: string, ...words: readonly string[]): Promise<boolean> {
+  return (await outputOf(script, ...words)) !== '';
+}

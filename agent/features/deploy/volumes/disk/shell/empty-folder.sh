@@ -1,0 +1,4 @@
+# shellcheck shell=sh
+path=$1
+rm -rf "$path"
+mkdir -p "$path"

@@ -1,0 +1,3 @@
+# shellcheck shell=sh
+path=$1
+! is_folder "$path" || echo found

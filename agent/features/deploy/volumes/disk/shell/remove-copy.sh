@@ -1,0 +1,7 @@
+# shellcheck shell=sh
+copy=$1
+require_mounted "${copy%/*}"
+[ -d "$copy" ] || exit 0
+cd "$copy" || exit
+drop snapshots/* live-* replaced-* check clone
+rm -rf "$copy"

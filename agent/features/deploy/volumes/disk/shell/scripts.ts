@@ -1,0 +1,36 @@
+import { shellScript } from '#agent/platform/machine/shell-script.ts';
+
+const script = (...files: readonly string[]): string => shellScript(import.meta.url, 'functions.sh', ...files);
+
+export const CHANGE_WATCH = shellScript(import.meta.url, 'change-watch.pl');
+
+export const LOAD = script('copy-functions.sh', 'load.sh');
+export const CLONE_LIVE = script('copy-functions.sh', 'clone-live.sh');
+export const SNAPSHOT = script('copy-functions.sh', 'snapshot.sh');
+export const DROP = script('copy-functions.sh', 'drop.sh');
+export const BEGIN_RECEIVE = script('copy-functions.sh', 'begin-receive.sh');
+export const COMMIT_RECEIVE = script('copy-functions.sh', 'commit-receive.sh');
+export const PREPARE_CHECK = script('copy-functions.sh', 'prepare-check.sh');
+export const UNREADABLE = script('copy-functions.sh', 'unreadable.sh');
+export const REMOVE_COPY = script('copy-functions.sh', 'remove-copy.sh');
+
+export const MOUNT = script('image-functions.sh', 'mount.sh');
+export const CONVERT = script('image-functions.sh', 'convert.sh');
+export const MOUNT_EARLIER = script('image-functions.sh', 'mount-earlier.sh');
+
+export const CREATE_LIVE = script('create-live.sh');
+export const RECEIVER = script('receiver.sh');
+export const SEND = script('send.sh');
+export const USAGE = script('usage.sh');
+export const UNMOUNT = script('unmount.sh');
+export const LIST_EARLIER = script('list-earlier.sh');
+export const FIND_DATA = script('find-data.sh');
+export const HAS_VOLUME = script('has-volume.sh');
+export const CREATE_VOLUME = script('create-volume.sh');
+export const SET_ASIDE = script('set-aside.sh');
+export const DELETE_FOLDER = script('delete-folder.sh');
+export const EMPTY_FOLDER = script('empty-folder.sh');
+export const UNPACK = script('unpack.sh');
+export const HAS_ENTRY = script('has-entry.sh');
+export const PACK = script('pack.sh');
+export const SIZE = script('size.sh');

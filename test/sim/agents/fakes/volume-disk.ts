@@ -1,0 +1,359 @@
+/** The `volumeDisk` port in memory. */
+import { basename, dirname } from 'node:path';
+import {
+  type CopyCalls,
+  EARLIER_POOL,
+  type FolderCalls,
+  POOL,
+  type PoolCalls,
+  STAGING,
+  type VolumeDisk,
+} from '#agent/features/deploy/volumes/disk/calls.ts';
+import { inOrder } from '#agent/features/deploy/volumes/disk/port.ts';
+import type { FakeHost, VolumeFiles } from './host.ts';
+import { archiveOf, bytesOf, type Files, filesOf } from './volume-archives.ts';
+import { Medium, type Tree } from './volume-medium.ts';
+
+const TOTAL_BYTES = 64e9;
+
+export interface StoredVolumes {
+  readonly kind: 'live' | 'snapshot' | 'local';
+  /** `live-EPOCH`, the snapshot's ID, or `SERVICE.ID`. */
+  readonly name: string;
+  readonly volumes: Tree['volumes'];
+}
+
+/** One line of JSON. It has all files, but applies only where its parent is. */
+interface Stream {
+  readonly id: string;
+  readonly uuid: string;
+  readonly parent?: string;
+  readonly volumes: [string, [string, string][]][];
+}
+
+export class FakeVolumeDisk {
+  /** With a reason, the node has only local volumes. */
+  missingSupport: string | null = null;
+  /** While this is true, the pool cannot be unmounted. */
+  isInUse = (): boolean => false;
+  readonly #host: FakeHost;
+  readonly #medium: Medium;
+  #snapshotCount = 0;
+
+  constructor(host: FakeHost) {
+    this.#host = host;
+    this.#medium = new Medium(host);
+  }
+
+  /** The port for one run of the agent. */
+  connect(): VolumeDisk {
+    return inOrder({ ...this.#poolCalls(), ...this.#copyCalls(), ...this.#folderCalls() });
+  }
+
+  volumeAt(path: string): VolumeFiles | undefined {
+    const medium = this.#medium;
+    if (medium.isMissing || medium.volume(path) === undefined) return undefined;
+    const change = (edit: (files: Map<string, string>) => unknown): void => {
+      const files = medium.volume(path);
+      if (medium.hang !== undefined) throw new Error('the disk does not respond');
+      medium.requireWritable(path);
+      if (files === undefined) throw new Error(`${path}: No such file or directory`);
+      if (medium.get(dirname(path)).uuid !== undefined) throw new Error('Read-only file system');
+      const edited = new Map(files);
+      edit(edited);
+      medium.setVolume(path, edited);
+      medium.sync(dirname(path));
+    };
+    return {
+      read: (file) => medium.volume(path)?.get(file),
+      list: () => [...(medium.volume(path)?.keys() ?? [])],
+      write: (file, content) => change((files) => files.set(file, content)),
+      remove: (file) => change((files) => files.delete(file)),
+    };
+  }
+
+  /** For checkers: it also works while the disk is unmounted, hung or missing. */
+  stored(service: string): StoredVolumes[] {
+    const own = [...this.#medium.trees].filter(([path]) => path.includes(`/${service}.`));
+    return own.map(([path, { uuid, volumes }]) => {
+      const writableKind = /\/live-\d+$/.test(path) ? 'live' : 'local';
+      return { kind: uuid === undefined ? writableKind : 'snapshot', name: basename(path), volumes };
+    });
+  }
+
+  /** The switches stay as they are. Calls that hang never return. */
+  powerCut(): void {
+    const medium = this.#medium;
+    medium.loseUnsynced();
+    medium.mounts.clear();
+    medium.isReadOnly = false;
+    medium.hang &&= Promise.withResolvers();
+  }
+
+  setFull(isFull: boolean): void {
+    this.#medium.isFull = isFull;
+  }
+
+  setHung(isHung: boolean): void {
+    this.#medium.hang?.resolve();
+    this.#medium.hang = isHung ? Promise.withResolvers() : undefined;
+  }
+
+  /** A mounted pool stays read-only until it is mounted again. */
+  setMissing(isMissing: boolean): void {
+    const medium = this.#medium;
+    medium.isMissing = isMissing;
+    if (!isMissing) return;
+    medium.loseUnsynced();
+    medium.isReadOnly = medium.mounts.has(POOL);
+  }
+
+  replaceWithBlank(): void {
+    const { trees, folders, transfers } = this.#medium;
+    this.setMissing(true);
+    for (const contents of [trees, folders, transfers]) contents.clear();
+    this.setMissing(false);
+  }
+
+  #poolCalls(): PoolCalls {
+    const medium = this.#medium;
+    const hasFolder = (folder: string): boolean => !medium.isMissing && medium.folders.has(folder);
+    const volumesIn = (tree: string): string[] =>
+      [...medium.get(tree).volumes.keys()].filter((name) => !name.startsWith('.')).map((name) => `${tree}/${name}`);
+    const treesIn = (folder: string): string[] => [...medium.below(folder).keys()].map((path) => `${folder}/${path}`);
+    return {
+      missingSupport: () => this.missingSupport,
+      hasFolder,
+      makeFolder: (folder) => {
+        medium.requirePresent();
+        medium.folders.add(folder);
+      },
+      hasPool: (folder) => hasFolder(`${folder}/pool`),
+      isFull: () => medium.isFull,
+      mountState: () => {
+        if (!medium.mounts.has(POOL)) return undefined;
+        return medium.isReadOnly ? 'ro' : 'rw';
+      },
+      hasLargeSectors: () => false,
+      errorCount: () => 0,
+      progress: () => ({
+        isWaiting: medium.hang !== undefined && medium.mounts.has(POOL),
+        completed: medium.completed,
+      }),
+      measure: () =>
+        medium.read('measure', 1, () => ({
+          freeBytes: medium.isFull ? 0 : TOTAL_BYTES / 2,
+          totalBytes: TOTAL_BYTES,
+          imageBytes: undefined,
+          allocatedBytes: 0,
+          poolFreeBytes: Infinity,
+        })),
+      convert: () => medium.read('convert', 10, () => undefined),
+      mount: (folder) =>
+        medium.read('mount', 200, () => {
+          if (medium.mounts.has(POOL)) return;
+          if (!hasFolder(`${folder}/pool`)) medium.requireWritable(folder);
+          medium.folders.add(`${folder}/pool`);
+          medium.mounts.set(POOL, `${folder}/pool`);
+        }),
+      unmount: () =>
+        medium.read('unmount', 50, () => {
+          if (this.isInUse()) return;
+          medium.sync();
+          medium.mounts.delete(POOL);
+          medium.isReadOnly = false;
+        }),
+      mountEarlier: (folder) =>
+        medium.read('mountEarlier', 200, () => {
+          if (folder === null) medium.mounts.delete(EARLIER_POOL);
+          else medium.mounts.set(EARLIER_POOL, `${folder}/pool`);
+        }),
+      listEarlier: (folder) =>
+        medium.read('listEarlier', 20, () => {
+          const copies = new Set(treesIn(EARLIER_POOL).map((path) => path.replace(/\/(live-\d+|snapshots\/.*)$/, '')));
+          const newest = [...copies].flatMap((copy) => this.#newestIn(copy) ?? []);
+          return [...newest, ...treesIn(`${folder}/local`)].flatMap(volumesIn);
+        }),
+      findData: (folder, service) =>
+        medium.read('findData', 10, () =>
+          [...treesIn(`${folder}/local`), ...treesIn(POOL)]
+            .filter((path) => path.includes(`/${service}.`))
+            .flatMap((path) => (medium.get(path).uuid === undefined ? volumesIn(path) : [path])),
+        ),
+    };
+  }
+
+  #newestIn(copy: string): string | undefined {
+    const medium = this.#medium;
+    const last = (names: Iterable<string>): string | undefined =>
+      [...names].sort(new Intl.Collator('en', { numeric: true }).compare).at(-1);
+    const live = last(
+      medium
+        .below(copy)
+        .keys()
+        .filter((path) => path.startsWith('live-')),
+    );
+    if (live !== undefined) return `${copy}/${live}`;
+    const snapshot = last((medium.transfers.get(medium.locate(copy)) ?? medium.below(`${copy}/snapshots`)).keys());
+    return snapshot && `${copy}/snapshots/${snapshot}`;
+  }
+
+  #copyCalls(): CopyCalls {
+    const medium = this.#medium;
+    const snapshotOf = (copy: string, id: string): Tree => medium.get(`${copy}/snapshots/${id}`);
+    const endTransfer = (copy: string, kept: ReadonlyMap<string, Tree>): void => {
+      for (const id of [...medium.below(`${copy}/snapshots`).keys(), ...kept.keys()])
+        medium.set(`${copy}/snapshots/${id}`, kept.get(id));
+      medium.transfers.delete(medium.locate(copy));
+      medium.sync();
+    };
+    return {
+      load: (copy) =>
+        medium.read('load', 20, () => {
+          if (!medium.mounts.has(dirname(copy))) throw new Error('the file system of volumes is not mounted');
+          const earlier = medium.transfers.get(medium.locate(copy));
+          if (earlier !== undefined) endTransfer(copy, earlier);
+          return [...medium.below(copy).keys()].map((path) => basename(path)).sort();
+        }),
+      createLive: (copy, live, origin) =>
+        medium.write('createLive', copy, () => {
+          if (origin === null) return medium.create(`${copy}/${live}`, { volumes: new Map() });
+          const later = [...snapshotOf(copy, origin.newest).volumes].filter(([name]) => origin.volumes.includes(name));
+          const volumes = new Map([...later, ...snapshotOf(copy, origin.base).volumes]);
+          volumes.delete(STAGING);
+          medium.create(`${copy}/${live}`, { volumes });
+        }),
+      wasWritten: (copy, live, latest) =>
+        medium.read('wasWritten', 1, () => {
+          const present = medium.find(`${copy}/${live}`);
+          const earlier = medium.find(`${copy}/snapshots/${latest}`);
+          return present && earlier && present.volumes !== earlier.volumes;
+        }),
+      snapshot: (copy, { live, id, volumes: required, unlessSameAs, surplus }) =>
+        medium.read('snapshot', 40, () => {
+          if (required.some((name) => medium.volume(`${copy}/${live}/${name}`) === undefined)) return 'lost';
+          const { volumes } = medium.get(`${copy}/${live}`);
+          if (unlessSameAs !== undefined && snapshotOf(copy, unlessSameAs).volumes === volumes) return 'unchanged';
+          medium.requireWritable(copy);
+          this.#snapshotCount += 1;
+          medium.create(`${copy}/snapshots/${id}`, {
+            uuid: `${this.#host.name}-${String(this.#snapshotCount)}`,
+            volumes,
+          });
+          medium.sync();
+          for (const old of surplus) medium.set(`${copy}/snapshots/${old}`, undefined);
+          medium.syncLater();
+          return 'taken';
+        }),
+      drop: (copy, subvolumes) =>
+        medium.write('drop', copy, () => {
+          for (const path of subvolumes) medium.set(`${copy}/${path}`, undefined);
+        }),
+      async *send(copy, id, parent) {
+        yield await medium.read('send', 20, () => {
+          const { uuid, volumes } = snapshotOf(copy, id);
+          const listed = [...volumes].map(([name, files]) => [name, [...files]]);
+          const stream = { id, uuid, parent: parent && snapshotOf(copy, parent).uuid, volumes: listed };
+          return new TextEncoder().encode(`${JSON.stringify(stream)}\n`);
+        });
+      },
+      receive: async (copy, id, earlier, input) => {
+        await medium.write('beginReceive', copy, () => {
+          const kept = [...medium.below(`${copy}/snapshots`)].filter(([each]) => each === id || earlier.includes(each));
+          medium.transfers.set(medium.locate(copy), new Map(kept));
+          medium.set(`${copy}/snapshots/${id}`, undefined);
+        });
+        for (const line of (await bytesOf(input)).toString().trimEnd().split('\n'))
+          await medium.write('receive', copy, () => this.#apply(copy, JSON.parse(line) as Stream));
+      },
+      commit: (copy, id, kept) =>
+        medium.write('commit', copy, () =>
+          endTransfer(copy, new Map([id, ...kept].map((each) => [each, snapshotOf(copy, each)]))),
+        ),
+      usage: (_copy, folders) =>
+        medium.read('usage', 50, () => folders.map((path) => ({ path, exclusive: 0, total: 0 }))),
+      prepareCheck: (copy, subvolume) => medium.write('prepareCheck', copy, () => void medium.get(subvolume)),
+      unreadable: () => medium.read('unreadable', 100, () => []),
+      removeCopy: (copy) => this.#delete('removeCopy', copy),
+    };
+  }
+
+  #apply(copy: string, { id, uuid, parent, volumes }: Stream): void {
+    const hasParent = this.#medium
+      .below(copy)
+      .values()
+      .some((tree) => tree.uuid === parent);
+    if (parent !== undefined && !hasParent) throw new Error('cannot find parent subvolume');
+    const tree = { uuid, volumes: new Map(volumes.map(([name, files]) => [name, new Map(files)])) };
+    this.#medium.create(`${copy}/snapshots/${id}`, tree);
+  }
+
+  #delete(name: string, path: string): Promise<void> {
+    const medium = this.#medium;
+    return medium.read(name, 20, () => {
+      for (const below of medium.below(path).keys()) medium.set(`${path}/${below}`, undefined);
+      medium.set(path, undefined);
+      medium.setVolume(path, undefined);
+      medium.transfers.delete(medium.locate(path));
+      medium.syncLater();
+    });
+  }
+
+  #folderCalls(): FolderCalls {
+    const medium = this.#medium;
+    const select = (path: string, entry?: string): Files =>
+      new Map(
+        medium
+          .volume(path)
+          ?.entries()
+          .filter(([file]) => entry === undefined || `${file}/`.startsWith(`${entry}/`)),
+      );
+    const move = (from: string, to: string): boolean => {
+      const files = medium.volume(from);
+      if (files === undefined) return false;
+      medium.setVolume(to, files);
+      medium.setVolume(from, undefined);
+      return true;
+    };
+    return {
+      hasVolume: (path) => medium.read('hasVolume', 5, () => medium.volume(path) !== undefined),
+      createVolume: (path, seed) =>
+        medium.write('createVolume', path, () => {
+          if (medium.volume(path) !== undefined) return false;
+          medium.setVolume(path, medium.volume(seed) ?? new Map());
+          return medium.volume(seed) !== undefined;
+        }),
+      setAside: (path, aside, replacement) =>
+        medium.read('setAside', 20, () => {
+          medium.requireWritable(path);
+          const isMoved = move(path, aside);
+          if (replacement === undefined) medium.syncLater();
+          else if (move(replacement, path)) medium.sync();
+          else throw new Error(`${replacement}: No such file or directory`);
+          return isMoved;
+        }),
+      deleteFolder: (path) => this.#delete('deleteFolder', path),
+      unpack: async (path, archive) => {
+        await medium.write('beginUnpack', path, () => medium.setVolume(path, new Map()));
+        const files = await filesOf(await bytesOf(archive));
+        await medium.write('unpack', path, () => medium.setVolume(path, files));
+      },
+      hasEntry: (path, entry) => medium.read('hasEntry', 5, () => select(path, entry).size > 0),
+      async *pack(path, entry) {
+        const files = await medium.read('pack', 40, () => medium.volume(path) && select(path, entry));
+        if (files === undefined) throw new Error('the volume is not there');
+        yield new Uint8Array(await archiveOf(files));
+      },
+      size: (path) =>
+        medium.read(
+          'size',
+          20,
+          () =>
+            medium
+              .volume(path)
+              ?.values()
+              .reduce((sum, { length }) => sum + length, 0) ?? null,
+        ),
+    };
+  }
+}
