@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -470,7 +469,7 @@ export class Holder {
       return await set.disk.run(async () => {
         if (keepsFence) return work();
         set.isClosed = true;
-        if (hasSystemd() && isReplicated(set.record)) await set.fence.revoke();
+        if (set.hasSystemd && isReplicated(set.record)) await set.fence.revoke();
         else await set.parts.platform.workloads.services.stop(set.service);
         this.#mayHaveFence = false;
         return work();

@@ -2,14 +2,9 @@ import { expect, test, vi } from 'vitest';
 import { LocalSet } from './local-set.ts';
 
 const clock = vi.hoisted(() => ({ now: 0 }));
-vi.mock('#agent/platform/workloads/root-unit.ts', () => ({ hasSystemd: () => true }));
 vi.mock('#agent/platform/workloads/fence.ts', () => ({
   sinceBoot: () => clock.now,
-  Fence: class {
-    setDeadline = vi.fn();
-    setPromisers = vi.fn();
-    revoke = async () => undefined;
-  },
+  fenceOf: () => ({ setDeadline: vi.fn(), setPromisers: vi.fn(), revoke: async () => undefined }),
 }));
 
 test('a lease that runs out is recorded once, and one that is renewed or handed over is not', () => {
@@ -19,7 +14,7 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
     members: { self: () => self, list: () => [self] },
     state: { file: () => ({ isInUse: false }) },
     node: { record },
-    runDirectory: '/run/robonet',
+    workloads: { services: { hasSystemd: () => true } },
   };
   const set = new LocalSet({ platform, sets: { local: new Map() }, demandOf: () => ({ isRunning: true }) }, 'db', '1');
   const value = { holder: 'a', epoch: 1, waitMs: 0, isPinned: false };
@@ -56,7 +51,7 @@ test("the fence of a superseded holder closes despite its pin, and gets no stand
   const platform = {
     members: { self: () => nodes[0], list: () => nodes },
     state: { file: () => ({ writeJson: vi.fn() }) },
-    runDirectory: '/run/robonet',
+    workloads: { services: { hasSystemd: () => true } },
   };
   const entry = {
     value: { id: '1', holder: 'a', epoch: 1, waitMs: 0, isPinned: true, standbys: ['b', 'c'] },
@@ -83,7 +78,7 @@ test('a pinned holder that was replaced keeps its subvolume until it has reporte
     members: { self: () => ({ aid: 'a' }) },
     state: { file: () => ({ isInUse: false }) },
     clock: { now: () => ({ wall: 0 }) },
-    runDirectory: '/run/robonet',
+    workloads: { services: { hasSystemd: () => true } },
   };
   const value = { id: '1', holder: 'b', standbys: ['a'], epoch: 1_001, base: '1-5-100', waitMs: 12_000, loss: null };
   const set = new LocalSet(
@@ -105,7 +100,7 @@ test("neither thinning nor a full disk deletes the last update's snapshot", asyn
     state: { file: () => ({}), retention: { cutoff: () => 0 } },
     store: { at: () => ({ local: new Map() }) },
     node: { record: vi.fn() },
-    runDirectory: '/run/robonet',
+    workloads: { services: { hasSystemd: () => true } },
   };
   const disk = { snapshot: async () => 'taken', drop: async () => undefined };
   const sets = { local: new Map([['db', { value: { id: '1', marks: [{ snapshot: '1-2-0' }] } }]]) };
@@ -126,7 +121,7 @@ test.each([
   const platform = {
     members: { self: () => ({ aid: 'a' }) },
     state: { file: () => ({ isInUse: false }) },
-    runDirectory: '/run/robonet',
+    workloads: { services: { hasSystemd: () => true } },
   };
   const value = { id: '1', holder: 'a', standbys: ['b'], epoch: 1, waitMs: 0 };
   const sets = { get: vi.fn(), local: new Map([['db', { value, revision: 1 }]]) };

@@ -4,8 +4,7 @@ import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { UNDO_KEPT_MS } from '#agent/platform/definitions/undo-points.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { Fence, sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
+import { fenceOf, type ServiceFence, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { Copy } from './copy.ts';
 import { describeDamage } from './describe.ts';
 import { refused } from './public/errors.ts';
@@ -23,7 +22,7 @@ export const folderNameOf = (service: string, id: string): string => `${service}
 
 /** Without systemd nothing is mounted into a service's home, so local volumes are in it. */
 export function localFolderOf({ platform, pool }: Parts, service: string, id: string): string {
-  return hasSystemd()
+  return platform.workloads.services.hasSystemd()
     ? join(pool.folder(), 'local', folderNameOf(service, id))
     : platform.workloads.services.homeOf(service);
 }
@@ -38,7 +37,7 @@ export class LocalSet {
   readonly id: string;
   readonly self: string;
   readonly lease: Lease;
-  readonly fence: Fence;
+  readonly fence: ServiceFence;
   readonly copy: Copy;
   readonly guard: TakeoverGuard;
   /** For everything that changes the copy or the folders. */
@@ -67,7 +66,7 @@ export class LocalSet {
     this.#pin = platform.state.file({ name: `pinned-${id}.json`, isCache: true });
     this.#isPinSaved = this.#pin.isInUse && this.#pin.readJson((json) => z.string().parse(json)).value === this.self;
     this.lease = new Lease(this.self, this.#isPinSaved);
-    this.fence = new Fence(platform.runDirectory, service);
+    this.fence = fenceOf(platform.machine, service);
     this.guard = new TakeoverGuard(parts, id);
     this.copy = new Copy(pool, folderNameOf(service, id), () => ({
       retention: retentionOf(parts, service, id),
@@ -81,6 +80,10 @@ export class LocalSet {
     if (entry?.value.id !== this.id) throw refused(`the volumes of ${this.service} were removed`);
     this.lease.observe(entry, sinceBoot());
     return entry;
+  }
+
+  get hasSystemd(): boolean {
+    return this.parts.platform.workloads.services.hasSystemd();
   }
 
   get record(): VolumeSet {
@@ -162,7 +165,7 @@ export class LocalSet {
     });
     const all = reachable.length === tickets.size ? reachable : [];
     const text = JSON.stringify(all);
-    if (text === this.#delegated || !hasSystemd()) return;
+    if (text === this.#delegated || !this.hasSystemd) return;
     this.fence.setPromisers(
       all.map(({ host, port, seed }) => ({ host, port, tokens: tokensOf(seed) })),
       LIMITS.leaseMs,
@@ -173,7 +176,7 @@ export class LocalSet {
   applyLease(): void {
     const { isPinned } = this.lease;
     const deadline = this.#fenceDeadline();
-    if (deadline !== undefined && hasSystemd()) this.#setDeadline(deadline);
+    if (deadline !== undefined && this.hasSystemd) this.#setDeadline(deadline);
     if (isPinned === this.#isPinSaved) return;
     if (isPinned) this.#pin.writeJson(this.self);
     else this.#pin.remove();
@@ -217,7 +220,7 @@ export class LocalSet {
 
   /** The record is gone. */
   forget(): void {
-    if (hasSystemd()) this.fence.setDeadline(0);
+    if (this.hasSystemd) this.fence.setDeadline(0);
     if (this.#isPinSaved) this.#pin.remove();
     this.guard.forget();
   }

@@ -1,7 +1,6 @@
 /** Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed ones. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { Report } from './contract.ts';
@@ -146,7 +145,7 @@ export class LocalVolumes {
       const folder = localFolderOf(this.#parts, service, id);
       // A home has no ID in its path, and may belong to a later service of the same name.
       const done = platform.state.file({ name: `removed-${id}.json`, isCache: true });
-      if (hasSystemd()) await pool.disk.deleteFolder(folder);
+      if (platform.workloads.services.hasSystemd()) await pool.disk.deleteFolder(folder);
       else if (holder === platform.members.self().aid && !done.isInUse && sets.local.get(service) === undefined) {
         for (const name of volumes) await pool.disk.deleteFolder(join(folder, name));
         done.writeJson(true);

@@ -90,6 +90,11 @@ export class FakeVolumeDisk {
     medium.hang &&= Promise.withResolvers();
   }
 
+  isWritable(): boolean {
+    const { isFull, isMissing, isReadOnly, hang } = this.#medium;
+    return !isFull && !isMissing && !isReadOnly && hang === undefined;
+  }
+
   setFull(isFull: boolean): void {
     this.#medium.isFull = isFull;
   }
