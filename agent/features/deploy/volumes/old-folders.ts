@@ -1,31 +1,31 @@
-/** Finds the folders of volumes that earlier installations have left on this machine's disks. */
-import { existsSync } from 'node:fs';
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+/** Finds the folders of volumes on this machine's disks that the node does not use. */
+import { existsSync, globSync, statSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
+import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
+import { volumePool } from '#provisioner/target/paths.ts';
 
-/** A data disk is a mount point or a folder in one. Only root may have made the folder. */
-export async function findOldFolders({ dataDisk, state }: Platform): Promise<readonly string[]> {
-  const table = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
-  const mounts = [...table.matchAll(/^\/dev\/\S+ (\/(?!(?:run\/robonet|var|tmp|etc|usr|boot|snap)\b)\S+) /gm)].map(
-    ([, path = '']) => path.replaceAll('\\040', ' '),
-  );
-  const chosen = dataDisk.status();
-  const disks = [
-    ...('path' in chosen ? [chosen.path] : []),
-    ...mounts,
-    ...(await Promise.all(mounts.map(foldersIn))).flat(),
-  ];
-  const roots = (await Promise.all([...new Set(disks)].map((disk) => foldersIn(join(disk, 'robonet'))))).flat();
+interface Mounts {
+  /** Each installation's folder on a mounted disk. */
+  readonly roots: readonly string[];
+  /** The folder of the image that is mounted as the pool. */
+  readonly pool?: string | undefined;
+}
+
+export async function findOldFolders(platform: Platform): Promise<readonly string[]> {
+  // Any other agent looks only at its own data disk, or it would find the live volumes of the installed one.
+  const mounts: Mounts = platform.stateDirectory === STATE_DIRECTORY ? await readMounts() : { roots: [] };
+  const chosen = platform.dataDisk.status();
+  const onDataDisk =
+    'path' in chosen ? globSync('robonet/*', { cwd: chosen.path }).map((root) => join(chosen.path, root)) : [];
+  const roots = [...onDataDisk.sort(), ...mounts.roots];
   if (roots.length === 0) return [];
-  const own =
-    state.file({ name: 'location.json', isCache: true }).readJson(String).value ??
-    join(dataDisk.folder('volumes') ?? '', 'data');
   // A folder can be visible under several mounts.
-  const seen = new Set([await identityOf(own)]);
+  const seen = new Set([folderInUse(platform), mounts.pool].map(identityOf));
   const found: string[] = [];
   for (const folder of roots.map((root) => join(root, 'volumes', 'data'))) {
-    const identity = await identityOf(folder);
+    const identity = identityOf(folder);
     const hasData = ['pool.img', 'pool', 'local'].some((name) => existsSync(join(folder, name)));
     if (identity !== undefined && hasData && !seen.has(identity)) found.push(folder);
     seen.add(identity);
@@ -33,9 +33,41 @@ export async function findOldFolders({ dataDisk, state }: Platform): Promise<rea
   return found;
 }
 
-async function identityOf(folder: string): Promise<string | undefined> {
-  const found = await stat(folder).catch(() => undefined);
-  return found?.uid === 0 ? `${String(found.dev)}:${String(found.ino)}` : undefined;
+/** A folder that this node has written may be newer than the one in use, as when a replaced disk returns. */
+export function describeOldFolder({ dataDisk }: Platform, folder: string): string {
+  const disk = resolve(folder, '../../../..');
+  return dataDisk.folderOn(disk, 'volumes') === dirname(folder)
+    ? `${folder} has volumes of this node that are not in use, and may have newer data`
+    : `${folder} has volumes of an earlier installation`;
+}
+
+/** As `Pool.folder` chooses it: the recorded folder, or the data disk's while that one is missing. */
+function folderInUse({ dataDisk, state }: Platform): string | undefined {
+  const recorded = state.file({ name: 'location.json', isCache: true }).readJson(String).value;
+  if (recorded !== undefined && existsSync(recorded)) return recorded;
+  const chosen = dataDisk.folder('volumes');
+  return chosen === undefined ? undefined : join(chosen, 'data');
+}
+
+/** A data disk is a mount point or a folder in one. */
+async function readMounts(): Promise<Mounts> {
+  const table = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
+  const mounts = [...table.matchAll(/^\/dev\/\S+ (\/(?!(?:run\/robonet|var|tmp|etc|usr|boot|snap)\b)\S+) /gm)].map(
+    ([, path = '']) => path.replaceAll('\\040', ' '),
+  );
+  const disks = [...mounts, ...(await Promise.all(mounts.map(foldersIn))).flat()];
+  const roots = (await Promise.all([...new Set(disks)].map((disk) => foldersIn(join(disk, 'robonet'))))).flat();
+  const loop = new RegExp(`^/dev/(loop\\d+) ${volumePool} `, 'm').exec(table)?.[1];
+  if (loop === undefined) return { roots };
+  const pool = await readFile(`/sys/block/${loop}/loop/backing_file`, 'utf8').then(dirname, () => undefined);
+  return { roots, pool };
+}
+
+/** Only root may have made the folder. */
+function identityOf(folder: string | undefined): string | undefined {
+  if (folder === undefined || !existsSync(folder)) return undefined;
+  const { uid, dev, ino } = statSync(folder);
+  return uid === 0 ? `${String(dev)}:${String(ino)}` : undefined;
 }
 
 async function foldersIn(folder: string): Promise<readonly string[]> {

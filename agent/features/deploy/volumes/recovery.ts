@@ -10,7 +10,7 @@ import type { FoundVolumes } from './contract.ts';
 import { takenOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
-import { findOldFolders } from './old-folders.ts';
+import { describeOldFolder, findOldFolders } from './old-folders.ts';
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, KEYS, serviceName, volumeName } from './records.ts';
 import { EARLIER_POOL } from './disk/calls.ts';
@@ -49,7 +49,7 @@ export class Recovery {
       code: 'VOLUME_FOUND',
       severity: 'warning',
       subject: folder,
-      text: `${folder} has volumes of an earlier installation`,
+      text: describeOldFolder(this.#parts.platform, folder),
       next: `Run \`robonet volume recover --on ${this.#parts.platform.members.self().name}\`; with --dry-run it only lists them.`,
     }));
   }
