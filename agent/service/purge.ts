@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import * as z from 'zod';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 
-type OnlyCopy = Pick<Holding, 'kind' | 'text'>;
+type OnlyCopy = Pick<Holding, 'kind' | 'text'> & { readonly name?: string };
 
 export interface Places {
   /** The folder that a purge deletes. */
@@ -35,7 +35,7 @@ export function purgeEffects({ state, pool, homes }: Places, agent: AgentKnowled
     .filter(isDeleted)
     .map((root) => join(root, 'volumes', 'data'))
     .filter((folder) => existsSync(folder));
-  const reported = agent.kind === 'member' ? agent.copies : [];
+  const reported = agent.kind === 'member' ? agent.copies.map(forPurge) : [];
   const copies = [
     ...volumeFolders.flatMap((folder) => volumesIn(folder, pool, agent)),
     ...roots.flatMap((root) => storedFilesIn(join(root, 'objects'), agent)),
@@ -44,6 +44,11 @@ export function purgeEffects({ state, pool, homes }: Places, agent: AgentKnowled
   const elsewhere = [dataDisk, volumeFolder].filter((path) => path !== undefined).filter((path) => !isDeleted(path));
   const outermost = elsewhere.filter((path) => !elsewhere.some((other) => path.startsWith(`${other}/`)));
   return { copies, keptFolders: [...outermost, ...homes.filter((home) => matches(home, '*/*').length > 0)] };
+}
+
+/** The agent words a volume for a drain, in which it "stays". */
+function forPurge(copy: OnlyCopy): OnlyCopy {
+  return copy.kind === 'volume' && copy.name !== undefined ? { ...copy, text: `the data of ${copy.name}` } : copy;
 }
 
 function volumesIn(folder: string, pool: string, agent: AgentKnowledge): readonly OnlyCopy[] {

@@ -9,7 +9,7 @@ import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { errors } from './errors.ts';
 
-export type OnlyCopy = Pick<Holding, 'folder' | 'kind' | 'text'>;
+export type OnlyCopy = Pick<Holding, 'folder' | 'kind' | 'text'> & { readonly name?: string };
 
 /** A holder's volumes count even with standbys, which may lack the latest writes. So does a check that has failed. */
 const DATA_KINDS: readonly string[] = ['volume', 'objects', 'unknown'];
