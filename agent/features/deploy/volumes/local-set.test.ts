@@ -14,6 +14,7 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
     members: { self: () => self, list: () => [self] },
     state: { file: () => ({ isInUse: false }) },
     node: { record },
+    runDirectory: '/run/robonet',
     workloads: { services: { hasSystemd: () => true } },
   };
   const set = new LocalSet({ platform, sets: { local: new Map() }, demandOf: () => ({ isRunning: true }) }, 'db', '1');
@@ -51,6 +52,7 @@ test("the fence of a superseded holder closes despite its pin, and gets no stand
   const platform = {
     members: { self: () => nodes[0], list: () => nodes },
     state: { file: () => ({ writeJson: vi.fn() }) },
+    runDirectory: '/run/robonet',
     workloads: { services: { hasSystemd: () => true } },
   };
   const entry = {
@@ -78,6 +80,7 @@ test('a pinned holder that was replaced keeps its subvolume until it has reporte
     members: { self: () => ({ aid: 'a' }) },
     state: { file: () => ({ isInUse: false }) },
     clock: { now: () => ({ wall: 0 }) },
+    runDirectory: '/run/robonet',
     workloads: { services: { hasSystemd: () => true } },
   };
   const value = { id: '1', holder: 'b', standbys: ['a'], epoch: 1_001, base: '1-5-100', waitMs: 12_000, loss: null };
@@ -100,6 +103,7 @@ test("neither thinning nor a full disk deletes the last update's snapshot", asyn
     state: { file: () => ({}), retention: { cutoff: () => 0 } },
     store: { at: () => ({ local: new Map() }) },
     node: { record: vi.fn() },
+    runDirectory: '/run/robonet',
     workloads: { services: { hasSystemd: () => true } },
   };
   const disk = { snapshot: async () => 'taken', drop: async () => undefined };
@@ -121,6 +125,7 @@ test.each([
   const platform = {
     members: { self: () => ({ aid: 'a' }) },
     state: { file: () => ({ isInUse: false }) },
+    runDirectory: '/run/robonet',
     workloads: { services: { hasSystemd: () => true } },
   };
   const value = { id: '1', holder: 'a', standbys: ['b'], epoch: 1, waitMs: 0 };
