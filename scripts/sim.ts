@@ -5,6 +5,7 @@
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
+import { runAgentsWorld } from '#scripts/sim/agents.ts';
 import { runApprovalsWorld } from '#scripts/sim/approvals.ts';
 import { runConsensusWorld } from '#scripts/sim/consensus.ts';
 import { drawOptions, PROFILES, type Profile } from '#test/sim/options.ts';
@@ -35,7 +36,7 @@ are noticed and that contradictions are proven. docs/internals/simulation.md say
   --story FILE      play one story and tell it step by step, with --seed and --verbose; test/sim/stories has some
   --world NAME      another world, measured (docs/internals/scale.md): membership, with --seed and --nodes to ${MEMBERSHIP_NODES_MAX},
                     federation, where --nodes are whole meshes, to ${FEDERATION_MESHES_MAX},
-                    or consensus and approvals, whose options are their own: npm run sim -- --world consensus --help
+                    or agents, consensus and approvals, whose options are their own: npm run sim -- --world agents --help
   --verbose         tell what happened in each trace; of a single one also what the machines say
   --json            the report as JSON
   --help            this text
@@ -130,7 +131,8 @@ function readWish(words: readonly string[]): Wish | WorldWish | StoryWish | 'hel
   }
   if (values.world !== undefined) {
     const world = MEASURED_NAMES.find((name) => name === values.world);
-    if (world === undefined) return unknownWord('world', values.world, [...MEASURED_NAMES, 'consensus', 'approvals']);
+    if (world === undefined)
+      return unknownWord('world', values.world, [...MEASURED_NAMES, 'agents', 'consensus', 'approvals']);
     const { nodesMax } = MEASURED[world];
     if (values.nodes !== undefined && (nodes === undefined || nodes < 2 || nodes > nodesMax))
       return { wrong: `--nodes of this world is a number from 2 to ${nodesMax}` };
@@ -270,7 +272,8 @@ function writeCheckpoint(path: string, next: number, report: Report): void {
 }
 
 const words = process.argv.slice(2);
-if (worldOf(words) === 'consensus') process.exitCode = runConsensusWorld(words);
+if (worldOf(words) === 'agents') process.exitCode = await runAgentsWorld(words);
+else if (worldOf(words) === 'consensus') process.exitCode = runConsensusWorld(words);
 else if (worldOf(words) === 'approvals') process.exitCode = runApprovalsWorld(words, print, say);
 else main(words);
 

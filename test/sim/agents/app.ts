@@ -1,0 +1,97 @@
+/** An app of two containers with a volume each, and the truth about it: every write that it has acknowledged. */
+import type { SimMachine } from './machine.ts';
+import type { AppProgram, Behaviour } from './program.ts';
+
+export const IMAGE = 'localhost/tiny:1';
+/** In both volumes: the number of the last write. */
+export const HEAD_FILE = 'head';
+
+export interface Write {
+  readonly id: number;
+  /** The one that the volumes held before. */
+  readonly parent: Write | undefined;
+  readonly at: number;
+  readonly machine: SimMachine;
+  /** By that machine's clock. */
+  readonly wall: number;
+}
+
+/** The owner has asked for older data. */
+export interface Rewind {
+  readonly askedAt: number;
+  /** The data holds no later write, and every write up to `notBefore`. */
+  readonly notAfter: number;
+  readonly notBefore: number;
+  /** A command that has failed or was interrupted may still take effect. */
+  isConfirmed: boolean;
+}
+
+export class App {
+  readonly name: string;
+  readonly port: number;
+  readonly password: string;
+  /** `unknown` after a command whose outcome the owner did not learn. */
+  wanted: 'absent' | 'running' | 'stopped' | 'unknown' = 'absent';
+  /** Of the clients' writes. */
+  intervalMs = 500;
+  /** Further lines of its Compose file. */
+  extras = '';
+  readonly writes: Write[] = [];
+  /** Those that no rewind explains. */
+  readonly lost: Write[] = [];
+  readonly rewinds = new Set<Rewind>();
+  /** Every start of one of its containers. */
+  readonly starts: AppProgram[] = [];
+  /** The newest write that a client has seen. */
+  head: Write | undefined;
+  /** Where a client last reached it, and when. */
+  holder: SimMachine | undefined;
+  servedAt = -Infinity;
+  /** The release that a client last reached. */
+  release = 0;
+  #releases = 0;
+
+  constructor(index: number) {
+    this.name = `app${index + 1}`;
+    this.port = 8_101 + index;
+    this.password = `secret-of-${this.name}`;
+  }
+
+  get newestRelease(): number {
+    return this.#releases;
+  }
+
+  /** Every third release also changes the database's container. */
+  nextCompose(behaviour: Behaviour): string {
+    this.#releases += 1;
+    return `services:
+  web:
+    image: ${IMAGE}
+    restart: unless-stopped
+    ports: ['${this.port}:8080']
+    depends_on: [db]
+    environment: {RELEASE: '${this.#releases}', BEHAVIOUR: ${behaviour}}
+    healthcheck: {test: [CMD, 'true'], interval: 3s}
+    volumes: ['files:/data']
+  db:
+    image: ${IMAGE}
+    restart: unless-stopped
+    environment: {PASSWORD: '\${PASSWORD}', SCHEMA: '${Math.floor(this.#releases / 3)}'}
+    volumes: ['database:/data']
+volumes: {files: {}, database: {}}
+${this.extras}`;
+  }
+}
+
+/** The writes in the history of `write` that the history of `other` lacks, newest first. */
+export function writesMissingFrom(write: Write | undefined, other: Write | undefined): Write[] {
+  const missing: Write[] = [];
+  while (write !== undefined && write !== other) {
+    if (other !== undefined && other.id > write.id) other = other.parent;
+    else {
+      missing.push(write);
+      write = write.parent;
+    }
+  }
+  return missing;
+}

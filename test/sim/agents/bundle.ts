@@ -1,0 +1,46 @@
+/** The simulator runs as one file: an `import()` that read the disk would end at a time that no seed decides. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
+import type { SourceChange } from '../broken-source.ts';
+
+const ROOT = resolve(import.meta.dirname, '../../..');
+
+function entryText(): string {
+  const files = readdirSync(join(import.meta.dirname, 'scenarios'));
+  const groups = files.map((file) => `'${file.replace('.ts', '')}': (await import('./scenarios/${file}')).scenarios`);
+  return `import { installOperatingSystem } from './os/install.ts';
+installOperatingSystem();
+(await import('./worker.ts')).serveJobs({ ${groups.join(', ')} });`;
+}
+
+export function changedSource(path: string, changes: readonly SourceChange[]): string {
+  let text = readFileSync(path, 'utf8');
+  for (const { file, from, to } of changes.filter((change) => join(ROOT, change.file) === path)) {
+    if (text.split(from).length !== 2) throw new Error(`${file} does not have this exactly once: ${from}`);
+    text = text.replace(from, () => to);
+  }
+  return text;
+}
+
+export async function bundleSimulator(outfile: string, changes: readonly SourceChange[]): Promise<void> {
+  const load = ({ path }: { readonly path: string }): { contents: string; loader: 'ts' } => ({
+    loader: 'ts',
+    contents: changedSource(path, changes)
+      .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href))
+      .replaceAll('import.meta.dirname', JSON.stringify(dirname(path))),
+  });
+  await build({
+    stdin: { contents: entryText(), resolveDir: import.meta.dirname, loader: 'ts' },
+    outfile,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    logLevel: 'silent',
+    external: ['cpu-features', '*.node'],
+    alias: { 'node:sqlite': join(import.meta.dirname, 'os/sqlite.ts') },
+    banner: { js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);" },
+    plugins: [{ name: 'sources', setup: ({ onLoad }) => onLoad({ filter: /\.ts$/ }, load) }],
+  });
+}

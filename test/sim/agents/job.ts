@@ -1,0 +1,26 @@
+/** The messages between the launcher and a simulator process. */
+
+export interface Job {
+  readonly seed: number;
+  /** Instead of the seed's random plan. */
+  readonly scenario?: string | undefined;
+  /** Only these steps of the plan, counted from 1. */
+  readonly steps?: readonly number[] | undefined;
+  readonly isVerbose?: boolean;
+}
+
+export interface Violation {
+  readonly check: string;
+  readonly text: string;
+}
+
+export interface Outcome {
+  /** With the steps that began before the run ended. */
+  readonly job: Job;
+  /** The first one ends the run. */
+  readonly violation: Violation | undefined;
+  readonly history: readonly string[];
+  /** A hash of the history and of all logs, with their times. */
+  readonly trace: string;
+  readonly virtualMs: number;
+}

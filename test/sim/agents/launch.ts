@@ -1,0 +1,72 @@
+/** Runs jobs in processes of their own, because the simulator replaces the clock, the disk and the network of its process. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
+import type { SourceChange } from '../broken-source.ts';
+import { bundleSimulator } from './bundle.ts';
+import type { Job, Outcome } from './job.ts';
+
+const NODE_OPTIONS = ['--no-warnings', '--max-semi-space-size=128', '--single-threaded-gc'];
+
+export class Simulator {
+  readonly #folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'robonet-sim-'));
+  readonly #program = join(this.#folder, 'simulator.mjs');
+  readonly #idle: ChildProcess[] = [];
+
+  /** `changes` break the product, to show that a check can fail. */
+  static async build(changes: readonly SourceChange[] = []): Promise<Simulator> {
+    const simulator = new Simulator();
+    await bundleSimulator(simulator.#program, changes);
+    return simulator;
+  }
+
+  async scenarios(part = ''): Promise<readonly string[]> {
+    return (await this.#ask<string[]>('scenarios')).filter((name) => name.includes(part));
+  }
+
+  run(job: Job): Promise<Outcome> {
+    return this.#ask(job);
+  }
+
+  async runAll(jobs: readonly Job[], width: number, onOutcome: (outcome: Outcome) => void): Promise<Outcome[]> {
+    const outcomes: Outcome[] = [];
+    await forEachLimited(jobs, width, async (job) => {
+      const outcome = await this.run(job);
+      outcomes.push(outcome);
+      onOutcome(outcome);
+    });
+    return outcomes;
+  }
+
+  /** Leaves out each step without which the same check still fails. */
+  async shrink(failure: Outcome): Promise<Outcome> {
+    let shortest = failure;
+    for (const step of failure.job.steps ?? []) {
+      const before = shortest.job.steps ?? [];
+      if (!before.includes(step) || before.length === 1) continue;
+      const outcome = await this.run({ ...failure.job, steps: before.filter((other) => other !== step) });
+      if (outcome.violation?.check === failure.violation?.check) shortest = outcome;
+    }
+    return shortest;
+  }
+
+  close(): void {
+    for (const worker of this.#idle.splice(0)) worker.disconnect();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  #ask<Response>(request: Job | 'scenarios'): Promise<Response> {
+    const env = { TZ: 'UTC', NODE_OPTIONS: process.env['NODE_OPTIONS'] };
+    const worker = this.#idle.pop() ?? fork(this.#program, [this.#folder], { execArgv: NODE_OPTIONS, env });
+    return new Promise((resolve, reject) => {
+      const onExit = (): void => reject(new Error(`the simulator ended during ${JSON.stringify(request)}`));
+      worker.once('exit', onExit).once('message', (response) => {
+        this.#idle.push(worker.off('exit', onExit));
+        resolve(response as Response);
+      });
+      worker.send(request);
+    });
+  }
+}

@@ -1,0 +1,224 @@
+/** One simulated Raspberry Pi: its boots, its fake ports, and the real agent on them. */
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { features } from '#agent/features.ts';
+import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
+import { settingsSchema } from '#agent/platform/config/settings.ts';
+import { createMachine, type Port } from '#agent/platform/machine/machine.ts';
+import { listenersPort } from '#agent/platform/workloads/ports.ts';
+import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
+import type { Rng } from '#core/random/random.ts';
+import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
+import type { FakeHost, VolumeFiles } from './fakes/host.ts';
+import { FakeVolumeDisk } from './fakes/volume-disk.ts';
+import { FakeWorkloads } from './fakes/workloads.ts';
+import type { History } from './history.ts';
+import { endUnsyncedWrites } from './os/files.ts';
+import { type Acceptor, Network, type NetworkHost } from './os/network.ts';
+import { Process } from './os/processes.ts';
+import { now, sleep, Timer } from './os/time.ts';
+import { AppProgram } from './program.ts';
+
+const FOLDERS = { stateDirectory: '/var/lib/robonet', runDirectory: '/run/robonet' };
+/** systemd's `TimeoutStopSec`. */
+const STOP_MS = 30_000;
+
+/** Makes a call to a port in its own way, or returns undefined to leave it alone. */
+export type CallFault = (name: string, effect: () => unknown) => Promise<unknown> | undefined;
+
+export class SimMachine implements NetworkHost, FakeHost {
+  readonly name: string;
+  readonly address: string;
+  readonly root: string;
+  readonly disk = new FakeVolumeDisk(this);
+  readonly workloads: FakeWorkloads<AppProgram>;
+  readonly callFaults = new Set<CallFault>();
+  isOn = false;
+  /** It was retired or destroyed, and never starts again. */
+  isGone = false;
+  bootedAt = 0;
+  wallOffsetMs = 0;
+  /** Undefined until it has started, and once it stops. */
+  agent: Agent | undefined;
+  agentProcess: Process | undefined;
+  onProgramStart: (program: AppProgram) => void = () => undefined;
+  readonly #history: History;
+  readonly #rng: Rng;
+  readonly #processes: Process[] = [];
+  #processCount = 0;
+  #kernel!: Process;
+
+  constructor(index: number, folder: string, rng: Rng, history: History) {
+    this.name = String.fromCharCode(97 + index);
+    this.address = `10.77.0.${11 + index}`;
+    this.root = join(folder, this.name);
+    this.#rng = rng.fork(this.name);
+    this.#history = history;
+    const startProgram = (context): AppProgram => {
+      const program = new AppProgram(this, context);
+      this.onProgramStart(program);
+      return program;
+    };
+    this.workloads = new FakeWorkloads(this, startProgram, ({ host, port }, request) =>
+      this.agentProcess === undefined
+        ? undefined
+        : Network.current.exchange(host, port, Buffer.from(request))?.toString(),
+    );
+    this.disk.isInUse = () => this.programs().some(({ context }) => context.volumes.size > 0);
+    stageBoard(join(this.root, 'facts'), 'raspberry-pi-4b');
+    stageFacts(join(this.root, 'facts'), {
+      '/proc/device-tree/serial-number': `10000000c0ffee${11 + index}\0`,
+      '/sys/class/net/eth0/address': `dc:a6:32:00:00:${11 + index}\n`,
+      '/sys/class/net/wlan0/address': `dc:a6:32:00:01:${11 + index}\n`,
+    });
+  }
+
+  /** Those that can write now. */
+  programs(service?: string): AppProgram[] {
+    const running = this.workloads.manager.processes().flatMap(({ program }) => program ?? []);
+    return running.filter(({ context }) => context.service === (service ?? context.service));
+  }
+
+  spawn(): Process {
+    this.#processCount += 1;
+    const process = new Process(this, this.#rng.fork(String(this.#processCount)), now());
+    this.#processes.push(process);
+    return process;
+  }
+
+  powerOn(): void {
+    if (this.isOn || this.isGone) return;
+    this.isOn = true;
+    this.bootedAt = now();
+    this.#kernel = this.spawn();
+    for (const folder of ['/run', '/tmp']) rmSync(join(this.root, folder), { recursive: true, force: true });
+    for (const folder of [FOLDERS.runDirectory, '/tmp']) mkdirSync(join(this.root, folder), { recursive: true });
+    stageFacts(this.root, { '/proc/sys/kernel/random/boot_id': `boot-${this.#processCount}\n` });
+    this.startAgent();
+  }
+
+  powerCut(): void {
+    if (!this.isOn) return;
+    this.isOn = false;
+    this.killAgent();
+    this.#kernel.run(() => {
+      this.workloads.powerCut();
+      this.disk.powerCut();
+    });
+    for (const process of this.#processes.splice(0)) process.kill();
+    endUnsyncedWrites(this, this.#rng);
+  }
+
+  /** As `poweroff` does. */
+  async shutDown(): Promise<void> {
+    const kernel = this.#kernel;
+    await this.#within(kernel, async () => {
+      await this.workloads.shutDown();
+      if (!kernel.isKilled) await this.stopAgent();
+      await sleep(500);
+    });
+    if (kernel.isKilled) return;
+    endUnsyncedWrites(this);
+    this.powerCut();
+  }
+
+  startAgent(): void {
+    if (!this.isOn || this.agentProcess !== undefined) return;
+    const process = this.spawn();
+    this.agentProcess = process;
+    const fatal = (error): void => {
+      if (!process.isKilled) this.#history.fail('no-crash', `${this.name}: ${error.stack}`);
+    };
+    const start = async (): Promise<void> => {
+      const agent = await startAgent({
+        ...FOLDERS,
+        features,
+        settings: { ...settingsSchema.parse({}), discovery: false, facts: '/facts', name: this.name, source: null },
+        transport: Network.current.transport,
+        machine: createMachine((port) => this.#open(port)),
+        log: (level, text) => process.isKilled || this.#history.detail(`${this.name} ${level}: ${text}`),
+        fatal,
+      });
+      if (!process.isKilled) this.agent = agent;
+    };
+    process.run(start).catch(fatal);
+  }
+
+  /** As for an upgrade. */
+  async stopAgent(): Promise<void> {
+    const { agent, agentProcess } = this;
+    this.agent = undefined;
+    if (agent !== undefined) await Promise.race([this.#within(agentProcess!, () => agent.stop()), sleep(STOP_MS)]);
+    if (this.agentProcess === agentProcess) this.killAgent();
+  }
+
+  killAgent(): void {
+    this.agentProcess?.kill();
+    this.agentProcess = undefined;
+    this.agent = undefined;
+  }
+
+  /** Runs in the agent's process. Undefined if the agent does not run, or is killed meanwhile. */
+  async inAgent<Result>(work: (agent: Agent) => Result): Promise<Awaited<Result> | undefined> {
+    const { agent, agentProcess } = this;
+    return agent && this.#within(agentProcess!, () => sleep(0).then(() => work(agent)));
+  }
+
+  /** Calls a method of the API with the agent's own rights. */
+  api(method: string, input: object = {}) {
+    return this.inAgent(({ host }) => host.platformFor(features[0]!).api.call(method, input));
+  }
+
+  async call<Result>(name: string, typicalMs: number, effect: () => Result): Promise<Result> {
+    await sleep(typicalMs * (0.5 + this.#kernel.rng.next()));
+    for (const fault of this.callFaults) {
+      const faulty = fault(name, effect);
+      if (faulty !== undefined) return faulty as Promise<Result>;
+    }
+    return effect();
+  }
+
+  after(delayMs: number, work: () => void): () => void {
+    const timer = new Timer(this.#kernel, Math.max(0, Math.ceil(delayMs)), work);
+    return () => timer.cancel();
+  }
+
+  volumeAt(path: string): VolumeFiles | undefined {
+    return this.disk.volumeAt(path);
+  }
+
+  publishedPort(port: number): Acceptor | 'dropped' | undefined {
+    if (this.workloads.manager.listenerOn(port) === undefined) return undefined;
+    const program = this.workloads.reach(port);
+    return program === undefined
+      ? 'dropped'
+      : { owner: this.#kernel, accept: (connection) => program.serve(connection) };
+  }
+
+  #within<Result>(process: Process, work: () => Promise<Result>): Promise<Result | undefined> {
+    return new Promise((resolve, reject) => {
+      const onKilled = (): void => resolve(undefined);
+      if (process.isKilled) return onKilled();
+      process.resources.add(onKilled);
+      process
+        .run(work)
+        .finally(() => process.resources.delete(onKilled))
+        .then(resolve, reject);
+    });
+  }
+
+  #open<Calls extends object>(port: Port<Calls>): Calls {
+    if (port === volumeDisk) return this.disk.connect();
+    if (port === listenersPort) {
+      const sockets = listenersPort.linux(FOLDERS);
+      const ready = (name: string): Promise<void> => this.call(`listeners.${name}`, 20, () => undefined);
+      return {
+        open: (binding) => ready('open').then(() => sockets.open(binding)),
+        probe: (binding) => ready('probe').then(() => sockets.probe(binding)),
+      };
+    }
+    const fake = this.workloads.open(port);
+    if (fake === undefined) this.#history.fail('only-ports', `${port.name} has no fake`);
+    return fake!;
+  }
+}

@@ -1,0 +1,161 @@
+/** Virtual time for the whole JavaScript process. It advances only when nothing else can run. */
+import os from 'node:os';
+import timers from 'node:timers/promises';
+import { currentProcess, type Process, runningProcess } from './processes.ts';
+
+const START_WALL = Date.UTC(2027, 0, 4, 12);
+/** How long Linux takes until it starts the agent. */
+const BOOT_MS = 20_000;
+/** More timers than this at one instant are a busy loop. */
+const TIMERS_PER_INSTANT_MAX = 200_000;
+const realImmediate = setImmediate;
+
+let time = 0;
+/** The next timer is last. Those with the same time fire in the order in which they were set. */
+let queue: Timer[] = [];
+
+/** Milliseconds since the run began. */
+export const now = (): number => time;
+export const wallNow = (): number => START_WALL + time + (runningProcess()?.host.wallOffsetMs ?? 0);
+
+export class Timer {
+  at = 0;
+  repeats = false;
+  isQueued = false;
+  readonly owner: Process;
+  readonly work: () => void;
+  readonly #delayMs: number;
+
+  constructor(owner: Process, delayMs: number, work: () => void) {
+    this.owner = owner;
+    this.work = work;
+    this.#delayMs = delayMs;
+    this.refresh();
+  }
+
+  refresh(at = time + this.#delayMs): this {
+    this.cancel();
+    this.at = at;
+    this.isQueued = true;
+    queue.splice(firstDueBy(at), 0, this);
+    return this;
+  }
+
+  cancel(): void {
+    const index = this.isQueued ? queue.indexOf(this, firstDueBy(this.at)) : -1;
+    if (index >= 0) queue.splice(index, 1);
+    this.isQueued = false;
+  }
+
+  ref(): this {
+    return this;
+  }
+
+  unref(): this {
+    return this;
+  }
+}
+
+function firstDueBy(at: number): number {
+  let low = 0;
+  let high = queue.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (queue[middle]!.at > at) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+export function sleep(delayMs: number): Promise<void> {
+  return new Promise((resolve) => void new Timer(currentProcess(), Math.ceil(delayMs), resolve));
+}
+
+/** Runs `work` from time 0 until it settles. `onCrash` gets what a timer throws. */
+export function runInVirtualTime<Result>(
+  main: Process,
+  work: () => Promise<Result>,
+  onCrash: (error: unknown) => void,
+): Promise<Result> {
+  time = 0;
+  queue = [];
+  return new Promise((resolve, reject) => {
+    let isDone = false;
+    let firedNow = 0;
+    const fireNext = (): void => {
+      if (isDone) return;
+      const timer = queue.pop();
+      firedNow = timer?.at === time ? firedNow + 1 : 0;
+      if (timer === undefined || firedNow > TIMERS_PER_INSTANT_MAX) {
+        isDone = true;
+        return reject(new Error(`time stands still at ${time} ms: ${timer?.work.toString() ?? 'nothing is due'}`));
+      }
+      timer.isQueued = false;
+      time = timer.at;
+      fire(timer, onCrash);
+    };
+    // Node runs all promise callbacks between two immediates, also within one turn of its event loop.
+    const turn = (): void => {
+      for (let count = 0; count < 256; count += 1) realImmediate(fireNext);
+      if (!isDone) realImmediate(turn);
+    };
+    const result = main.run(work).finally(() => {
+      isDone = true;
+    });
+    result.then(resolve, reject);
+    turn();
+  });
+}
+
+function fire(timer: Timer, onCrash: (error: unknown) => void): void {
+  const { owner } = timer;
+  if (owner.isKilled) return;
+  if (owner.stalledUntil > time) return void timer.refresh(owner.stalledUntil);
+  if (timer.repeats) timer.refresh();
+  try {
+    owner.run(timer.work);
+  } catch (error) {
+    owner.run(() => onCrash(error));
+  }
+}
+
+function abortableSleep(delayMs: number, value: unknown, { signal }: { signal?: AbortSignal } = {}): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => {
+      clearTimeout(timer);
+      const error = new Error('The operation was aborted', { cause: signal?.reason });
+      reject(Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' }));
+    };
+    const timer = setTimeout(() => {
+      signal?.removeEventListener('abort', abort);
+      resolve(value);
+    }, delayMs);
+    if (signal?.aborted) abort();
+    else signal?.addEventListener('abort', abort, { once: true });
+  });
+}
+
+export function installTime(): void {
+  const start = (work, delayMs: number, input: unknown[]): Timer =>
+    new Timer(currentProcess(), delayMs, input.length === 0 ? work : () => work(...input));
+  const clamp = (delayMs: number): number => (delayMs >= 1 && delayMs < 2 ** 31 ? Math.ceil(delayMs) : 1);
+  const cancel = (timer?: Timer): void => timer?.cancel();
+  Object.assign(globalThis, {
+    setTimeout: (work, delayMs, ...input) => start(work, clamp(delayMs), input),
+    setInterval: (work, delayMs, ...input) => Object.assign(start(work, clamp(delayMs), input), { repeats: true }),
+    setImmediate: (work, ...input) => start(work, 0, input),
+    clearTimeout: cancel,
+    clearInterval: cancel,
+    clearImmediate: cancel,
+  });
+  Object.assign(timers, { setTimeout: abortableSleep, setImmediate: () => sleep(0) });
+  AbortSignal.timeout = (delayMs) => {
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(new DOMException('The operation timed out', 'TimeoutError')), delayMs);
+    return controller.signal;
+  };
+  Date.now = wallNow;
+  performance.now = () => 100 + time - (runningProcess()?.startedAt ?? 0);
+  process.uptime = () => performance.now() / 1_000;
+  os.uptime = () => (BOOT_MS + time - currentProcess().host.bootedAt) / 1_000;
+}

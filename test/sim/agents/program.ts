@@ -1,0 +1,45 @@
+/** The program in every simulated container. Its variable `BEHAVIOUR` makes a bad version. */
+import type { Connection } from '#mesh/transport/transport.ts';
+import type { FakeHost } from './fakes/host.ts';
+import type { Program, ProgramContext } from './fakes/programs.ts';
+
+/** A bad version first spoils its volumes, as a failed migration does. */
+export type Behaviour = 'good' | 'exits' | 'hangs';
+export const SPOILT_FILE = 'spoilt';
+const EXIT_MS = 800;
+
+export class AppProgram implements Program {
+  readonly context: ProgramContext;
+  readonly ports: readonly number[];
+  ending: 'stopped' | 'killed' | undefined;
+  readonly #behaviour: Behaviour;
+
+  constructor(host: FakeHost, context: ProgramContext) {
+    const { BEHAVIOUR = 'good', PORT } = context.environment;
+    this.context = context;
+    this.ports = PORT === undefined ? [] : [Number(PORT)];
+    this.#behaviour = BEHAVIOUR as Behaviour;
+    if (this.#behaviour === 'good') return;
+    for (const volume of context.volumes.values()) volume.write(SPOILT_FILE, context.version);
+    if (this.#behaviour === 'exits') host.after(EXIT_MS, () => context.exit(1));
+  }
+
+  isHealthy(): boolean {
+    return this.#behaviour === 'good' && this.ending === undefined;
+  }
+
+  onEnd(how: 'stopped' | 'killed'): void {
+    this.ending = how;
+  }
+
+  /** Answers one HTTP request with the app's name. */
+  serve(connection: Connection): void {
+    const { service } = this.context;
+    const respond = (): void => {
+      const head = `HTTP/1.1 ${this.isHealthy() ? '200 OK' : '500 Error'}\r\nConnection: close`;
+      connection.write(Buffer.from(`${head}\r\nContent-Length: ${service.length}\r\n\r\n${service}`));
+      connection.end();
+    };
+    connection.listen({ bytes: respond, drained: () => undefined, closed: () => undefined });
+  }
+}

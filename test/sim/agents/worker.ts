@@ -1,0 +1,48 @@
+/** A simulator process: it runs one job at a time, each in a new world. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Job, Outcome } from './job.ts';
+import { forgetFiles } from './os/files.ts';
+import { refusedCalls } from './os/install.ts';
+import { runningProcess } from './os/processes.ts';
+import { now, runInVirtualTime } from './os/time.ts';
+import { playPlan } from './plan.ts';
+import { type Scenario, World } from './world.ts';
+
+async function runJob(job: Job, scenario: Scenario | undefined): Promise<Outcome> {
+  const folder = mkdtempSync(join(process.argv[2]!, 'world-'));
+  const world = new World(job.seed, folder, job.isVerbose === true);
+  const { history } = world;
+  const steps: number[] = [];
+  const onCrash = (error): void => {
+    if (runningProcess()?.isKilled !== true) history.fail('no-crash', error?.stack ?? String(error));
+  };
+  for (const event of ['unhandledRejection', 'uncaughtException']) process.removeAllListeners(event).on(event, onCrash);
+  const play = (): Promise<void> => scenario?.(world) ?? playPlan(world, job.steps, steps);
+  await runInVirtualTime(world.main, () => Promise.race([play(), history.failed]), onCrash).catch((error) =>
+    history.fail('script', error.stack),
+  );
+  for (const call of refusedCalls.splice(0)) history.fail('only-ports', call);
+  const outcome = { job: { ...job, steps }, virtualMs: now(), ...history.close() };
+  world.close();
+  forgetFiles();
+  rmSync(folder, { recursive: true, force: true });
+  return outcome;
+}
+
+export function serveJobs(groups: Record<string, Record<string, Scenario>>): void {
+  const scenarios = new Map<string | undefined, Scenario>();
+  for (const [group, named] of Object.entries(groups))
+    for (const [name, scenario] of Object.entries(named)) scenarios.set(`${group}: ${name}`, scenario);
+  process.on('disconnect', () => process.exit());
+  process.on('message', (job: Job | 'scenarios') => {
+    if (job === 'scenarios') return void process.send!([...scenarios.keys()]);
+    runJob(job, scenarios.get(job.scenario)).then(
+      (outcome) => process.send!(outcome),
+      (error) => {
+        console.error(error);
+        process.exit(1);
+      },
+    );
+  });
+}
