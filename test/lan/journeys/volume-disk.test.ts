@@ -1,0 +1,20 @@
+/** The real `volumeDisk` port passes the cases that its fake does. */
+import { resolve } from 'node:path';
+import { build } from 'esbuild';
+import { expect, test } from 'vitest';
+import { embedShellScripts } from '#scripts/executable/embed-shell-scripts.ts';
+import { useLan } from '../stage/lan.ts';
+
+const lan = useLan(() => [{ name: 'a', kind: 'full', programs: { node: process.execPath } }]);
+
+test('btrfs under systemd conforms', async () => {
+  const host = lan.host('a');
+  await build({
+    entryPoints: [resolve(import.meta.dirname, '../../conformance/volume-disk-linux.ts')],
+    outfile: host.path('/root/conformance.cjs'),
+    bundle: true,
+    platform: 'node',
+    plugins: [embedShellScripts],
+  });
+  expect(await host.check(['node', '/root/conformance.cjs', '/var/volumes'], { timeoutMs: 90_000 })).toMatch(/passed\n$/);
+});
