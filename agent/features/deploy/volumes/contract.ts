@@ -107,6 +107,17 @@ const report = z.object({
 });
 export type Report = z.infer<typeof report>;
 
+const renewalRequest = z.object({
+  service: serviceName,
+  revision: z.int(),
+  epoch: z.int(),
+  newest: snapshotId.nullable(),
+  ageMs,
+  wall,
+  isBroken: z.boolean(),
+});
+export type RenewalRequest = z.infer<typeof renewalRequest>;
+
 const renewal = z.object({
   isPromised: z.boolean(),
   /** The standby knows of a later holder. */
@@ -407,14 +418,7 @@ export const contract = {
       summary:
         "The holder asks a standby to promise that it has not taken over, and tells it the newest snapshot's age.",
       access: 'member',
-      input: ofService.extend({
-        revision: z.int(),
-        epoch: z.int(),
-        newest: snapshotId.nullable(),
-        ageMs,
-        wall,
-        isBroken: z.boolean(),
-      }),
+      input: renewalRequest,
       output: renewal,
     },
     'volumes.swap': {

@@ -47,7 +47,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
 test('a holder whose disk has gone back in time neither starts the service nor overwrites the newer copy', async () => {
   const { holder, open, start } = restarted(['2-3-30'], ['2-3-30', '2-5-50']);
   expect(await holder.attach({})).toBe('comparing its volumes with their copies');
-  await holder.askStandbys();
+  await holder.renewal.askStandbys();
   const refusal = {
     message: 'the holder of db has lost changes that the copy on attic has',
     next: expect.stringContaining('--to attic --accept-loss'),
@@ -61,7 +61,7 @@ test('a holder whose disk has gone back in time neither starts the service nor o
 
 test('a holder that is ahead of its standby starts once it has compared, and sends what is new', async () => {
   const { holder, open } = restarted(['2-3-30', '2-5-50'], ['2-3-30']);
-  await holder.askStandbys();
+  await holder.renewal.askStandbys();
   expect(await holder.attach({})).toEqual({ paths: {}, fence: 'fence' });
   await holder.replicate();
   expect(open).toHaveBeenCalledOnce();
@@ -69,7 +69,7 @@ test('a holder that is ahead of its standby starts once it has compared, and sen
 
 test('a holder whose disk is full sends what it has, and reports that it is broken', async () => {
   const { holder, open } = restarted(['2-3-30'], ['2-3-30'], { isDiskFull: true });
-  await holder.askStandbys();
+  await holder.renewal.askStandbys();
   await expect(holder.replicate()).rejects.toThrow('is full');
   expect([open.mock.calls.length, holder.replicator.brokenSince]).toEqual([1, expect.any(Number)]);
 });
@@ -93,7 +93,7 @@ test.each([
   [{ awaited: () => ['b'] }, 'waiting for attic to confirm that it has not taken over'],
 ])('a holder with a valid lease does not start if a standby may have taken over', async (guard, reason) => {
   const { holder } = restarted(['2-3-30'], ['2-3-30'], {}, guard);
-  await holder.askStandbys();
+  await holder.renewal.askStandbys();
   expect(await holder.attach({})).toBe(reason);
 });
 
@@ -148,7 +148,7 @@ test("failing updates push out no earlier version's snapshot", async () => {
 
 test("a holder begins an epoch after its standby's, if that one's takeover was undone", async () => {
   const { holder, record } = restarted(['2-3-30'], ['2-3-30', '1002-4-50']);
-  await holder.askStandbys();
+  await holder.renewal.askStandbys();
   await holder.follow();
   expect(record).toMatchObject({ holder: 'a', epoch: 2002, forks: [{ epoch: 2002, base: '2-7-90' }] });
 });
@@ -156,10 +156,10 @@ test("a holder begins an epoch after its standby's, if that one's takeover was u
 test('a holder postpones changes of the record while its fence renews the lease', async () => {
   const { holder, record, fence } = restarted(['2-3-30'], ['2-3-30']);
   fence.renewedUntil = sinceBoot() + 10_000;
-  await holder.askQuorum();
+  await holder.renewal.step();
   expect(record).not.toHaveProperty('isDegraded');
   fence.renewedUntil -= 4_000;
-  await holder.askQuorum();
+  await holder.renewal.step();
   expect(record).toHaveProperty('isDegraded');
 });
 
@@ -169,7 +169,7 @@ test('a promise that arrives after its round still counts', async () => {
   const { holder, platform, onPromised } = restarted(['2-3-30'], ['2-3-30']);
   const response = Promise.withResolvers();
   platform.rpc.call = () => response.promise;
-  await Promise.all([holder.askStandbys(), vi.advanceTimersByTimeAsync(3_000)]);
+  await Promise.all([holder.renewal.askStandbys(), vi.advanceTimersByTimeAsync(3_000)]);
   expect(onPromised).not.toHaveBeenCalled();
   response.resolve({ isPromised: true, snapshots: null });
   await vi.waitFor(() => expect(onPromised).toHaveBeenCalledOnce());

@@ -1,8 +1,6 @@
-/** The holder's side, for one epoch: it renews the lease, chooses standbys, and stops the service for a move, a restore or an import. */
-import { isDeepStrictEqual } from 'node:util';
+/** The holder's side, for one epoch: it chooses standbys, and stops the service for a move, a restore or an import. */
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { chooseStandbys } from './choices.ts';
@@ -17,6 +15,7 @@ import type { LocalSet } from './local-set.ts';
 import { canReplicate, isOnline, memberOf, nameOf } from './parts.ts';
 import { POOL } from './disk/calls.ts';
 import { type VolumeSet, volumesOfKind, withFork, withMark, withoutTrial } from './records.ts';
+import { LeaseRenewal } from './renewal.ts';
 import { Replicator } from './replicator.ts';
 import { demandFor, hasVotersForFailover } from './placement.ts';
 import { pastUndoneTakeover } from './split-brain.ts';
@@ -27,6 +26,7 @@ const isReplicated = (record: VolumeSet): boolean => volumesOfKind(record, 'repl
 export class Holder {
   readonly epoch: number;
   readonly replicator: Replicator;
+  readonly renewal: LeaseRenewal;
   /** A move, restore or import in progress. */
   activity: string | null = null;
   /** Why the last round failed. */
@@ -37,56 +37,14 @@ export class Holder {
   #mayHaveFence = true;
   #moveFailedAt = -Infinity;
   readonly #createdAt = sinceBoot();
-  /** When all standbys last promised, and when that was last overdue. */
-  #promisedAt = sinceBoot();
-  #overdueAt = -Infinity;
-  /** When a standby was last offline. */
-  #offlineAt = -Infinity;
   /** When each standby could last have run the service. */
   readonly #fitAt = new Map<string, number>();
 
   constructor(set: LocalSet) {
     this.#set = set;
     this.epoch = set.record.epoch;
-    this.replicator = new Replicator(set, this.epoch);
-  }
-
-  /** Renews the lease through the standbys, which needs no quorum. Late promises count, but delay no further round. */
-  async askStandbys(): Promise<void> {
-    const { lease, guard } = this.#set;
-    const overdue = Promise.withResolvers<boolean>();
-    const timer = systemClock.after(LIMITS.responseMsMax, () => overdue.resolve(false));
-    const race = Promise.race([this.#collectPromises(), overdue.promise]);
-    const isRenewed = await race.finally(() => clearTimeout(timer));
-    if (!isRenewed) this.#set.applyLease();
-    if (this.#set.record.epoch === this.epoch) guard.review(this.#set.record, lease.isCurrent);
-  }
-
-  async #collectPromises(): Promise<boolean> {
-    const { entry, lease, parts } = this.#set;
-    const askedAt = sinceBoot();
-    const ask = async (node: string): Promise<boolean> =>
-      isOnline(parts, node) && this.replicator.renew(node, entry.revision).catch(() => false);
-    if (!(await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) return false;
-    lease.onPromised(entry, askedAt);
-    this.#promisedAt = Math.max(this.#promisedAt, askedAt);
-    if (lease.hasWritten(entry.revision))
-      this.#set.delegate(new Map(entry.value.standbys.map((node) => [node, this.replicator.ticketOf(node)])));
-    this.#set.applyLease();
-    return true;
-  }
-
-  /** Keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
-  async askQuorum(): Promise<void> {
-    const { entry, lease, fence } = this.#set;
-    if (!lease.hasWaited(entry.value, sinceBoot()) || this.#set.guard.supersededBy(entry.value) !== undefined) return;
-    const isConfirmed = lease.hasWritten(entry.revision) && lease.isPinned === entry.value.isPinned;
-    // The standbys answer the fence, so it is this agent that is slow. Its view of the others may be wrong.
-    const isRenewedByFence = sinceBoot() < fence.renewedUntil - LIMITS.leaseMs + LIMITS.promiseMsMax;
-    if (isConfirmed && isRenewedByFence && !entry.value.isDegraded) return;
-    if (!isConfirmed || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))
-      await this.#set.write((record) => this.#wanted(record));
-    else if (entry.value.isDegraded && !lease.isPinned) await this.#set.read();
+    this.replicator = new Replicator(set, this.epoch, (node) => this.renewal.ask(node));
+    this.renewal = new LeaseRenewal(set, this.replicator, (record) => this.#wanted(record));
   }
 
   async replicate(): Promise<void> {
@@ -156,7 +114,7 @@ export class Holder {
 
   async attach(volumes: Demand['volumes']): Promise<AttachedVolumes | string> {
     if (!this.#set.lease.hasWritten(this.#set.entry.revision) && !this.#set.lease.isPinned)
-      await this.askQuorum().catch(() => undefined); // reported below
+      await this.renewal.step().catch(() => undefined); // reported below
     return (
       this.#obstacle() ??
       this.#set.disk.run(async () => {
@@ -386,8 +344,7 @@ export class Holder {
     const copies = Math.max(1, ...counts);
     const standbys = this.#chooseStandbys(record, demand, copies - 1);
     // A holder whose disk has failed serves nothing, but still votes.
-    const mayFailOver =
-      this.replicator.brokenSince !== undefined || hasVotersForFailover(parts, { holder: self, standbys });
+    const mayFailOver = this.renewal.hasDiskFailed || hasVotersForFailover(parts, { holder: self, standbys });
     const isPinned = standbys.length === 0 || !canMove(record) || !mayFailOver;
     return {
       ...record,
@@ -395,7 +352,7 @@ export class Holder {
       standbys,
       waitMs: 0,
       isPinned,
-      isDegraded: this.#isDegraded(record, standbys) && !isPinned,
+      isDegraded: this.renewal.isDegraded(record, standbys) && !isPinned,
       isPaused: parts.platform.signal.aborted,
     };
   }
@@ -417,19 +374,6 @@ export class Holder {
       (node) => node !== self && canRun(node) && memberOf(parts, node)?.capabilities?.sleeps !== true,
     );
     return chooseStandbys({ count, current, absent: current.filter(givesWay), candidates, target: this.#target });
-  }
-
-  /** A standby that was slow must promise steadily again. One that was offline counts from its first promise. */
-  #isDegraded(record: VolumeSet, standbys: readonly string[]): boolean {
-    const now = sinceBoot();
-    const isOffline = standbys.some((node) => !isOnline(this.#set.parts, node));
-    if (isOffline) this.#offlineAt = now;
-    if (isOffline || now - this.#promisedAt > LIMITS.promiseMsMax) {
-      this.#overdueAt = now;
-      return true;
-    }
-    const hasReturned = now - this.#offlineAt < LIMITS.steadyMs;
-    return record.isDegraded && !hasReturned && now - this.#overdueAt < LIMITS.steadyMs;
   }
 
   #requireNewest(): void {

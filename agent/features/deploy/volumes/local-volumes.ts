@@ -77,8 +77,8 @@ export class LocalVolumes {
     if (this.#parts.platform.signal.aborted) return;
     for (const { set, standby, holder } of this.all()) {
       const activities = activitiesOf(set.service);
-      this.#start(set, activities.lease, () => holder?.askStandbys() ?? standby.watch());
-      this.#start(set, activities.record, async () => holder?.askQuorum());
+      this.#start(set, activities.lease, () => holder?.renewal.askStandbys() ?? standby.watch());
+      this.#start(set, activities.record, async () => holder?.renewal.step());
       this.#start(set, activities.copy, () => holder?.replicate() ?? standby.round());
       this.#start(set, activities.move, async () => holder?.follow());
     }

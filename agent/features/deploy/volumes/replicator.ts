@@ -10,7 +10,7 @@ import type { LocalSet } from './local-set.ts';
 import { isOnline, nameOf } from './parts.ts';
 import { volumesOfKind } from './records.ts';
 import { historyOf, isAhead, type Label, newestOf } from './snapshots.ts';
-import type { Ticket } from './promise-server.ts';
+import type { Renewal, RenewalRequest } from './contract.ts';
 import { refused } from './public/errors.ts';
 
 const CLOCK_TOLERANCE_MS = 5 * SECOND;
@@ -32,7 +32,11 @@ interface Peer {
   clockBase?: number | undefined;
   /** Why it cannot use its copy. */
   diskFailure?: string | null;
-  ticket?: Ticket | undefined;
+}
+
+interface Announcement {
+  readonly fields: Omit<RenewalRequest, 'epoch' | 'isBroken' | 'revision' | 'service'>;
+  readonly onResponse: (response: Renewal) => void;
 }
 
 /** After this many failures in a row, the standby's parent snapshot may be the cause. */
@@ -53,12 +57,14 @@ export class Replicator {
   brokenSince: number | undefined;
   readonly #set: LocalSet;
   readonly #epoch: number;
+  readonly #renew: (node: string) => Promise<unknown>;
   readonly #peers = new Map<string, Peer>();
   /** The newest snapshot that each node had before this agent took or sent one. */
   readonly #found = new Map<string, string | undefined>();
   #newest: Mark | undefined;
 
-  constructor(set: LocalSet, epoch: number) {
+  constructor(set: LocalSet, epoch: number, renew: (node: string) => Promise<unknown>) {
+    this.#renew = renew;
     this.#set = set;
     this.#epoch = epoch;
   }
@@ -137,47 +143,23 @@ export class Replicator {
     return this.#set.record.standbys.every((node) => this.#found.has(node));
   }
 
-  /** Returns whether the standby has promised. Throws if it does not respond. */
-  async renew(node: string, revision: number): Promise<boolean> {
-    const { parts, service } = this.#set;
+  /** What a renewal of the lease tells the standby about the data, and learns about its copy. */
+  announce(node: string): Announcement {
     const newest = this.#newest;
     const peer = this.#peer(node);
-    const isBroken = sinceBoot() - (this.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
-    const ageMs = newest === undefined ? null : sinceBoot() - newest.at;
-    const request = {
-      service,
-      revision,
-      epoch: this.#epoch,
-      newest: newest?.id ?? null,
-      ageMs,
-      wall: parts.platform.clock.now().wall,
-      isBroken,
-    };
     const before = peer.snapshots;
-    const { isPromised, snapshots, failure, wall, isSuperseded, ticket } = await parts.platform.rpc.call(
-      node,
-      'volumes.renew',
-      request,
-      {
-        timeoutMs: LIMITS.latePromiseMsMax,
-      },
-    );
-    const { record, guard } = this.#set;
-    if (record.epoch === this.#epoch) guard.onResponse(record, node, isSuperseded === true);
-    peer.ticket = ticket;
-    peer.diskFailure = failure;
-    peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();
-    if (snapshots !== null) this.#note(node, snapshots);
-    // A transfer that has ended meanwhile knows better.
-    if (snapshots !== null && peer.snapshots === before) peer.snapshots = snapshots;
-    if (newest !== undefined && snapshots?.includes(newest.id) === true)
-      peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
-    return isPromised;
-  }
-
-  /** From the standby's last promise. */
-  ticketOf(node: string): Ticket | undefined {
-    return this.#peer(node).ticket;
+    const onResponse = ({ snapshots, failure, wall }: Renewal): void => {
+      peer.diskFailure = failure;
+      peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();
+      if (snapshots !== null) this.#note(node, snapshots);
+      // A transfer that has ended meanwhile knows better.
+      if (snapshots !== null && peer.snapshots === before) peer.snapshots = snapshots;
+      if (newest !== undefined && snapshots?.includes(newest.id) === true)
+        peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
+    };
+    const ageMs = newest === undefined ? null : sinceBoot() - newest.at;
+    const { wall } = this.#set.parts.platform.clock.now();
+    return { fields: { newest: newest?.id ?? null, ageMs, wall }, onResponse };
   }
 
   /** Starts the transfers that are due. Their failures show in `statusOf`. */
@@ -198,7 +180,7 @@ export class Replicator {
   async flush(node: string): Promise<void> {
     const peer = this.#peer(node);
     await peer.transfer?.done;
-    await this.renew(node, this.#set.entry.revision);
+    await this.#renew(node);
     await (peer.transfer?.done ?? this.#start(node));
     if (peer.snapshots?.includes(this.#newest?.id ?? '') !== true)
       throw new Error(peer.failure?.text ?? 'the standby lacks the newest snapshot');
