@@ -13,16 +13,48 @@ export function pathOf(set: LocalSet, name: string, kind: VolumeKind): string {
   );
 }
 
+/** Where an import unpacks the volumes of one kind. */
+export function stagedFolderOf(set: LocalSet, id: number, kind: VolumeKind): string {
+  return kind === 'local' ? join(pathOf(set, '.import', kind), String(id)) : set.copy.stagedPath(id);
+}
+
+/**
+ * Moves imported volumes into place, and may be repeated after any step. All earlier contents leave before any new ones
+ * arrive, so a holder that boots with an older record finds a volume missing, and never a mixture.
+ */
+export async function finishImport(set: LocalSet, pending = set.record.pendingImport): Promise<void> {
+  const { record, copy } = set;
+  if (pending === undefined || pending.epoch !== record.epoch) return;
+  if (record.holder !== set.self || record.waitMs > 0) return;
+  const { disk } = set.parts.pool;
+  const usesPool = volumesOfKind(record, 'replicated').length > 0;
+  if (usesPool) {
+    await copy.load();
+    await set.retireLives(pending.undo === null ? [] : [pending.undo]);
+  }
+  const moves = [];
+  for (const name of volumesOfKind(record, 'local')) {
+    const path = pathOf(set, name, 'local');
+    const staged = join(stagedFolderOf(set, pending.id, 'local'), name);
+    if (await disk.hasVolume(staged)) moves.push({ path, staged, aside: asidePathOf(set, path, pending.id) });
+  }
+  for (const { path, aside } of moves) await disk.setAside(path, aside);
+  for (const { path, aside, staged } of moves) await disk.setAside(path, aside, staged);
+  if (usesPool) await copy.adoptStaged(pending.id, record.epoch);
+  await set.write(({ pendingImport: _finished, ...rest }) => rest);
+}
+
 /** Makes this epoch's subvolume from its base. It is made empty only while the service has no replicated volume. */
-export async function openLive(set: LocalSet, mayBeEmpty = false): Promise<void> {
+export async function openLive(set: LocalSet): Promise<void> {
   const { copy, service, self } = set;
+  await finishImport(set);
   await copy.load();
   await set.retireLives();
   const { record } = set;
   if (record.holder !== self || record.waitMs > 0)
     throw refused(`the volumes of ${service} are changing their holder`, 'Try again.');
   if (copy.lives.includes(record.epoch)) return;
-  if (!mayBeEmpty && isLiveLost(set)) throw missing(service, 'its volumes');
+  if (isLiveLost(set)) throw missing(service, 'its volumes');
   await copy.createLive(record.epoch, usableBase(set), volumesOfKind(record, 'replicated'));
 }
 
@@ -31,6 +63,7 @@ export function isLiveLost(set: LocalSet): boolean {
   return (
     volumesOfKind(set.record, 'replicated').length > 0 &&
     !set.copy.lives.includes(set.record.epoch) &&
+    set.record.pendingImport?.epoch !== set.record.epoch &&
     usableBase(set) === null
   );
 }
@@ -64,6 +97,7 @@ export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise
   const { parts, service } = set;
   const { disk } = parts.pool;
   const paths: Record<string, string> = {};
+  await finishImport(set);
   for (const [name, { copies }] of Object.entries(wanted)) {
     const before = Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined;
     const kind = await kindFor(set, name, copies);
@@ -87,8 +121,8 @@ export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise
   return paths;
 }
 
-export function asidePathOf({ parts }: LocalSet, path: string): string {
-  return path.replace(/[^/]+$/, (name) => `.${name}.replaced-${String(parts.platform.clock.now().wall)}`);
+export function asidePathOf({ parts }: LocalSet, path: string, at = parts.platform.clock.now().wall): string {
+  return path.replace(/[^/]+$/, (name) => `.${name}.replaced-${String(at)}`);
 }
 
 export function missing(service: string, what: string): Error {

@@ -19,6 +19,7 @@ import {
 } from './snapshots.ts';
 
 const liveName = (epoch: number): string => `live-${String(epoch)}`;
+const stagedName = (id: number): string => `import-${String(id)}`;
 
 interface SnapshotRequest {
   readonly epoch: number;
@@ -42,6 +43,8 @@ export class Copy {
   snapshots: readonly string[] = [];
   /** The epochs in which this node was the holder, and whose subvolume it still has. */
   lives: readonly number[] = [];
+  /** The subvolumes of imports that have not become the holder's. */
+  #staged: readonly string[] = [];
   /** The mount of the pool from which the lists were read. */
   #loadedFrom: number | undefined;
   readonly #pool: Pool;
@@ -72,6 +75,7 @@ export class Copy {
     const names = await this.#disk.load(this.#path);
     this.snapshots = names.filter((name) => SNAPSHOT_ID.test(name));
     this.lives = names.flatMap((name) => (/^live-\d+$/.test(name) ? [Number(name.slice('live-'.length))] : []));
+    this.#staged = names.filter((name) => /^import-\d+$/.test(name));
     this.#loadedFrom = this.#pool.mounts;
   }
 
@@ -80,6 +84,31 @@ export class Copy {
     const origin = base === null ? null : { base, newest: newestOf(this.snapshots)?.id ?? base, volumes };
     await this.#change(this.#disk.createLive(this.#path, liveName(epoch), origin));
     this.lives = [...this.lives, epoch];
+  }
+
+  stagedPath(id: number): string {
+    return join(this.#path, stagedName(id));
+  }
+
+  /** Makes the subvolume that an import fills, from a snapshot or empty. */
+  async stage(id: number, base: string | null): Promise<void> {
+    const origin = base === null ? null : { base, newest: base, volumes: [] };
+    await this.#change(this.#disk.createLive(this.#path, stagedName(id), origin));
+    this.#staged = [...this.#staged, stagedName(id)];
+  }
+
+  /** Makes it the subvolume of that epoch, if it is still there. */
+  async adoptStaged(id: number, epoch: number): Promise<void> {
+    if (!this.#staged.includes(stagedName(id))) return;
+    const live = this.livePath(epoch);
+    await this.#change(this.#disk.setAside(live, `${live}.replaced`, this.stagedPath(id)));
+    this.#staged = this.#staged.filter((name) => name !== stagedName(id));
+    this.lives = [...this.lives, epoch];
+  }
+
+  async dropStaged(): Promise<void> {
+    if (this.#staged.length > 0) await this.#change(this.#disk.drop(this.#path, this.#staged));
+    this.#staged = [];
   }
 
   /** Since the snapshot `latest`. Undefined if only `snapshot` can tell. */

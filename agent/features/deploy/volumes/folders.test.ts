@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { packFolder, unpackBeside } from './folders.ts';
+import { packFolder, unpackInto } from './folders.ts';
 import { linuxFolders } from './disk/linux-folders.ts';
 
 vi.mock('#agent/platform/workloads/root-script.ts', () => ({
@@ -24,15 +24,16 @@ test.each(['gnu', 'posix', 'ustar'])('only a complete %s archive is unpacked', a
   writeFileSync(join(root, 'source/a'), Buffer.alloc(1024));
   writeFileSync(join(root, 'source/b'), 'last');
   const archive = execFileSync('tar', [`--format=${format}`, '-c', '-C', join(root, 'source'), 'a', 'b']);
-  const unpack = (bytes) => unpackBeside(linuxFolders, join(root, 'data'), [bytes]);
+  const unpack = (bytes) => unpackInto(linuxFolders, join(root, 'data'), [bytes]);
 
-  expect(readdirSync(await unpack(archive))).toEqual(['a', 'b']);
+  await unpack(archive);
+  expect(readdirSync(join(root, 'data'))).toEqual(['a', 'b']);
   const betweenFiles = format === 'posix' ? 2560 : 1536;
   for (const length of [betweenFiles, betweenFiles + 100, archive.indexOf('last') + 512])
     await expect(unpack(archive.subarray(0, length))).rejects.toThrow(/^it is incomplete/m);
   for (const bytes of [Buffer.alloc(0), Buffer.alloc(10_240), archive.subarray(0, 700)])
     await expect(unpack(bytes)).rejects.toThrow('cannot be unpacked');
-  expect(existsSync(join(root, '.incoming'))).toBe(false);
+  expect(existsSync(join(root, 'data'))).toBe(false);
 });
 
 test('one entry is packed by its exact name, and never through a link', async () => {

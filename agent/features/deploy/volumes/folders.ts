@@ -1,16 +1,15 @@
 /** Volumes as tar archives. */
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { type FolderCalls, stagingOf } from './disk/calls.ts';
+import type { FolderCalls } from './disk/calls.ts';
 import { notFound, refused } from './public/errors.ts';
 
-/** Unpacks beside `path`, which stays as it is. Returns the new folder. */
-export async function unpackBeside(disk: FolderCalls, path: string, input: AsyncIterable<Uint8Array>): Promise<string> {
-  const staging = stagingOf(path);
+/** Replaces the contents of `path`, and deletes it if that fails. */
+export async function unpackInto(disk: FolderCalls, path: string, input: AsyncIterable<Uint8Array>): Promise<void> {
   try {
-    await disk.unpack(staging, input);
+    await disk.unpack(path, input);
   } catch (error) {
-    await disk.deleteFolder(staging);
+    await disk.deleteFolder(path);
     throw isFault(error)
       ? error
       : refused(
@@ -18,7 +17,6 @@ export async function unpackBeside(disk: FolderCalls, path: string, input: Async
           'Give a folder or a complete, uncompressed tar file, and check the free space.',
         );
   }
-  return staging;
 }
 
 /** With `entry`, only that file or folder. `path` must then be in a snapshot, which cannot change after the check. */

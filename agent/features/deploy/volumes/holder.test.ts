@@ -74,20 +74,6 @@ test('a holder whose disk is full sends what it has, and reports that it is brok
   expect([open.mock.calls.length, holder.replicator.brokenSince]).toEqual([1, expect.any(Number)]);
 });
 
-test('an import takes its snapshot and replaces the volume only with a whole archive and a quorum', async () => {
-  const own = ['2-3-30'];
-  const disk = { unpack: vi.fn(), deleteFolder: vi.fn(), setAside: vi.fn(), hasVolume: async () => true };
-  const { holder, read } = restarted(own, [], { disk });
-  disk.unpack.mockRejectedValueOnce(new Error('incomplete'));
-  read.mockRejectedValueOnce(new Error('no quorum'));
-  await expect(holder.unpack('data', false, [])).rejects.toThrow('incomplete');
-  await expect(holder.unpack('data', false, [])).rejects.toThrow('no quorum');
-  expect([own, disk.setAside.mock.calls]).toEqual([['2-3-30'], []]);
-  expect(disk.deleteFolder.mock.calls).toEqual([['/live/.incoming'], ['/live/.incoming']]);
-  expect(await holder.unpack('data', false, [])).toBe('2-7-90');
-  expect(disk.setAside).toHaveBeenCalledOnce();
-});
-
 test.each([
   [{ supersededBy: () => 'b' }, 'its volumes were taken over, according to attic'],
   [{ awaited: () => ['b'] }, 'waiting for attic to confirm that it has not taken over'],

@@ -4,11 +4,11 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { chooseStandbys } from './choices.ts';
-import { asidePathOf, isLiveLost, kindFor, openLive, pathOf, prepare } from './contents.ts';
+import { isLiveLost, openLive, pathOf, prepare } from './contents.ts';
 import type { Demand, Update } from './contract.ts';
 import { refused, unavailable } from './public/errors.ts';
 import { fetchSnapshot } from './fetch.ts';
-import { packFolder, unpackBeside } from './folders.ts';
+import { packFolder } from './folders.ts';
 import { handedOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
@@ -225,45 +225,9 @@ export class Holder {
     );
   }
 
-  /** An import that replaces lost data begins an epoch, so that its snapshots follow those on the standbys. */
-  async abandonLost(): Promise<void> {
-    const set = this.#set;
-    if (!isReplicated(set.record)) return;
-    await set.disk.run(async () => {
-      await set.copy.load();
-      if (set.record.epoch === this.epoch && isLiveLost(set))
-        await set.write((record) => handedOver(record, set.self, null));
-    });
-  }
-
-  /** Returns the snapshot or the folder with the earlier contents. */
-  unpack(name: string, isLocal: boolean, archive: AsyncIterable<Uint8Array>): Promise<string | null> {
-    const set = this.#set;
-    const { disk } = set.parts.pool;
-    const replace = async (): Promise<string | null> => {
-      const before = Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined;
-      const { copies } = set.parts.demandOf?.(set.service)?.volumes[name] ?? { copies: isLocal ? 1 : undefined };
-      const kind = before ?? (await kindFor(set, name, copies));
-      if (kind === 'replicated') await openLive(set, true);
-      const path = pathOf(set, name, kind);
-      const unpacked = await unpackBeside(disk, path, archive);
-      let snapshot: string | null = null;
-      try {
-        // The quorum may have been lost during a long upload.
-        await set.read();
-        // Only now, or refused imports would push out the snapshots that undo earlier ones.
-        if (before === 'replicated' && (await disk.hasVolume(path))) snapshot = await this.#snapshot('undo');
-      } catch (error) {
-        await disk.deleteFolder(unpacked);
-        throw error;
-      }
-      const aside = asidePathOf(set, path);
-      const hadFolder = await disk.setAside(path, aside, unpacked);
-      if (snapshot !== null) await disk.deleteFolder(aside);
-      await set.write((record) => this.#wanted({ ...record, volumes: { ...record.volumes, [name]: kind } }));
-      return snapshot ?? (hadFolder ? aside : null);
-    };
-    return this.#exclusive('importing', () => this.#whileStopped(replace));
+  /** Runs `work` on the disk queue, while the service cannot run. */
+  whileStopped<Result>(activity: string, work: () => Promise<Result>): Promise<Result> {
+    return this.#exclusive(activity, () => this.#whileStopped(work));
   }
 
   /** A replicated volume is read from a new snapshot. */

@@ -55,9 +55,13 @@ export type Mark = z.infer<typeof mark>;
 const dataPoint = undoPoint.extend({ snapshot: snapshotId.nullable(), replacedBy: z.string().optional() });
 const holderPoint = undoPoint.extend({ holder: z.string() });
 
+/** `epoch` begins with what its holder has staged under `id`. The snapshot `undo` has the earlier contents. */
+const pendingImport = z.object({ id: z.int(), epoch: z.int(), undo: snapshotId.nullable() });
+export type PendingImport = z.infer<typeof pendingImport>;
+
 export const volumeSet = z.object({
   id: z.string().regex(/^[0-9a-f]{12}$/),
-  /** Grows with each new holder and each restore. */
+  /** Grows with each new holder, restore and import. */
   epoch: z.int().min(1),
   holder: z.string(),
   /** The snapshot from which this epoch starts. */
@@ -93,6 +97,8 @@ export const volumeSet = z.object({
   holderPoints: z.array(holderPoint).readonly().optional(),
   /** While it is set, no client has reached the service since its snapshot, and `epoch` replicates nothing newer. */
   trial: mark.extend({ epoch: z.int() }).optional(),
+  /** Until the holder has moved the imported volumes into place. */
+  pendingImport: pendingImport.optional(),
 });
 export type VolumeSet = Readonly<z.infer<typeof volumeSet>>;
 

@@ -7,8 +7,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import type { Problem } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { FoundVolumes } from './contract.ts';
-import { takenOver } from './lease.ts';
-import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { importVolumes } from './imports.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { describeOldFolder, findOldFolders } from './old-folders.ts';
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
@@ -122,16 +121,10 @@ export class Recovery {
   }
 
   async #import(service: string, volumes: readonly OldVolume[]): Promise<void> {
-    const { clock, node } = this.#parts.platform;
-    await this.#local.create(service);
-    const { set } = this.#local.get(service);
-    const { value, revision } = await set.read();
-    if (memberOf(this.#parts, value.holder) === undefined) await set.swap(revision, takenOver(value, set.self, null));
-    while ((await set.read()).value.waitMs > 0) await clock.sleep(LIMITS.roundMs);
-    await this.#local.holder(service).abandonLost();
-    for (const { name, isLocal, path } of volumes)
-      await this.#local.holder(service).unpack(name, isLocal, this.#parts.pool.disk.pack(path));
-    node.record({
+    const { platform, pool } = this.#parts;
+    const archives = volumes.map(({ name, isLocal, path }) => ({ name, isLocal, open: () => pool.disk.pack(path) }));
+    await importVolumes(this.#local, service, archives, true);
+    platform.node.record({
       code: 'VOLUME_MOVED',
       severity: 'info',
       text: `the volumes of ${service} were recovered from an earlier installation`,

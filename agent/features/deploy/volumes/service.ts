@@ -6,6 +6,7 @@ import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { canMove } from './holder.ts';
+import { importVolumes } from './imports.ts';
 import { Integrity } from './integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { retentionOf } from './local-set.ts';
@@ -147,11 +148,8 @@ export function start(platform: Platform): Service<'volumes'> {
         if (undo !== null) yield undo;
       },
       async *'volumes.unpack'({ service, name, isLocal }, { upload }) {
-        await local.create(service);
-        // Undoing the update later would also undo the import.
-        await local.holder(service).undoUpdate();
-        await local.holder(service).abandonLost();
-        yield { undo: await local.holder(service).unpack(name, isLocal, upload) };
+        const [undo = null] = await importVolumes(local, service, [{ name, isLocal, open: () => upload }], false);
+        yield { undo };
       },
       async *'volumes.recover-here'({ service, dryRun }, { principal }) {
         yield* await recovery.recover(service, dryRun, principal);

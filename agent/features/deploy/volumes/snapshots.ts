@@ -111,6 +111,11 @@ export const DEFAULT_RETENTION: Retention = {
   weekly: 0,
 };
 
+/** The service went on from other data after these, such as a backup, so they may be the newest that is left. */
+function lastBeforeSkippedEpochs(history: readonly Snapshot[]): readonly Snapshot[] {
+  return history.filter(({ epoch }, index) => (history[index + 1]?.epoch ?? epoch) - epoch >= LIMITS.forcedEpochStep);
+}
+
 /** It counts periods that have a snapshot and never reads the clock, so an idle volume and a wrong date delete nothing. */
 export function surplusSnapshots(
   ids: readonly string[],
@@ -148,6 +153,7 @@ export function surplusSnapshots(
       .slice(0, LIMITS.recentUndoSnapshots),
     labelled('undo').slice(-LIMITS.labelledSnapshots),
     labelled('unreplicated').slice(-LIMITS.labelledSnapshots),
+    lastBeforeSkippedEpochs(history).slice(-LIMITS.labelledSnapshots),
   ].flatMap((group) => group.map(({ id }) => id));
   return ids.filter((id) => !kept.includes(id) && !needed.includes(id));
 }

@@ -57,7 +57,7 @@ function requireAdmin({ platform }: Parts, principal: Principal, isDryRun: boole
 }
 
 /** A pinned service outlives its agent, so a machine that answers at all may still run it. */
-async function requireOff(parts: Parts, { aid, name, address }: NodeView): Promise<void> {
+export async function requireOff(parts: Parts, { aid, name, address }: NodeView): Promise<void> {
   if (!isAbsent(parts, aid))
     throw refused(
       `${name} is not known to be offline`,

@@ -16,6 +16,8 @@ import { Medium, type Tree } from './volume-medium.ts';
 
 const TOTAL_BYTES = 64e9;
 
+const isStaged = (path: string): boolean => /\/(import-|\.import\/)\d+$/.test(path);
+
 export interface StoredVolumes {
   readonly kind: 'live' | 'snapshot' | 'local';
   /** `live-EPOCH`, the snapshot's ID, or `SERVICE.ID`. */
@@ -74,7 +76,7 @@ export class FakeVolumeDisk {
 
   /** For checkers: it also works while the disk is unmounted, hung or missing. */
   stored(service: string): StoredVolumes[] {
-    const own = [...this.#medium.trees].filter(([path]) => path.includes(`/${service}.`));
+    const own = [...this.#medium.trees].filter(([path]) => path.includes(`/${service}.`) && !isStaged(path));
     return own.map(([path, { uuid, volumes }]) => {
       const writableKind = /\/live-\d+$/.test(path) ? 'live' : 'local';
       return { kind: uuid === undefined ? writableKind : 'snapshot', name: basename(path), volumes };
@@ -177,12 +179,12 @@ export class FakeVolumeDisk {
         medium.read('listEarlier', 20, () => {
           const copies = new Set(treesIn(EARLIER_POOL).map((path) => path.replace(/\/(live-\d+|snapshots\/.*)$/, '')));
           const newest = [...copies].flatMap((copy) => this.#newestIn(copy) ?? []);
-          return [...newest, ...treesIn(`${folder}/local`)].flatMap(volumesIn);
+          return [...newest, ...treesIn(`${folder}/local`).filter((path) => !isStaged(path))].flatMap(volumesIn);
         }),
       findData: (folder, service) =>
         medium.read('findData', 10, () =>
           [...treesIn(`${folder}/local`), ...treesIn(POOL)]
-            .filter((path) => path.includes(`/${service}.`))
+            .filter((path) => path.includes(`/${service}.`) && !isStaged(path))
             .flatMap((path) => (medium.get(path).uuid === undefined ? volumesIn(path) : [path])),
         ),
     };
@@ -314,6 +316,12 @@ export class FakeVolumeDisk {
           .filter(([file]) => entry === undefined || `${file}/`.startsWith(`${entry}/`)),
       );
     const move = (from: string, to: string): boolean => {
+      const subvolume = medium.find(from);
+      if (subvolume !== undefined) {
+        medium.create(to, subvolume);
+        medium.set(from, undefined);
+        return true;
+      }
       const files = medium.volume(from);
       if (files === undefined) return false;
       medium.setVolume(to, files);

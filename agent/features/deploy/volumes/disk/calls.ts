@@ -105,7 +105,7 @@ export interface FolderCalls {
   hasVolume: (path: string) => Promise<boolean>;
   /** Keeps a folder that exists. Otherwise it starts as a copy of `seed`, if that exists; returns whether it did. */
   createVolume: (path: string, seed: string) => Promise<boolean>;
-  /** Returns whether there was a folder to rename. Durable only with a replacement, which takes its place. */
+  /** Returns whether there was a folder to rename. Durable only with a replacement, which takes its place and may be a subvolume. */
   setAside: (path: string, aside: string, replacement?: string) => Promise<boolean>;
   /** A power cut may bring it back. */
   deleteFolder: (path: string) => Promise<void>;

@@ -1,0 +1,198 @@
+/**
+ * Replaces the contents of a service's volumes. All archives are unpacked beside the present data, and one write of the
+ * record switches to them. `finishImport` then moves them into place, also after a power cut.
+ */
+import { dirname, join } from 'node:path';
+import { isFault } from '#core/errors/fault.ts';
+import { asidePathOf, finishImport, kindFor, openLive, pathOf, stagedFolderOf } from './contents.ts';
+import { unpackInto } from './folders.ts';
+import type { Holder } from './holder.ts';
+import { handedOver, takenOver } from './lease.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { LocalSet } from './local-set.ts';
+import { ignoreLostQuorum, type LocalVolumes } from './local-volumes.ts';
+import { isAbsent, nameOf } from './parts.ts';
+import { refused } from './public/errors.ts';
+import { type PendingImport, type VolumeKind, type VolumeSet, volumesOfKind, withoutTrial } from './records.ts';
+
+export interface Archive {
+  readonly name: string;
+  /** A new volume is local, unless its service asks for copies. */
+  readonly isLocal: boolean;
+  /** Called in the order of the archives, each after the last has been read. */
+  readonly open: () => AsyncIterable<Uint8Array>;
+}
+
+/** For each archive, the snapshot or the folder with the earlier contents. */
+type Earlier = (string | null)[];
+
+/** With `mayTakeOver`, this node replaces a holder that is absent. */
+export async function importVolumes(
+  local: LocalVolumes,
+  service: string,
+  archives: readonly Archive[],
+  mayTakeOver: boolean,
+): Promise<Earlier> {
+  await local.create(service);
+  const { set } = local.get(service);
+  await awaitFormerLease(set);
+  const job = new Import(set, archives);
+  const takesOver = mayTakeOver && set.record.holder !== set.self;
+  const earlier = await (takesOver ? job.takeOver() : job.replace(local.holder(service)));
+  // The caller may ask next whether the volumes have standbys.
+  await local.find(service)?.holder?.askQuorum().catch(ignoreLostQuorum);
+  return earlier;
+}
+
+class Import {
+  readonly #set: LocalSet;
+  readonly #archives: readonly Archive[];
+  readonly #id: number;
+  /** The epoch whose data it replaces. */
+  readonly #epoch: number;
+  readonly #kinds: Record<string, VolumeKind> = {};
+
+  constructor(set: LocalSet, archives: readonly Archive[]) {
+    this.#set = set;
+    this.#archives = archives;
+    this.#id = Math.round(set.parts.platform.clock.now().wall);
+    this.#epoch = set.record.epoch;
+  }
+
+  replace(holder: Holder): Promise<Earlier> {
+    const set = this.#set;
+    return holder.whileStopped('importing', async () => {
+      // After this write, the switch of an earlier import can no longer take effect, so its files may be deleted.
+      await set.write((record) => this.#unchanged(record));
+      await finishImport(set);
+      const replicated = volumesOfKind(set.record, 'replicated');
+      const present = replicated.length === 0 ? null : await this.#snapshotUnlessLost(holder);
+      const hasLostData = replicated.length > 0 && (present === null || holder.replicator.standbyAhead() !== undefined);
+      await this.#stage(present);
+      // Only now, or refused imports would push out the snapshots that undo earlier ones.
+      const undo = present === null ? null : await holder.replicator.snapshot('undo');
+      const earlier = await this.#earlier(undo);
+      const pending = this.#pending(undo, hasLostData);
+      await set.write((record) => this.#switched(handedOver(this.#unchanged(record), set.self, null), pending));
+      await finishImport(set, pending);
+      return earlier;
+    });
+  }
+
+  /** The former holder keeps the volumes until all archives are here. */
+  async takeOver(): Promise<Earlier> {
+    const set = this.#set;
+    this.#requireAbsentHolder();
+    const earlier = await set.disk.run(async () => {
+      await this.#stage(null);
+      const found = await this.#earlier(null);
+      const { value, revision } = await set.read();
+      this.#requireAbsentHolder();
+      const next = takenOver(this.#unchanged(value), set.self, null);
+      set.guard.confirm();
+      await set.swap(revision, this.#switched(next, this.#pending(null, true)));
+      return found;
+    });
+    await awaitFormerLease(set);
+    await set.disk.run(() => finishImport(set));
+    return earlier;
+  }
+
+  async #snapshotUnlessLost(holder: Holder): Promise<string | null> {
+    try {
+      await openLive(this.#set);
+      return await holder.replicator.snapshot();
+    } catch (error) {
+      if (isFault(error, 'RN-VOLUME-003')) return null;
+      throw error;
+    }
+  }
+
+  /** The replicated volumes without an archive stay as in the snapshot `present`. */
+  async #stage(present: string | null): Promise<void> {
+    const set = this.#set;
+    const { disk } = set.parts.pool;
+    const { volumes } = set.record;
+    for (const { name, isLocal } of this.#archives) {
+      const before = Object.hasOwn(volumes, name) ? volumes[name] : undefined;
+      const { copies } = set.parts.demandOf?.(set.service)?.volumes[name] ?? { copies: isLocal ? 1 : undefined };
+      this.#kinds[name] = before ?? (await kindFor(set, name, copies));
+    }
+    await this.#discard();
+    try {
+      if (this.#usesPool()) await set.copy.stage(this.#id, present);
+      if (present === null) await this.#keepSurvivors();
+      for (const { name, open } of this.#archives)
+        await unpackInto(disk, join(stagedFolderOf(set, this.#id, this.#kinds[name] ?? 'local'), name), open());
+      // The quorum may have been lost during a long upload.
+      this.#unchanged((await set.read()).value);
+    } catch (error) {
+      await this.#discard().catch(() => undefined); // the next import tries again
+      throw error;
+    }
+  }
+
+  /** A holder that has lost one volume can take no snapshot of the others. */
+  async #keepSurvivors(): Promise<void> {
+    const set = this.#set;
+    const { disk } = set.parts.pool;
+    for (const name of volumesOfKind(set.record, 'replicated')) {
+      const path = pathOf(set, name, 'replicated');
+      if (!Object.hasOwn(this.#kinds, name) && (await disk.hasVolume(path)))
+        await disk.createVolume(join(stagedFolderOf(set, this.#id, 'replicated'), name), path);
+    }
+  }
+
+  /** Deletes what this import or an interrupted one has staged. */
+  async #discard(): Promise<void> {
+    const set = this.#set;
+    await set.parts.pool.disk.deleteFolder(dirname(stagedFolderOf(set, this.#id, 'local')));
+    if (!this.#usesPool()) return;
+    await set.copy.load();
+    await set.copy.dropStaged();
+  }
+
+  #usesPool(): boolean {
+    return Object.values({ ...this.#set.record.volumes, ...this.#kinds }).includes('replicated');
+  }
+
+  #earlier(undo: string | null): Promise<Earlier> {
+    const set = this.#set;
+    return Array.fromAsync(this.#archives, async ({ name }) => {
+      if (this.#kinds[name] === 'replicated') return Object.hasOwn(set.record.volumes, name) ? undo : null;
+      const path = pathOf(set, name, 'local');
+      return (await set.parts.pool.disk.hasVolume(path)) ? asidePathOf(set, path, this.#id) : null;
+    });
+  }
+
+  /** Skipping epochs makes the other nodes keep their last snapshot, which may be the newest data. */
+  #pending(undo: string | null, skipsEpochs: boolean): PendingImport {
+    return { id: this.#id, epoch: this.#epoch + (skipsEpochs ? LIMITS.forcedEpochStep : 1), undo };
+  }
+
+  /** Undoing an update that is on trial would also undo the import. */
+  #switched(record: VolumeSet, pendingImport: PendingImport): VolumeSet {
+    const volumes = { ...record.volumes, ...this.#kinds };
+    return { ...withoutTrial(record), epoch: pendingImport.epoch, volumes, pendingImport };
+  }
+
+  #unchanged(record: VolumeSet): VolumeSet {
+    if (record.epoch === this.#epoch) return record;
+    throw refused(`the volumes of ${this.#set.service} were moved or restored during the import`, 'Try again.');
+  }
+
+  #requireAbsentHolder(): void {
+    const { parts, record, service } = this.#set;
+    if (!isAbsent(parts, record.holder))
+      throw refused(`the volumes of ${service} are on ${nameOf(parts, record.holder)}`, 'Try again.');
+  }
+}
+
+async function awaitFormerLease(set: LocalSet): Promise<void> {
+  const { clock, signal } = set.parts.platform;
+  for (;;) {
+    const { holder, waitMs } = (await set.read()).value;
+    if (holder !== set.self || waitMs === 0) return;
+    await clock.sleep(LIMITS.roundMs, { signal });
+  }
+}
