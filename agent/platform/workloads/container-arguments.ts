@@ -36,6 +36,17 @@ export const podmanName = (service: string, container: string): string => `robon
 export const quoted = (words: readonly string[]): string =>
   words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
 
+export const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));
+
+export function shellVariables(values: Readonly<Record<string, boolean | number | string | undefined>>): string {
+  return Object.entries(values)
+    .map(([name, value = '']) => `${name}=${quoted([String(value)])}\n`)
+    .join('');
+}
+
+export const shellFunction = (name: string, ...commands: readonly string[]): string =>
+  `${name}() {\n  ${commands.join('\n  ') || 'true'}\n}\n`;
+
 export function resolverOf(secrets: Readonly<Record<string, string>>): Resolve {
   return (value) => {
     if (typeof value === 'string') return value;

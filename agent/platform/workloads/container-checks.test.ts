@@ -1,9 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { ContainerChecks } from './container-checks.ts';
-import { hasLoadedSince, runAsRoot } from './podman.ts';
+import { hasLoadedSince } from './podman.ts';
+import { runInTurn } from './container-shell.ts';
 
-vi.mock('./podman.ts', () => ({ hasLoadedSince: vi.fn(), runAsRoot: vi.fn() }));
+vi.mock('./podman.ts', () => ({ hasLoadedSince: vi.fn() }));
+vi.mock('./container-shell.ts', () => ({ runInTurn: vi.fn() }));
 
 test.each([
   ['times out while an image loads', 0, true, 'healthy'],
@@ -11,8 +13,8 @@ test.each([
   ['fails at once while an image loads', 60_000, true, 'unhealthy'],
 ])('a health check that %s', async (_, timeoutMs, isLoading, state) => {
   hasLoadedSince.mockReturnValue(isLoading);
-  runAsRoot.mockResolvedValueOnce('').mockRejectedValue(new Error('failed'));
-  const checks = new ContainerChecks({ script: () => [] });
+  runInTurn.mockResolvedValueOnce('').mockRejectedValue(new Error('failed'));
+  const checks = new ContainerChecks('shop', { script: () => [], read: vi.fn() }, vi.fn());
   const look = () => setImmediate(checks.health('db', '7', { timeoutMs, intervalMs: 0, startPeriodMs: 0, retries: 1 }));
   expect([await look(), await look(), await look()]).toEqual(['starting', 'healthy', state]);
 });

@@ -1,28 +1,25 @@
 /** Runs the health checks of one service's containers, and checks that they can resolve each other. */
+import { join } from 'node:path';
 import { decode, encode, RECURSION_DESIRED } from 'dns-packet';
 import { SECOND } from '#core/time/time.ts';
 import { systemClock } from '../time/clock.ts';
 import type { ServiceFolder } from './container-folder.ts';
 import type { PlannedContainer } from './container-plan.ts';
 import type { HealthCheck } from './containers.ts';
-import { hasLoadedSince, runAsRoot } from './podman.ts';
+import { hasLoadedSince } from './podman.ts';
+import { CHECKS_SCRIPT } from './shell/scripts.ts';
+import { podmanName, seconds } from './container-arguments.ts';
+import { runInTurn } from './container-shell.ts';
 
 type Timing = Omit<HealthCheck, 'command'>;
 type State = 'starting' | 'healthy' | 'unhealthy';
 
 /** Time between checks while the last one has not passed. */
 const FIRST_CHECKS_MS = 2 * SECOND;
-/** A busy neighbour must not make a check time out. The checked command runs with its container's own weight. */
-const PRIORITY = ['CPUWeight=500'];
 const DNS_TIMING: Timing = { intervalMs: 10 * SECOND, timeoutMs: 10 * SECOND, startPeriodMs: 0, retries: 3 };
 
-/** Sends each query to the server `$0`, and prints each response on a line. Both are base64. */
-const ASK = `for query; do
-  exec 3<>"/dev/udp/$0/53" && base64 -d <<<"$query" >&3 || exit 0
-  response=$(timeout ${String(DNS_TIMING.timeoutMs / SECOND)} dd bs=1500 count=1 status=none <&3 | base64 -w 0)
-  [ -n "$response" ] || exit 0
-  echo "$response"
-done`;
+const RESPONSE_BYTES = 1_500;
+const CHECKS = ['bash', '-c', CHECKS_SCRIPT, 'bash'];
 
 interface Progress {
   /** Identifies the processes that are checked. The checks start over when it changes. */
@@ -32,27 +29,61 @@ interface Progress {
   dueAt: number;
   failures: number;
   state: State;
+  /** The command that runs a health check without Podman. Null if there is none. */
+  direct?: readonly string[] | null;
+}
+
+const succeeds = (command: readonly string[]): Promise<boolean> =>
+  runInTurn(command).then(
+    () => true,
+    () => false,
+  );
+
+/** Undefined if release 0.3 or an earlier one wrote the folder. */
+function commandOf(folder: ServiceFolder, container: string): readonly string[] | undefined {
+  const json = folder.read(`${container}.check`);
+  return json === undefined ? undefined : (JSON.parse(json) as readonly string[]);
 }
 
 /** Each method starts a check that is due, and returns the result of the earlier ones. */
 export class ContainerChecks {
   readonly #folder: ServiceFolder;
   readonly #progress = new Map<string, Progress>();
+  readonly #service: string;
+  readonly #onChange: () => void;
 
-  constructor(folder: ServiceFolder) {
+  constructor(service: string, folder: ServiceFolder, onChange: () => void) {
+    this.#service = service;
     this.#folder = folder;
+    this.#onChange = onChange;
   }
 
+  /**
+   * Podman takes five times as long as its OCI runtime, and writes each command to its database and the journal. So the
+   * runtime checks a healthy container, and Podman decides whenever that fails.
+   */
   health(container: string, pid: string, timing: Timing): State {
-    return this.#poll(`health of ${container}`, pid, timing, async () => {
-      await runAsRoot(
-        'health check',
-        this.#folder.script(`${container}.sh`, 'check'),
-        timing.timeoutMs + 10 * SECOND,
-        PRIORITY,
-      );
-      return true;
+    return this.#poll(`health of ${container}`, pid, timing, async (progress) => {
+      if (progress.state === 'healthy' && progress.failures === 0) {
+        progress.direct ??= await this.#prepareDirect(container, timing).catch(() => null);
+        if (progress.direct !== null && (await succeeds(progress.direct))) return true;
+      }
+      return succeeds(this.#folder.script(`${container}.sh`, 'check'));
     });
+  }
+
+  /** The command gets the user, capabilities and environment of the container's main process, as under Docker. */
+  async #prepareDirect(container: string, { timeoutMs }: Timing): Promise<readonly string[] | null> {
+    const folder = this.#folder;
+    const args = commandOf(folder, container);
+    if (args === undefined) return null;
+    const output = String(await runInTurn([...CHECKS, 'describe', podmanName(this.#service, container)], timeoutMs));
+    const [runtime = '', id = ''] = output.split(/\s/, 2);
+    const { process } = JSON.parse(output.slice(output.indexOf('\n'))) as { readonly process?: object };
+    if (process === undefined || !folder.exists) return null;
+    const file = `${container}.process`;
+    folder.writeText(file, JSON.stringify({ ...process, args, terminal: false }));
+    return [...CHECKS, 'run_directly', seconds(timeoutMs), runtime, id, join(folder.path, file)];
   }
 
   /** Asks from inside a container's network namespace, so that the node's firewall counts too. */
@@ -71,17 +102,19 @@ export class ContainerChecks {
       const queries = members.map(({ name }) =>
         encode({ type: 'query', flags: RECURSION_DESIRED, questions: [{ type: 'A', name }] }).toString('base64'),
       );
-      const command = ['nsenter', `--target=${pidOf(asker)}`, '--net', 'bash', '-c', ASK, gateway, ...queries];
-      const responses = (await runAsRoot('check of names', command, undefined, PRIORITY)).split('\n');
-      return members.every(({ hostNumber }, index) => {
-        const { answers = [] } = decode(Buffer.from(responses[index] ?? '', 'base64'));
+      const command = [...CHECKS, 'resolve', seconds(DNS_TIMING.timeoutMs), gateway, ...queries];
+      const responses = await runInTurn(['nsenter', `--target=${pidOf(asker)}`, '--net', ...command]);
+      const packets = members.map((_, index) => decode(responses.subarray(index * RESPONSE_BYTES)));
+      return members.every(({ name, hostNumber }) => {
+        const { answers = [] } =
+          packets.find(({ questions }) => questions?.[0]?.name.toLowerCase() === name.toLowerCase()) ?? {};
         return answers.some((each) => each.type === 'A' && each.data === gateway.replace(/\d+$/, String(hostNumber)));
       });
     });
   }
 
   /** A check that throws has failed. One that times out while an image loads says nothing about the container. */
-  #poll(key: string, instance: string, timing: Timing, check: () => Promise<boolean>): State {
+  #poll(key: string, instance: string, timing: Timing, check: (progress: Progress) => Promise<boolean>): State {
     const now = systemClock.mono();
     const known = this.#progress.get(key);
     const progress: Progress =
@@ -95,14 +128,16 @@ export class ContainerChecks {
         progress.dueAt = systemClock.mono() + timing.intervalMs;
         return;
       }
+      const before = progress.state;
       const allowedMs = timing.startPeriodMs + timing.retries * timing.intervalMs;
       const isExcused = progress.state === 'starting' && now - progress.since < allowedMs;
       progress.failures = hasPassed || isExcused ? 0 : progress.failures + 1;
       if (hasPassed || progress.failures >= timing.retries) progress.state = hasPassed ? 'healthy' : 'unhealthy';
       const delayMs = progress.state === 'healthy' ? timing.intervalMs : Math.min(timing.intervalMs, FIRST_CHECKS_MS);
       progress.dueAt = systemClock.mono() + delayMs;
+      if (progress.state !== before) this.#onChange();
     };
-    check().then(record, () => record(false));
+    check(progress).then(record, () => record(false));
     return progress.state;
   }
 }

@@ -4,13 +4,13 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
-import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
+import { systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import { podmanName } from './container-arguments.ts';
-import { removeService, serviceFiles } from './container-files.ts';
+import { serviceFiles } from './container-files.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { ContainerMonitor } from './container-monitor.ts';
-import { addSandboxChain, isNetworkDamaged, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
+import { isNetworkDamaged, networkScript, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
 import { peerFiles } from './container-peers.ts';
 import { hostPortsOf, isKept, keepsVolumes, ONE_OFF_HOSTS, type Plan, planOf, portLabel } from './container-plan.ts';
 import {
@@ -18,6 +18,7 @@ import {
   bindTo,
   containerUnit,
   hasEnded,
+  invocationOf,
   launchErrorOf,
   showUnits,
   starterUnit,
@@ -36,12 +37,15 @@ import {
   type ProcessState,
   type ServiceWorkload,
 } from './workloads.ts';
+import { rootShells } from './root-shell.ts';
 
+const UNFINISHED = 'unfinished';
 const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.stringify(peers));
 
 /** Every step can be interrupted: while the file `waiting` exists and no starter runs, the next `start` continues. */
 export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'> {
   readonly #root: string;
+  readonly #onChange: (service: string) => void;
   /** By service. */
   readonly #monitors = new Map<string, ContainerMonitor>();
   /** By service, what `removeLeftovers` is doing. A start waits for it. */
@@ -49,7 +53,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   #oneOffs = randomInt(ONE_OFF_HOSTS.count);
 
   /** `root` holds a folder for each service. */
-  constructor(root: string) {
+  constructor(root: string, onChange: (service: string) => void) {
+    this.#onChange = onChange;
     this.#root = root;
   }
 
@@ -84,6 +89,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       const down = `ExecStopPost=${folder.script('start', 'down').join(' ')}`;
       await launch(unitOf(name), DESCRIPTION_PREFIX + version, ['/bin/true'], ['RemainAfterExit=yes', down]);
     }
+    this.#monitorOf(name).watchStart();
     const up = folder.script('start', 'up', ...missing);
     await launch(starterUnit(name), `roboNet start of service ${name}`, up, bindTo(unitOf(name)));
   }
@@ -111,6 +117,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     // The unit's own run of the script may have been killed.
     if (folder.readPlan().version !== undefined && folder.read('removed') === undefined)
       await runAsRoot('removal of containers', folder.script('start', 'down'));
+    this.#monitors.get(service)?.close();
     this.#monitors.delete(service);
     folder.delete();
   }
@@ -142,17 +149,18 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   async setPeers(service: string, peers: readonly Peer[]): Promise<void> {
     const folder = this.#folderOf(service);
     if (folder.read('peers.applied') === digestOf(peers) || folder.readPlan().version === undefined) return;
-    folder.remove(['peers.applied']);
+    folder.writeText('peers.applied', UNFINISHED);
     folder.write(peerFiles(peers));
-    await runAsRoot('update of names', folder.script('start', 'peers'));
-    if (folder.exists) folder.writeText('peers.applied', digestOf(peers));
+    await rootShells.run(['timeout', '120', ...folder.script('start', 'peers')]);
+    // A start may have written other peers meanwhile.
+    if (folder.read('peers.applied') === UNFINISHED) folder.writeText('peers.applied', digestOf(peers));
   }
 
   async removeLeftovers(services: readonly string[]): Promise<void> {
     const files = existsSync(NETWORKS_FOLDER) ? readdirSync(NETWORKS_FOLDER) : [];
     for (const service of files.flatMap((name) => serviceOfNetwork(name) ?? [])) {
       if (services.includes(service) || this.#folderOf(service).exists) continue;
-      const removal = runAsRoot('removal of containers', ['/bin/sh', '-c', removeService(service)]);
+      const removal = runAsRoot('removal of containers', ['/bin/sh', '-c', networkScript(service, 'remove_service')]);
       this.#removals.set(service, removal);
       await removal.finally(() => this.#removals.delete(service));
     }
@@ -161,7 +169,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   async upgradeFirewalls(): Promise<void> {
     for (const service of existsSync(this.#root) ? readdirSync(this.#root) : [])
       if (existsSync(join(NETWORKS_FOLDER, `robonet-${service}.json`)))
-        await runAsRoot('update of a firewall', ['/bin/sh', '-c', addSandboxChain(service)]);
+        await runAsRoot('update of a firewall', ['/bin/sh', '-c', networkScript(service, 'add_sandbox_chain')]);
   }
 
   /** In the container that starts last. */
@@ -179,7 +187,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   async takenPorts(service: string, wanted: ContainerGroup): Promise<readonly string[]> {
     const folder = this.#folderOf(service);
     // The ports of a service that so far ran without containers are not known.
-    if (!folder.exists && (await listUnits(unitOf(service))).length > 0) return [];
+    if (!folder.exists && invocationOf(unitOf(service)) !== '') return [];
     const own = folder.readPlan().ports;
     const listeners = listenersOf('self');
     const taken = hostPortsOf(wanted).filter((port) => listeners.some((listener) => isInTheWay(listener, port)));
@@ -302,7 +310,9 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   }
 
   #monitorOf(service: string): ContainerMonitor {
-    const monitor = this.#monitors.get(service) ?? new ContainerMonitor(service, this.#folderOf(service));
+    const monitor =
+      this.#monitors.get(service) ??
+      new ContainerMonitor(service, this.#folderOf(service), () => this.#onChange(service));
     this.#monitors.set(service, monitor);
     return monitor;
   }

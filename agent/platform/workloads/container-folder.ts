@@ -30,6 +30,8 @@ export class ServiceFolder {
   }
 
   read(name: string): string | undefined {
+    // Most files that the monitor asks for are absent, and an exception costs more than this.
+    if (!existsSync(join(this.path, name))) return undefined;
     try {
       return readFileSync(join(this.path, name), 'utf8').trim();
     } catch (error) {

@@ -1,18 +1,31 @@
 /** Observes the containers of one service, from its start until all of them are stopped. */
-import { existsSync } from 'node:fs';
-import { SECOND } from '#core/time/time.ts';
+import { existsSync, type FSWatcher, watch } from 'node:fs';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import { ContainerChecks } from './container-checks.ts';
 import type { ServiceFolder } from './container-folder.ts';
-import type { PlannedContainer } from './container-plan.ts';
-import { containerUnit, hasEnded, isStopping, showUnits, starterUnit, type Unit } from './container-units.ts';
+import type { Plan, PlannedContainer } from './container-plan.ts';
+import {
+  containerUnit,
+  hasEnded,
+  invocationOf,
+  isStopping,
+  showUnits,
+  starterUnit,
+  type Unit,
+} from './container-units.ts';
 import type { ContainerStatus } from './containers.ts';
 import { listenersOf, whyUnreachable } from './listening.ts';
 import { DESCRIPTION_PREFIX, unitOf } from './systemd-driver.ts';
 import { PARTLY_STOPPED, type ProcessState } from './workloads.ts';
 import type { Exit } from './exit.ts';
+import { usageOf } from './container-usage.ts';
+import { systemClock } from '../time/clock.ts';
 
 /** A container that exits at once never counts as running. */
 const UPTIME_MS_MIN = 2 * SECOND;
+/** How long systemd's last response stands while nothing shows a change, and the same while the starter runs. */
+const SETTLED_MS = 5 * MINUTE;
+const STARTING_MS = 3 * SECOND;
 
 const NAME_PROBLEMS = {
   starting: 'its containers do not resolve each other yet',
@@ -30,11 +43,40 @@ export class ContainerMonitor {
   readonly #service: string;
   readonly #folder: ServiceFolder;
   readonly #checks: ContainerChecks;
+  readonly #onChange: () => void;
+  #shown: { readonly signs: string; readonly until: number; readonly units: readonly Unit[] } | undefined;
+  #watcher: FSWatcher | undefined;
+  #uptimeTimer: NodeJS.Timeout | undefined;
 
-  constructor(service: string, folder: ServiceFolder) {
+  /** `onChange` reports the end of a start, and each new result of a check. */
+  constructor(service: string, folder: ServiceFolder, onChange: () => void) {
     this.#service = service;
     this.#folder = folder;
-    this.#checks = new ContainerChecks(folder);
+    this.#onChange = onChange;
+    this.#checks = new ContainerChecks(service, folder, onChange);
+  }
+
+  /** Call it before the starter runs. */
+  watchStart(): void {
+    this.close();
+    try {
+      this.#watcher = watch(this.#folder.path, { persistent: false }, (_event, name) => {
+        const isOver =
+          name === 'waiting'
+            ? this.#folder.read(name) === undefined
+            : name === 'failure' && Boolean(this.#folder.read(name));
+        if (!isOver) return;
+        this.close();
+        this.#onChange();
+      }).on('error', () => this.close());
+    } catch {
+      // The node's apps have used up inotify. The next inspection finds the end of the start.
+    }
+  }
+
+  close(): void {
+    this.#watcher?.close();
+    clearTimeout(this.#uptimeTimer);
   }
 
   /** Also starts the checks that are due. Undefined if the service's unit is gone. */
@@ -42,11 +84,7 @@ export class ContainerMonitor {
     const service = this.#service;
     const plan = this.#folder.readPlan();
     const wereRestarting = new Set(this.restarting);
-    const [parent = {}, starter = {}, ...units] = await showUnits([
-      unitOf(service),
-      starterUnit(service),
-      ...plan.containers.map(({ name }) => containerUnit(service, name)),
-    ]);
+    const [parent = {}, starter = {}, ...units] = await this.#unitsOf(plan);
     if (parent['LoadState'] !== 'loaded') return undefined;
     const containers = plan.containers.map((each, index): Observed => {
       const unit = units[index] ?? {};
@@ -56,7 +94,7 @@ export class ContainerMonitor {
     const inState = (...states: readonly ContainerStatus['state'][]): readonly Observed[] =>
       containers.filter(({ state }) => states.includes(state));
     const waiting = this.#folder.read('waiting');
-    const isStarting = plan.version !== undefined && !hasEnded(starter);
+    const isStarting = plan.version !== undefined && waiting !== undefined && !hasEnded(starter);
     const isUnfinished = plan.version !== undefined && waiting !== undefined;
     // Somebody has stopped its unit, which systemd does not undo.
     const wasStopped = inState('failed', 'completed').some(({ isPermanent }) => isPermanent);
@@ -76,16 +114,15 @@ export class ContainerMonitor {
       names === 'unhealthy' ? undefined : culprits?.flatMap((each) => (isLeftToPolicy(each) ? [] : each.name));
 
     const restarts = containers.reduce((total, each) => total + this.#restartsOf(each), 0);
-    // An unknown figure is "[not set]" or 2^64 - 1.
-    const sum = (key: string): number =>
-      units.reduce((total, unit) => total + (Number(unit[key]) < 2 ** 63 ? Number(unit[key]) : 0), 0);
+    const usages = containers.map(({ name }) => usageOf(containerUnit(service, name), this.#pidOf(name)));
+    const sum = (key: 'cpuSeconds' | 'memoryBytes'): number => usages.reduce((total, each) => total + each[key], 0);
     const ofContainer = unready && `container ${unready.name} is ${unready.state}`;
     return {
       version: !isStarting && (isUnfinished || wasStopped) ? PARTLY_STOPPED : version,
       pid: down.length === 0 ? Number(parent['ExecMainPID']) + restarts : 0,
       restarts,
       exit: down[0] && this.#exitOf(down[0].name),
-      usage: { cpuSeconds: sum('CPUUsageNSec') / 1e9, memoryBytes: sum('MemoryCurrent') },
+      usage: { cpuSeconds: sum('cpuSeconds'), memoryBytes: sum('memoryBytes') },
       containers: containers.map(({ name, state }) => ({ name, state })),
       ...(plan.version === undefined && { restartsTogether: true }),
       ...(isStopping(parent) && { isStopping: true }),
@@ -96,6 +133,40 @@ export class ContainerMonitor {
     };
   }
 
+  /** The service's unit, the starter and the containers. A question to systemd costs as much as fifty looks at its files. */
+  async #unitsOf({ containers }: Plan): Promise<readonly Unit[]> {
+    const service = this.#service;
+    const folder = this.#folder;
+    const parent = invocationOf(unitOf(service));
+    const starter = folder.read('waiting') === undefined ? undefined : invocationOf(starterUnit(service));
+    const isStarting = starter !== undefined && starter !== '';
+    const alive = containers.map(({ name }) => this.#isAlive(name));
+    const ofContainers = containers.map(({ name }, index) => {
+      const exit = folder.read(`${name}.exit`);
+      return isStarting && exit === undefined
+        ? name
+        : [name, exit, alive[index], invocationOf(containerUnit(service, name))];
+    });
+    const signs = JSON.stringify([parent, starter, ofContainers]);
+    const now = systemClock.mono();
+    if (parent !== '' && this.#shown?.signs === signs && now < this.#shown.until) return this.#shown.units;
+    const units = await showUnits([
+      unitOf(service),
+      starterUnit(service),
+      ...containers.map(({ name }) => containerUnit(service, name)),
+    ]);
+    const isAtRest = (unit: Unit, index: number): boolean =>
+      hasEnded(unit) || (unit['SubState'] === 'running' && alive[index] === true);
+    const isSettled = starter === undefined && !isStopping(units[0] ?? {}) && units.slice(2).every(isAtRest);
+    this.#shown = { signs, units, until: now + (isSettled ? SETTLED_MS : Number(isStarting) * STARTING_MS) };
+    return units;
+  }
+
+  /** The unit's main process, conmon, outlives the container while Podman cleans up. */
+  #isAlive(name: string): boolean {
+    return existsSync(`/proc/${this.#pidOf(name)}`);
+  }
+
   #stateOf({ name, check }: PlannedContainer, unit: Unit): ContainerStatus['state'] {
     if (hasEnded(unit)) {
       const exit = this.#folder.read(`${name}.exit`);
@@ -104,9 +175,12 @@ export class ContainerMonitor {
     if (unit['SubState']?.startsWith('auto-restart') === true) return 'restarting';
     const upMs =
       Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
-    // The unit's main process, conmon, outlives the container while Podman cleans up.
-    const isAlive = existsSync(`/proc/${this.#pidOf(name)}`);
-    if (unit['SubState'] !== 'running' || !isAlive || upMs < UPTIME_MS_MIN) return 'starting';
+    if (unit['SubState'] !== 'running' || !this.#isAlive(name)) return 'starting';
+    if (upMs < UPTIME_MS_MIN) {
+      clearTimeout(this.#uptimeTimer);
+      this.#uptimeTimer = systemClock.after(Math.ceil(UPTIME_MS_MIN - upMs), this.#onChange).unref();
+      return 'starting';
+    }
     return check === undefined ? 'running' : this.#checks.health(name, unit['MainPID'] ?? '', check);
   }
 

@@ -3,13 +3,14 @@ import { mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { MOUNT_FUNCTIONS, mountsOf } from './container-mounts.ts';
+import { mountsOf } from './container-mounts.ts';
+import { HOST_PATH_FUNCTIONS, MOUNT_FUNCTIONS } from './shell/scripts.ts';
 
 test("a volume's folder is created and bound, but not through a link", () => {
   const volume = realpathSync(mkdtempSync(join(tmpdir(), 'subpath-')));
   onTestFinished(() => rmSync(volume, { recursive: true }));
   symlinkSync('a', join(volume, 'link'));
-  const script = `${MOUNT_FUNCTIONS}\ninstall() { :; }; umount() { :; }; mount() { pwd -P; }; hold_folder "$@"`;
+  const script = `${HOST_PATH_FUNCTIONS}${MOUNT_FUNCTIONS}\ninstall() { :; }; umount() { :; }; mount() { pwd -P; }; hold_folder "$@"`;
   const hold = (...parts) =>
     spawnSync('sh', ['-ec', script, 'sh', join(volume, 'point'), volume, ...parts], { encoding: 'utf8' });
   expect(hold('a', 'b')).toMatchObject({ status: 0, stdout: `${volume}/a/b\n` });

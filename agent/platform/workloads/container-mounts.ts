@@ -1,4 +1,4 @@
-/** A container's mounts, as options of `podman run` and the shell commands that prepare their sources. Pure. */
+/** A container's mounts, as options of `podman run` and the calls of shell/mounts.sh that prepare their sources. Pure. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import type { ContainerMount } from './container-spec.ts';
@@ -6,7 +6,6 @@ import { type BundledFile, type ContainerGroup, localImage } from './containers.
 import type { ServiceWorkload } from './workloads.ts';
 import { quoted, resolverOf } from './container-arguments.ts';
 import { CONTAINER_DATA } from './systemd-driver.ts';
-import { HOST_PATH_FUNCTIONS } from './shell/scripts.ts';
 
 export const file = (path: string, content: string, mode = 0o600): BundledFile => ({
   path,
@@ -15,72 +14,11 @@ export const file = (path: string, content: string, mode = 0o600): BundledFile =
 });
 /** Holds bind mounts of volumes' folders, so nothing may delete it recursively. */
 const SUBPATHS = '/run/robonet-subpaths';
-/** A volume that holds only these folders counts as empty. The second stays until a new volume has its owner. */
-const STAGING = '.robonet-filling';
-const UNOWNED = '.robonet-unowned';
 
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 
-/**
- * `copy_whole FOLDER VOLUME` moves the files into place only when all are copied, so that a killed copy is repeated.
- * `fill VOLUME IMAGE FOLDER` fills an empty volume with the image's folder, as Docker does. An image's links lead nowhere outside it.
- * `give VOLUME IMAGE USER` hands a new volume to the container's user, who under Docker would have been given a folder with mkdir and chown.
- * `host_path PATH` creates a missing folder, as Docker does, but not in the place of a disk that is not mounted.
- * `hold_folder MOUNTPOINT VOLUME NAME…` binds a folder of a volume. Another container could replace it with a link
- * before Podman resolves its path, so this binds the working directory after checking where that is.
- */
-export const MOUNT_FUNCTIONS = `is_empty() { [ -z "$(ls -A -I ${STAGING} -I ${UNOWNED} "$1")" ]; }
-mark_if_new() { if is_empty "$1" && [ "$(stat -c %u "$1")" = 0 ]; then mkdir -p "$1/${UNOWNED}"; fi; }
-give_if_new() { if [ -d "$1/${UNOWNED}" ]; then give "$@"; rm -rf "$1/${UNOWNED}"; fi; }
-copy_whole() (
-  cd -P "$2"; volume=$PWD
-  rm -rf ${STAGING}
-  chown --reference="$1" "$volume"; chmod --reference="$1" "$volume"
-  if ! is_empty "$1"; then
-    mkdir ${STAGING} && cd -P ${STAGING} && [ "$PWD" = "$volume/${STAGING}" ] && cp -a "$1/." . || exit
-    find . -mindepth 1 -maxdepth 1 -exec mv -t "$volume" {} +
-    rmdir "$volume/${STAGING}"
-  fi
-)
-fill() {
-  is_empty "$1" || return 0
-  root=$(realpath "$(podman image mount "$2")")
-  source=$(realpath -e "$root$3" 2>/dev/null) || source=
-  case $source in "$root"/*) if [ -d "$source" ]; then copy_whole "$source" "$1"; fi;; esac
-  podman image unmount "$2" >/dev/null
-}
-give() {
-  user=\${3:-$(podman image inspect --format='{{.Config.User}}' "$2")}
-  case $user in '' | 0 | 0:* | root | root:*) return 0;; esac
-  if [ -z "$3" ] && [ "$(stat -c %u "$1")" != 0 ]; then return 0; fi
-  case $user in *[!0-9:]*)
-    root=$(realpath "$(podman image mount "$2")")
-    accounts=$(realpath -e "$root/etc/passwd") || accounts=
-    case $accounts in "$root"/*) [ -f "$accounts" ];; *) false;; esac || accounts=/dev/null
-    user=$(awk -F: -v name="\${user%%:*}" '$1 == name || $3 == name { print ($3 + 0) ":" ($4 + 0); exit }' "$accounts")
-    podman image unmount "$2" >/dev/null;;
-  esac
-  [ -z "$user" ] || chown -hR -- "$user" "$1"
-}
-release_folder() { umount -l "$1" 2>/dev/null || true; rmdir "$1" 2>/dev/null || true; }
-hold_folder() (
-  point=$1; release_folder "$point"; install -d -m 700 ${SUBPATHS} "$point"
-  cd -P "$2"; shift 2
-  for part; do
-    expected=$PWD/$part
-    [ -e "./$part" ] || [ -L "./$part" ] || { mkdir -m 755 "./$part"; chown -h --reference=. "./$part"; }
-    cd -P "./$part" && [ "$PWD" = "$expected" ] || refuse "$part in its volume is not a plain folder"
-  done
-  mount --no-canonicalize --bind /proc/self/cwd "$point"
-)
-${HOST_PATH_FUNCTIONS}`;
-
 /** Docker would create a folder under these names, on which the node's own programs then fail. Debian 13 has no /etc/timezone. */
-const STAND_INS: Readonly<Record<string, string>> = {
-  '/etc/timezone': "realpath /etc/localtime | sed 's|.*/zoneinfo/||; s|^/.*|Etc/UTC|'",
-  '/run/docker.sock': 'true',
-  '/var/run/docker.sock': 'true',
-};
+const STAND_INS = ['/etc/timezone', '/run/docker.sock', '/var/run/docker.sock'];
 
 type Named = ContainerGroup['containers'][string] & { readonly name: string };
 
@@ -121,9 +59,7 @@ export function mountsOf(
           ...(given === undefined ? [`mkdir -p ${quoted([volume])}`] : []),
           ...(subpath === undefined ? [] : [`hold_folder ${quoted([source, volume, ...subpath.split('/')])}`]),
           ...(mount.readOnly === true ? [] : [`mark_if_new ${path}`]),
-          ...(mount.files === undefined
-            ? []
-            : [`if is_empty ${path}; then copy_whole "$PWD/${bundlePath(mount.files)}" ${path}; fi`]),
+          ...(mount.files === undefined ? [] : [`seed_if_empty ${bundlePath(mount.files)} ${path}`]),
           ...(mount.noCopy === true ? [] : [`fill ${quoted([source, localImage(image.digest), mount.target])}`]),
           ...(mount.readOnly === true ? [] : [`give_if_new ${quoted([source, localImage(image.digest), user])}`]),
         ];
@@ -136,11 +72,10 @@ export function mountsOf(
       case 'host': {
         const path = quoted([mount.source]);
         const propagation = mount.propagation ?? 'rprivate';
-        const standIn = STAND_INS[mount.source];
-        if (standIn === undefined) return { option: bind(mount.source, propagation), steps: [`host_path ${path}`] };
+        if (!STAND_INS.includes(mount.source))
+          return { option: bind(mount.source, propagation), steps: [`host_path ${path}`] };
         const link = `${name}.${String(index)}.host`;
-        const step = `rm -f ${link}; if [ -f ${path} ] || [ -S ${path} ]; then ln -s ${path} ${link}; else ${standIn} >${link}; fi`;
-        return { option: bind(join(folder, link), propagation), steps: [step] };
+        return { option: bind(join(folder, link), propagation), steps: [`stand_in ${path} ${link}`] };
       }
       case 'tmpfs': {
         const size = mount.sizeBytes === undefined ? '' : `,size=${String(mount.sizeBytes)}`;
@@ -151,11 +86,10 @@ export function mountsOf(
       }
       case 'files': {
         // /run is small and noexec.
-        const parent = join(CONTAINER_DATA, '.files', service.name);
-        const copy = join(parent, `${name}.${String(index)}`);
+        const copy = join(CONTAINER_DATA, '.files', service.name, `${name}.${String(index)}`);
         return {
           option: bind(copy, 'nosuid', 'nodev'),
-          steps: [`mkdir -p ${parent}; rm -rf ${copy}; cp -a ${bundlePath(mount.source)} ${copy}`],
+          steps: [`copy_bundle ${bundlePath(mount.source)} ${copy}`],
         };
       }
       case 'text': {

@@ -1,7 +1,7 @@
 /** A container's /etc/hosts and /etc/resolv.conf, as Docker writes them, and where it finds its peers. Pure. */
 import { join } from 'node:path';
-import { namesOf } from './container-arguments.ts';
-import { DOCKER_DNS, PEER_FUNCTIONS, PODMAN_DOMAIN } from './container-peers.ts';
+import { namesOf, shellFunction, shellVariables } from './container-arguments.ts';
+import { DOCKER_DNS, PODMAN_DOMAIN } from './container-peers.ts';
 import {
   networkOwnerOf,
   type PlannedContainer,
@@ -29,11 +29,7 @@ const hasMount = ({ mounts = [] }: ContainerSpec, path: string): boolean =>
 const usesDockerDns = (spec: ContainerSpec): boolean =>
   spec.network === undefined && (spec.dns ?? []).length === 0 && !hasMount(spec, RESOLV_CONF);
 
-/**
- * `create_hosts` and `join_peers` run before each start, and need the container's `$id`. `on_created PID` runs before
- * its program, and adds the routes to the peers. `renew_peers` applies changed ones.
- * Podman 4's DNS server forwards no name without a dot, so there the search domains must come first.
- */
+/** For shell/routes.sh. `print_hosts` needs the container's `$id`. */
 export function nameResolutionOf(
   context: ServiceContext,
   { name, hasOwnFirewall }: PlannedContainer,
@@ -58,18 +54,14 @@ export function nameResolutionOf(
     ...Object.entries(extraHosts).map(([host, address]) => `${address === 'host-gateway' ? node : address}\t${host}`),
     ...(network === undefined ? [`$subnet.$number\t${hostname}`, ...siblings] : []),
   ];
-  const direct = `write_hosts ${name}.hosts peers.direct ${node}`;
-  const mayBypassDns = !usesDockerDns(spec) || hasOwnFirewall === true;
-  // The rules include the one that keeps other containers away from the loopback addresses.
-  const routed = `allow_hairpin || true
-  if route_peers "$1"; then
-    if nsenter --target="$1" --net sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet'; then
-      nameserver=${DOCKER_DNS}
-    fi
-    ${mayBypassDns ? `write_hosts ${name}.hosts peers.virtual ${node}` : ''}
-  else ${direct}; fi`;
-  const search =
-    dnsSearch.length === 0 ? `$(sed -n 's/^search[[:space:]]//p' ${RESOLV_CONF} | xargs)` : dnsSearch.join(' ');
+  const variables = shellVariables({
+    NETWORK_MODE: network === undefined ? 'private' : network === 'host' ? 'host' : 'other',
+    MAY_BYPASS_DNS: !usesDockerDns(spec) || hasOwnFirewall === true,
+    DNS_SEARCH: dnsSearch.join(' '),
+    UNIT: containerUnit(service.name, name),
+    DOCKER_DNS,
+    PODMAN_DOMAIN,
+  });
   const owner = ownerOf(name);
   const access = readOnly === true ? 'ro' : 'rw';
   const mount = (source: string, target: string): readonly string[] =>
@@ -80,27 +72,6 @@ export function nameResolutionOf(
       ...mount(`${owner}.hosts`, HOSTS),
       ...(usesDockerDns(specs[owner] as ContainerSpec) ? mount(`${owner}.resolv`, RESOLV_CONF) : []),
     ],
-    functions: `${PEER_FUNCTIONS}
-nameserver=$gateway
-write_resolv() {
-  search="${search}"
-  echo "nameserver $nameserver"
-  if grep -q ' 4\\.' version; then echo "search ${PODMAN_DOMAIN} $search"; return; fi
-  [ -z "$search" ] || echo "search $search"
-  echo options ndots:0
-} >${name}.resolv
-create_hosts() { printf '%s\\n' "${lines.join('\n')}" >${name}.hosts; write_resolv; }
-join_peers() { ${network === undefined ? 'echo "$id" >"$number.id"; write_records' : 'true'}; }
-lock() { exec 9>${name}.lock; flock 9; }
-is_own() { grep -qsF '/${containerUnit(service.name, name)}' "/proc/$1/cgroup"; }
-add_peers() {
-  ${network === undefined ? routed : network === 'host' ? direct : 'true'}
-}
-on_created() { lock; add_peers "$1"; if is_own "$1"; then echo "$1" >${name}.init; write_resolv; fi; }
-renew_peers() {
-  lock
-  if [ -e "$number.id" ]; then write_records; fi
-  if pid=$(cat ${name}.init 2>/dev/null) && is_own "$pid"; then add_peers "$pid"; fi
-}`,
+    definitions: variables + shellFunction('print_hosts', `printf '%s\\n' "${lines.join('\n')}"`),
   };
 }

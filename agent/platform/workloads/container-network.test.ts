@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { quoted } from './container-arguments.ts';
-import { createNetwork } from './container-network.ts';
-import { PEER_FUNCTIONS, peerFiles } from './container-peers.ts';
-import { portZoneFunctions } from './container-udp.ts';
+import { networkScript } from './container-network.ts';
+import { peerFiles } from './container-peers.ts';
+import { portZoneVariables } from './container-udp.ts';
+import { ROUTE_FUNCTIONS } from './shell/scripts.ts';
 
 /** Two new network namespaces with a link between them. `inside` runs a command in the second. */
 function inNamespaces(script) {
@@ -24,7 +25,7 @@ const count = (hook, match) =>
 const SHOW_COUNT = "nft list table ip seen | grep -o 'packets [0-9]*'";
 
 test("a container's packets do not reach the node's loopback addresses", () => {
-  const [applyRules] = /nft "table [^"]*"/.exec(createNetwork('web'));
+  const applyRules = networkScript('web', 'isolate');
   // The route sends what a raw socket could.
   const result = inNamespaces(`
     for side in env inside; do $side sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet'; done
@@ -42,8 +43,8 @@ test('a UDP sender that keeps its port follows a peer to another node', () => {
       ),
       `route_peers $$; ${SEND} $(cut -f 1 peers.virtual):514; ${SHOW_COUNT}`,
     ].join('\n');
-  const result = inNamespaces(`${PEER_FUNCTIONS}
-    echo 10.89.0.2 >gateway; ip route add default via 10.89.0.2
+  const result = inNamespaces(`${ROUTE_FUNCTIONS}
+    gateway=10.89.0.2; ip route add default via 10.89.0.2
     ${count('postrouting', 'ip daddr 10.89.0.4')}
     ${sendTo('10.89.0.3')}
     ${sendTo('10.89.0.4')}`);
@@ -51,8 +52,9 @@ test('a UDP sender that keeps its port follows a peer to another node', () => {
 });
 
 test('a UDP sender reaches a port that was published after its first packet', () => {
-  const [applyRules] = /nft "table [^"]*"/.exec(createNetwork('web'));
-  const result = inNamespaces(`${portZoneFunctions('web', { ports: [{ host: 514, container: 515, protocol: 'udp' }] })}
+  const applyRules = networkScript('web', 'isolate');
+  const result =
+    inNamespaces(`${ROUTE_FUNCTIONS}${portZoneVariables('web', { ports: [{ host: 514, container: 515, protocol: 'udp' }] })}
     number=2; ${applyRules}; ${count('input', 'udp dport 515')}
     send() { inside ${SEND} 10.89.0.1:514; ${SHOW_COUNT}; }
     nft 'table ip podman { chain ports { type nat hook prerouting priority -100; }; }'; send

@@ -5,7 +5,6 @@
  */
 import { isIPv4 } from 'node:net';
 import { file } from './container-mounts.ts';
-import { DNS_FOLDER, RELOAD_DNS } from './container-network.ts';
 import { freeNumber } from './container-plan.ts';
 import { hostName } from './container-spec.ts';
 import { peerZoneRules } from './container-udp.ts';
@@ -13,42 +12,11 @@ import type { BundledFile, Peer } from './containers.ts';
 
 /** The last two bytes in 198.19.0.0/16, which is reserved for benchmarks (RFC 2544) and so not routed. */
 const VIRTUAL_HOSTS = { first: 1, count: 65_534 };
-/** Marks the lines of a hosts file that the agent keeps current. */
+/** Marks the lines of a hosts file that shell/routes.sh keeps current. */
 const MARK = '# roboNet';
 /** Configuration files for nginx and HAProxy name Docker's DNS server by its address. */
 export const DOCKER_DNS = '127.0.0.11';
 export const PODMAN_DOMAIN = 'dns.podman';
-
-/**
- * `write_hosts FILE PEERS NODE` renews the marked lines in place, because the file is mounted.
- * `route_peers PID` replaces the rules in the network namespace of that process. A kernel may lack conntrack zones.
- * `allow_hairpin` lets a container reach its own published ports, which Podman 4.3 does not.
- * `write_records` gives Podman's DNS server the peers as a second network, because Podman rewrites the first one's file
- * without a lock. A line with a container's id makes it a member. The server needs an address of its own for each file.
- */
-export const PEER_FUNCTIONS = `write_hosts() {
-  { grep -av '${MARK}$' "$1" || true; sed "s/^@node/$3/" "$2"; } >"$1.new"
-  cat "$1.new" 1<>"$1"
-  truncate --reference="$1.new" "$1"
-}
-write_records() (
-  exec 8>records.lock; flock 8
-  records=${DNS_FOLDER}/$(cat network).peers
-  draft=${DNS_FOLDER}.$(cat network)
-  { echo "127.\${gateway#*.}"; sed 's/$/   _member/' ./*.id; cat peers.records; } >"$draft"
-  if cmp -s "$draft" "$records"; then rm "$draft"; exit; fi
-  mkdir -p ${DNS_FOLDER}; mv "$draft" "$records"
-  ${RELOAD_DNS}
-)
-allow_hairpin() {
-  for port in "/sys/class/net/$(cat bridge)/brif/"*; do
-    grep -q 1 "$port/hairpin_mode" || ip link set dev "\${port##*/}" type bridge_slave hairpin on
-  done
-}
-route_peers() {
-  sed "s/@node/$(cat gateway)/" peers.nft | nsenter --target="$1" --net nft -f /dev/stdin || return
-  nsenter --target="$1" --net nft -f ./peers.zones || true
-}`;
 
 /** `peers.direct` has the nodes' own addresses, for containers that get no rules. */
 export function peerFiles(peers: readonly Peer[]): readonly BundledFile[] {

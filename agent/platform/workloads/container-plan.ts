@@ -50,10 +50,10 @@ export interface ServiceContext {
   readonly systemdVersion?: number;
 }
 
-/** Options of `podman create`, and the shell functions that go with them. */
+/** Options of `podman create`, and the shell variables and functions that go with them. */
 export interface ScriptPart {
   readonly options: readonly string[];
-  readonly functions: string;
+  readonly definitions: string;
 }
 
 export const networkOwnerOf = ({ network }: ContainerSpec): string | undefined =>

@@ -12,9 +12,12 @@ import {
   quoted,
   resolverOf,
   RUN_OPTIONS,
+  seconds,
+  shellFunction,
+  shellVariables,
 } from './container-arguments.ts';
 import { fingerprintOf } from './container-fingerprint.ts';
-import { file, MOUNT_FUNCTIONS, mountsOf } from './container-mounts.ts';
+import { file, mountsOf } from './container-mounts.ts';
 import { nameResolutionOf } from './container-names.ts';
 import {
   networkOwnerOf,
@@ -24,44 +27,25 @@ import {
   specsOf,
 } from './container-plan.ts';
 import type { ContainerSpec } from './container-spec.ts';
-import { portZoneFunctions } from './container-udp.ts';
+import { portZoneVariables } from './container-udp.ts';
 import { bindTo, containerUnit } from './container-units.ts';
 import type { BundledFile, ContainerGroup } from './containers.ts';
 import { unitOf } from './systemd-driver.ts';
 import type { ServiceWorkload } from './workloads.ts';
+import {
+  CONTAINER_SCRIPT,
+  DNS_FUNCTIONS,
+  HOST_PATH_FUNCTIONS,
+  MOUNT_FUNCTIONS,
+  ROUTE_FUNCTIONS,
+} from './shell/scripts.ts';
 
 /** Podman reads longer lines of an environment file wrongly. */
 const LINE_BYTES_MAX = 60_000;
 /** Time for Podman's own work when it stops a container. */
 const STOP_OVERHEAD_MS = 20 * SECOND;
 
-/**
- * `create_like_docker` applies containers.conf on top of the node's settings, or before Podman 4.6 in their place.
- * `prepare_root [FOLDER]` gives / Docker's mode, and creates a missing working folder. It follows no link of the image.
- * `without_term IMAGE` prints the option that keeps Podman 4 from setting TERM, unless the image sets it.
- * `is_stopped` is false for a container that Podman has lost track of, as after a SIGKILL.
- */
-const FUNCTIONS = `create_like_docker() {
-  if grep -q ' 4\\.[0-5]\\.' version; then setting=CONTAINERS_CONF; else setting=CONTAINERS_CONF_OVERRIDE; fi
-  env "$setting=$PWD/containers.conf" podman --log-level=error create "$@"
-}
-prepare_root() {
-  root=$(realpath "$(podman --log-level=error mount "$container")")
-  chmod u+w "$root"
-  if [ "$(realpath -m "$root$1")" = "$root$1" ]; then mkdir -p "$root$1"; fi
-  podman --log-level=error unmount "$container" >/dev/null
-}
-without_term() {
-  grep -q ' 4\\.' version || return 0
-  podman image inspect --format='{{json .Config.Env}}' "$1" | grep -q '"TERM=' || echo --unsetenv=TERM
-}
-inspect() { podman container inspect --format="$1" "$container" 2>/dev/null; }
-is_stopped() { [ "$(inspect '{{.State.Status}}')" = exited ]; }
-remove() { podman rm --force --ignore --depend --time=0 "$container"; }`;
-
-export const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));
-
-/** A stopped container starts again with its own files, if its label shows that it has the same settings. */
+/** The script is shell/container.sh, after this container's settings. */
 export function containerFiles(context: ServiceContext, planned: PlannedContainer): readonly BundledFile[] {
   const { service, group, folder, hasMemoryController } = context;
   const { name, hostNumber } = planned;
@@ -71,7 +55,6 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
   const mounts = mountsOf(service, { name, spec, image }, folder);
   const environment = environmentOf(service, name, spec);
   const names = nameResolutionOf(context, planned, spec);
-  const order = orderOf(context, name, spec);
   const words = containerArguments(spec, image.digest, { service: service.name, hasMemoryController }, resolve);
   const [, imageName = '', ...command] = words.slice(words.indexOf('--'));
   const common = [
@@ -98,67 +81,47 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     ...command,
   ];
   const label = fingerprintOf(spec, resolve, [common, own, hostNumber]);
-  const address =
-    '--network="$(cat network)" --ip="$subnet.$number" --mac-address="$(printf 02:42:00:00:00:%02x "$number")"';
-  const hooks = join(folder, `${name}.hooks`);
-  const start = `exec podman --log-level=error ${quoted([`--hooks-dir=${hooks}`])} start`;
-  const script = `set -e; cd ${quoted([folder])}
-container=${podmanName(service.name, name)}
-number=${String(hostNumber ?? '')}
-gateway=$(cat gateway 2>/dev/null) || true
-subnet=\${gateway%.*}
-${FUNCTIONS}
-${MOUNT_FUNCTIONS}
-${environment.functions}
-${names.functions}
-${portZoneFunctions(service.name, spec)}
-create() {
-  unset_term=${spec.tty === true ? '' : `$(without_term ${imageName})`}
-  id=$(create_like_docker --name="$container" $unset_term ${hostNumber === undefined ? '' : address} ${quoted(common)} "$@")
-  prepare_root ${quoted([spec.workdir ?? ''])}
-}
-case $1 in
-launch) rm -f ${name}.exit ${name}.restarts; exec ${quoted(launchCommand(context, name, spec))};;
-run)
-  exec >/dev/null 2>${name}.error
-  ${[...order.beforeStart, ...mounts.flatMap((mount) => mount.steps)].join('\n  ')}
-  forget_secrets; store_secrets
-  : >${name}.hosts; touch ${name}.resolv
-  found=$(inspect '{{.ID}} {{.State.Status}} {{index .Config.Labels "robonet.settings"}}') || true
-  rm -f ${name}.pid
-  case \${found#* } in
-  'exited ${label}' | 'created ${label}') id=\${found%% *};;
-  *) [ -z "$found" ] || remove; create ${quoted(own)};;
-  esac
-  create_hosts; join_peers
-  ${start} "$container";;
-once)
-  container=$2; number=$3; user=$4; term=$5; shift 5
-  [ $# != 0 ] || set -- ${quoted(command)}
-  store_secrets >/dev/null 2>&1 || true
-  create --rm --interactive --log-driver=none --sdnotify=ignore --tty=false \${term:+--tty "--env=TERM=$term"} \\
-    \${user:+"--user=$user"} -- ${imageName} "$@"
-  join_peers
-  ${start} --attach --interactive --detach-keys= "$container";;
-created)
-  pid=$(sed -n 's/.*"pid": *\\([0-9]*\\).*/\\1/p')
-  { on_created "$pid"; if is_own "$pid"; then add_zone; fi; } >/dev/null 2>&1 || true;;
-peers) renew_peers;;
-stop)
-  ${order.beforeStop.join('\n  ')}
-  exec podman stop --ignore --time=${seconds(spec.stopTimeoutMs ?? service.stopTimeoutMs)} "$container" >/dev/null;;
-exited)
-  set +e; exec >/dev/null
-  echo "$EXIT_CODE $EXIT_STATUS" >${name}.exit
-  ${mounts.flatMap((mount) => mount.cleanUp ?? []).join('; ')}
-  forget_secrets; remove_zone
-  [ -e ${name}.pid ] || { remove; exit 0; }
-  is_stopped || { podman stop --time=0 "$container"; podman container cleanup "$container"; is_stopped; } || remove;;
-forget) forget_secrets;;
-remove) forget_secrets; remove;;
-check) ${check === undefined ? 'true' : `exec timeout -k 1 ${seconds(check.timeoutMs)} podman exec -- "$container" ${quoted(check.command)}`};;
-esac
-`;
+  const container = podmanName(service.name, name);
+  const runCheck = check && [
+    'timeout',
+    '-k',
+    '1',
+    seconds(check.timeoutMs),
+    'podman',
+    'exec',
+    '--',
+    container,
+    ...check.command,
+  ];
+  const script = [
+    shellVariables({
+      FOLDER: folder,
+      NAME: name,
+      PODMAN_NAME: container,
+      HOST_NUMBER: hostNumber,
+      IMAGE: imageName,
+      LABEL: label,
+      HAS_TTY: spec.tty === true,
+      WORKDIR: spec.workdir,
+      STOP_SECONDS: seconds(spec.stopTimeoutMs ?? service.stopTimeoutMs),
+    }),
+    orderVariables(context, name, spec),
+    portZoneVariables(service.name, spec),
+    environment.definitions,
+    names.definitions,
+    shellFunction('start_unit', `exec ${quoted(launchCommand(context, name, spec))}`),
+    shellFunction('prepare_mounts', ...mounts.flatMap((mount) => mount.steps)),
+    shellFunction('release_mounts', ...mounts.flatMap((mount) => mount.cleanUp ?? [])),
+    shellFunction('create', `create_like_docker ${quoted(common)} "$@"`),
+    shellFunction('create_permanent', `create ${quoted(own)}`),
+    shellFunction('with_own_command', `"$@" ${quoted(command)}`),
+    shellFunction('on_check', runCheck === undefined ? 'true' : `exec ${quoted(runCheck)} >/dev/null 2>&1`),
+    HOST_PATH_FUNCTIONS,
+    MOUNT_FUNCTIONS,
+    DNS_FUNCTIONS,
+    ROUTE_FUNCTIONS,
+    CONTAINER_SCRIPT,
+  ].join('');
   const hook = {
     version: '1.0.0',
     hook: { path: '/bin/sh', args: ['sh', join(folder, `${name}.sh`), 'created'], env: [`PATH=${PATH}`] },
@@ -169,6 +132,7 @@ esac
     file(`${name}.sh`, script),
     file(`${name}.label`, `robonet.settings=${label}\n`),
     file(`${name}.hooks/peers.json`, JSON.stringify(hook)),
+    ...(check === undefined ? [] : [file(`${name}.check`, JSON.stringify(check.command))]),
     ...environment.files,
     ...mounts.flatMap((mount) => mount.files ?? []),
   ];
@@ -195,8 +159,7 @@ function environmentOf(
       `--env-file=${name}.env`,
       ...stored.map(({ id, variable }) => `--secret=${id},type=env,target=${variable}`),
     ],
-    functions: `store_secrets() { for secret in ${ids}; do podman secret create $secret $secret; done; }
-forget_secrets() { for secret in ${ids}; do podman secret rm $secret >/dev/null 2>&1 || true; done; }`,
+    definitions: shellVariables({ SECRETS: ids }),
     files: [
       file(`${name}.env`, plain.map(({ variable, value }) => `${variable}=${value}\n`).join('')),
       ...stored.map(({ id, value }) => file(id, value)),
@@ -205,29 +168,17 @@ forget_secrets() { for secret in ${ids}; do podman secret rm $secret >/dev/null 
 }
 
 /** The scripts keep the order, because systemd cannot replace a transient unit that another is ordered after. */
-function orderOf(
-  { service, group }: ServiceContext,
-  name: string,
-  spec: ContainerSpec,
-): Readonly<Record<'beforeStart' | 'beforeStop', readonly string[]>> {
+function orderVariables({ service, group }: ServiceContext, name: string, spec: ContainerSpec): string {
   const unitsThat = (matches: (other: ContainerSpec) => boolean): readonly string[] =>
     Object.entries(specsOf(group)).flatMap(([key, other]) => (matches(other) ? containerUnit(service.name, key) : []));
   const owner = networkOwnerOf(spec);
   const sharers = unitsThat((other) => networkOwnerOf(other) === name);
   const dependants = unitsThat(({ dependsOn = {} }) => Object.hasOwn(dependsOn, name));
-  return {
-    beforeStart: [
-      // Podman would start the owner of the network inside this unit.
-      ...(owner === undefined
-        ? []
-        : [`until systemctl -q is-active ${containerUnit(service.name, owner)}; do sleep 0.5; done`]),
-      // They would stay in the network namespace of its last run.
-      ...sharers.map((unit) => `systemctl --no-block try-restart ${unit} 2>/dev/null || true`),
-    ],
-    beforeStop: dependants.map(
-      (unit) => `while [ "$(systemctl is-active ${unit})" = deactivating ]; do sleep 0.2; done`,
-    ),
-  };
+  return shellVariables({
+    NETWORK_OWNER: owner && containerUnit(service.name, owner),
+    NETWORK_SHARERS: sharers.join(' '),
+    DEPENDANTS: dependants.join(' '),
+  });
 }
 
 function launchCommand(context: ServiceContext, name: string, spec: ContainerSpec): readonly string[] {

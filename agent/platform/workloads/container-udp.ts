@@ -6,6 +6,7 @@
 import { tableOf } from './container-network.ts';
 import { freeNumber } from './container-plan.ts';
 import type { ContainerSpec } from './container-spec.ts';
+import { shellVariables } from './container-arguments.ts';
 
 /** Zone 0 is the default. */
 const ZONES = { first: 1, count: 65_535 };
@@ -27,21 +28,11 @@ table ip robonet_zones {
 `;
 }
 
-/** For the node. `add_zone` must run after Podman has published the ports. Both need the container's `$number`. */
-export function portZoneFunctions(service: string, { ports = [], network }: ContainerSpec): string {
+/** For `add_zone` in shell/routes.sh. */
+export function portZoneVariables(service: string, { ports = [], network }: ContainerSpec): string {
   const ranges = ports.flatMap(({ host, count = 1, protocol }) => {
     if (protocol !== 'udp' || host === undefined || network !== undefined) return [];
     return count === 1 ? String(host) : `${String(host)}-${String(host + count - 1)}`;
   });
-  const hooks = ranges.length === 0 ? '' : 'prerouting output';
-  const chain = `${tableOf(service)} zone_\${hook}_$number`;
-  return `add_zone() {
-  zone=
-  for hook in ${hooks}; do
-    zone=\${zone:-$(shuf -n 1 -i ${String(ZONES.first)}-${String(ZONES.count)})}
-    nft "add chain ${chain} { type filter hook $hook priority -300; }; flush chain ${chain}
-      add rule ${chain} udp dport { ${ranges.join(', ')} } fib daddr type local ct original zone set $zone"
-  done
-}
-remove_zone() { for hook in ${hooks}; do nft "flush chain ${chain}; delete chain ${chain}" 2>/dev/null; done; }`;
+  return shellVariables({ TABLE: tableOf(service), UDP_PORTS: ranges.join(', ') });
 }

@@ -1,4 +1,5 @@
 /** The systemd units of a service with containers. */
+import { lstatSync, readlinkSync } from 'node:fs';
 import { SECOND } from '#core/time/time.ts';
 import { systemClock } from '../time/clock.ts';
 import { run } from './systemd-driver.ts';
@@ -9,8 +10,7 @@ export type Unit = Readonly<Partial<Record<string, string>>>;
 const UNIT_NOT_LOADED = 5;
 const START_MS_MAX = 30 * SECOND;
 const START_CHECK_MS = SECOND / 4;
-const PROPERTIES =
-  'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
+const PROPERTIES = 'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic';
 
 export const containerUnit = (service: string, container: string): string =>
   `robonet-container-${service}.${container}.service`;
@@ -34,6 +34,17 @@ export function isStopping({ SubState = '', Job = '' }: Unit): boolean {
 /** The last line that is neither a warning of Podman nor systemd's advice. */
 export const launchErrorOf = (output: string): string =>
   output.split('\n').findLast((line) => !/^$|level=warning|^Job for|^See /.test(line)) ?? '';
+
+/** Differs for each run of the unit, and is empty between runs. systemd keeps these links for the journal. */
+export function invocationOf(unit: string): string {
+  const link = `/run/systemd/units/invocation:${unit}`;
+  try {
+    return lstatSync(link, { throwIfNoEntry: false }) === undefined ? '' : readlinkSync(link);
+  } catch {
+    // The unit has just ended.
+    return '';
+  }
+}
 
 export async function showUnits(names: readonly string[]): Promise<readonly Unit[]> {
   const shown = await run(['systemctl', 'show', `--property=${PROPERTIES}`, ...names]);

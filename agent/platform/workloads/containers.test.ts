@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { serviceFiles } from './container-files.ts';
-import { MOUNT_FUNCTIONS } from './container-mounts.ts';
+import { MOUNT_FUNCTIONS } from './shell/scripts.ts';
 import { peerFiles } from './container-peers.ts';
 import { keepsVolumes, planOf } from './container-plan.ts';
 import { hasEnded, launchErrorOf } from './container-units.ts';

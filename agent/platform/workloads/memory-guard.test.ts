@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { GUARD_FUNCTIONS, MemoryGuard } from './memory-guard.ts';
+import { MemoryGuard } from './memory-guard.ts';
+import { GUARD_FUNCTIONS } from './shell/scripts.ts';
 
 /** A node with 1,000 MiB. `uses PID MIB` sets a process's size, and `look AVAILABLE [SWAP]` lets a second pass. */
 const NODE = `cd "$proc"; clock=100; events=0
@@ -26,7 +27,7 @@ look 350`;
 function play(script) {
   const folder = mkdtempSync(join(tmpdir(), 'guard-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const words = ['bash', folder, join(folder, 'memory-guard.kills'), '4'];
+  const words = ['bash', join(folder, 'memory-guard.kills'), folder, '4'];
   const output = execFileSync('bash', ['-c', `${GUARD_FUNCTIONS}\n${NODE}\n${script}; true`, ...words]).toString();
   return { pids: (output.match(/(?<=^PID )\d+/gm) ?? []).map(Number), reported: new MemoryGuard(folder).kills() };
 }

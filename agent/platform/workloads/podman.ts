@@ -1,4 +1,4 @@
-/** Podman's images, its installation, and commands that run once in a container. The agent has no capabilities, so each call is a unit. */
+/** Podman's images, its installation, and commands that run once in a container. The agent has no capabilities, so units run them. */
 import { hash, randomBytes } from 'node:crypto';
 import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
@@ -12,6 +12,8 @@ import { systemdHasController } from '../sandbox/this-machine.ts';
 import { systemClock } from '../time/clock.ts';
 import { RUN_OPTIONS } from './container-arguments.ts';
 import { inTerminal } from './terminal.ts';
+import { IMAGES_SCRIPT } from './shell/scripts.ts';
+import { runInTurn } from './container-shell.ts';
 
 /** Its warnings would mix with the command's own errors. */
 const QUIET_PODMAN = ['podman', '--log-level=error'];
@@ -47,8 +49,19 @@ export async function installPodman(): Promise<void> {
   await runAsRoot('installation of Podman', ['/bin/sh', '-c', INSTALL_PODMAN], 30 * MINUTE);
 }
 
-export async function loadedImages(): Promise<readonly string[]> {
-  const listed = await runAsRoot('list of images', ['podman', 'images', '--format={{.Repository}}:{{.Tag}}']);
+/** Services that start together share one list. */
+const IMAGE_LIST_MS = 5 * SECOND;
+let imageList: { readonly at: number; readonly digests: Promise<readonly string[]> } | undefined;
+
+export function loadedImages(): Promise<readonly string[]> {
+  const at = systemClock.mono();
+  if (imageList === undefined || at - imageList.at >= IMAGE_LIST_MS || hasLoadedSince(imageList.at))
+    imageList = { at, digests: listImages() };
+  return imageList.digests;
+}
+
+async function listImages(): Promise<readonly string[]> {
+  const listed = String(await runInTurn([...QUIET_PODMAN, 'images', '--format={{.Repository}}:{{.Tag}}'], 2 * MINUTE));
   return listed
     .split('\n')
     .flatMap((name) =>
@@ -57,13 +70,10 @@ export async function loadedImages(): Promise<readonly string[]> {
 }
 
 export async function loadImage(layout: string, digest: string): Promise<void> {
-  // Podman 4.3 names the image after the path, which must therefore be a valid name.
-  const script = `cd "\${1%/*}" && name=\${1##*/} && id=$(podman pull --quiet "oci:$name:$2") && podman tag "$id" "$2" || exit
-podman untag "$id" "localhost/$name" 2>/dev/null || true`;
   loads.running += 1;
   await runAsRoot(
     'loading of an image',
-    ['/bin/sh', '-c', script, 'sh', layout, localImage(digest)],
+    ['/bin/sh', '-c', IMAGES_SCRIPT, 'sh', 'load', layout, localImage(digest)],
     60 * MINUTE,
     BACKGROUND,
   ).finally(() => {
@@ -73,14 +83,8 @@ podman untag "$id" "localhost/$name" 2>/dev/null || true`;
 }
 
 export async function unloadImage(digest: string): Promise<void> {
-  // Podman exits with 2 if a container uses it.
-  await runAsRoot('removal of an image', [
-    '/bin/sh',
-    '-c',
-    'podman rmi --ignore "$1" || [ $? = 2 ]',
-    'sh',
-    localImage(digest),
-  ]);
+  await runAsRoot('removal of an image', ['/bin/sh', '-c', IMAGES_SCRIPT, 'sh', 'unload', localImage(digest)]);
+  imageList = undefined;
 }
 
 export function execInContainer(

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Execution } from '../sandbox/execution.ts';
 import type { CommandResult, DataFolder } from './workloads.ts';
+import { DATA_FOLDERS_SCRIPT } from './shell/scripts.ts';
 
 const OUTPUT_CHARACTERS_MAX = 2_000;
 const LISTEN = '0A';
@@ -69,10 +70,7 @@ export async function dataFolders(
   homes: string,
   parents: readonly string[],
 ): Promise<readonly DataFolder[]> {
-  const script = `for parent; do for folder in "$parent"/*; do
-    if [ -d "$folder" ] && [ -n "$(find "$folder/" ! -type d -print -quit)" ]; then du -skH -- "$folder" 2>/dev/null; fi
-  done; done; true`;
-  const lines = [...(await runAsRoot(script, parents)).matchAll(/^(\d+)\t(.+)$/gm)];
+  const lines = [...(await runAsRoot(DATA_FOLDERS_SCRIPT, parents)).matchAll(/^(\d+)\t(.+)$/gm)];
   const sizes = new Map(lines.map(([, kibibytes, folder = '']) => [basename(folder), Number(kibibytes) * 1024]));
   return [...sizes].map(([name, bytes]) => ({ name, path: join(homes, name), bytes }));
 }

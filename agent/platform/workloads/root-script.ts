@@ -1,7 +1,7 @@
 /** Shell scripts that need root's capabilities. */
 import type { Writable } from 'node:stream';
 import { releaseIfHandedOver } from '#core/node/block-pool.ts';
-import { streamInRootShell } from './root-shell.ts';
+import { rootShells } from './root-shell.ts';
 import { startRootUnit } from './root-unit.ts';
 
 export interface RootScript {
@@ -17,7 +17,7 @@ export interface RootScript {
 export function streamAsRoot({ script, words, input, confinedTo }: RootScript): AsyncGenerator<Uint8Array> {
   const command = ['/bin/sh', '-euc', script, 'sh', ...words];
   return input === undefined && confinedTo === undefined
-    ? streamInRootShell(command)
+    ? rootShells.stream(command)
     : streamInOwnUnit(command, input, confinedTo);
 }
 

@@ -62,48 +62,69 @@ function startOfPartialMark(bytes: Buffer, mark: string): number {
   return bytes.length - tail.length;
 }
 
-/** The last used comes last, so that the others expire. */
-const idle: RootShell[] = [];
+export class RootShells {
+  /** The last used comes last, so that the others expire. */
+  readonly #idle: RootShell[] = [];
+  readonly #lastIdleMs: number;
+  readonly #limits: readonly string[];
 
-async function begin(command: readonly string[], mark: string): Promise<RootShell> {
-  for (;;) {
-    const reused = idle.pop();
-    clearTimeout(reused?.timer);
-    const shell = reused ?? new RootShell(await startRootUnit(['/bin/sh', '-s']));
-    try {
-      await shell.begin(command, mark);
-      return shell;
-    } catch (error) {
-      await shell.close(true);
-      // Stopping the agent's unit ends the idle shells, and the agent then still hands over its volumes.
-      if (reused === undefined || !(error instanceof ShellEnded)) throw error;
+  /** The last idle shell ends after `lastIdleMs`. `limits` are properties of each shell's unit. */
+  constructor(lastIdleMs: number, limits: readonly string[] = []) {
+    this.#lastIdleMs = lastIdleMs;
+    this.#limits = limits;
+  }
+
+  async run(command: readonly string[]): Promise<Buffer> {
+    return Buffer.concat(await Array.fromAsync(this.stream(command)));
+  }
+
+  async #begin(command: readonly string[], mark: string): Promise<RootShell> {
+    for (;;) {
+      const reused = this.#idle.pop();
+      clearTimeout(reused?.timer);
+      const shell = reused ?? new RootShell(await startRootUnit(['/bin/sh', '-s'], undefined, this.#limits));
+      try {
+        await shell.begin(command, mark);
+        return shell;
+      } catch (error) {
+        await shell.close(true);
+        // Stopping the agent's unit ends the idle shells, and the agent then still hands over its volumes.
+        if (reused === undefined || !(error instanceof ShellEnded)) throw error;
+      }
     }
   }
-}
 
-function release(shell: RootShell): void {
-  idle.push(shell);
-  shell.timer = systemClock
-    .after(IDLE_MS, () => {
-      idle.splice(idle.indexOf(shell), 1);
+  #release(shell: RootShell): void {
+    this.#idle.push(shell);
+    const close = (): void => {
+      this.#idle.splice(this.#idle.indexOf(shell), 1);
       void shell.close(false);
-    })
-    .unref();
+    };
+    shell.timer = systemClock
+      .after(IDLE_MS, () => {
+        if (this.#idle.length > 1 || this.#lastIdleMs <= IDLE_MS) close();
+        else shell.timer = systemClock.after(this.#lastIdleMs - IDLE_MS, close).unref();
+      })
+      .unref();
+  }
+
+  /** Yields the output. Throws if the command fails; leaving the loop stops it. */
+  async *stream(command: readonly string[]): AsyncGenerator<Uint8Array> {
+    if (command.some((word) => word.includes('\0')))
+      throw new Error('an argument of a script contains a NUL character');
+    const mark = randomBytes(16).toString('hex');
+    const shell = await this.#begin(command, mark);
+    let result: string | undefined;
+    try {
+      yield* shell.readUntil(mark);
+      result = Buffer.concat(await Array.fromAsync(shell.readUntil(mark))).toString();
+    } finally {
+      if (result === undefined) await shell.close(true);
+      else this.#release(shell);
+    }
+    const code = result.slice(0, result.indexOf(' '));
+    if (code !== '0') throw scriptError(result.slice(code.length), `exited with code ${code}`);
+  }
 }
 
-/** Yields the output. Throws if the command fails; leaving the loop stops it. */
-export async function* streamInRootShell(command: readonly string[]): AsyncGenerator<Uint8Array> {
-  if (command.some((word) => word.includes('\0'))) throw new Error('an argument of a script contains a NUL character');
-  const mark = randomBytes(16).toString('hex');
-  const shell = await begin(command, mark);
-  let result: string | undefined;
-  try {
-    yield* shell.readUntil(mark);
-    result = Buffer.concat(await Array.fromAsync(shell.readUntil(mark))).toString();
-  } finally {
-    if (result === undefined) await shell.close(true);
-    else release(shell);
-  }
-  const code = result.slice(0, result.indexOf(' '));
-  if (code !== '0') throw scriptError(result.slice(code.length), `exited with code ${code}`);
-}
+export const rootShells: RootShells = new RootShells(IDLE_MS);

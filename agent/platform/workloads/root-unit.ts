@@ -26,7 +26,11 @@ export const scriptError = (stderr: string, exit: string): Error =>
   new Error(stderr.slice(-ERROR_CHARACTERS_MAX).trim().replaceAll('\n', '; ') || `a script ${exit}`);
 
 /** With `confinedTo`, it has no network and can write only that folder. */
-export async function startRootUnit(command: readonly string[], confinedTo?: string): Promise<RootUnit> {
+export async function startRootUnit(
+  command: readonly string[],
+  confinedTo?: string,
+  limits: readonly string[] = [],
+): Promise<RootUnit> {
   if (hasSystemd()) {
     leftoversKilled ??= killLeftovers('robonet-root-*.service');
     await leftoversKilled.catch((error: unknown) => {
@@ -39,7 +43,7 @@ export async function startRootUnit(command: readonly string[], confinedTo?: str
       ? []
       : ['ProtectSystem=strict', `ReadWritePaths="${confinedTo}"`, 'RestrictAddressFamilies=AF_UNIX'];
   // Without default dependencies it can also start during a shutdown.
-  const properties = ['DefaultDependencies=no', 'LogLevelMax=notice', ...confinement];
+  const properties = ['DefaultDependencies=no', 'LogLevelMax=notice', ...confinement, ...limits];
   const name = `robonet-root-${randomBytes(8).toString('hex')}.service`;
   const child = spawnConfined(
     hasSystemd()

@@ -9,6 +9,7 @@ import type { ContainerDriver } from './container-driver.ts';
 import type { ContainerEngine } from './containers.ts';
 import type * as Podman from './podman.ts';
 import type { Driver, Services } from './workloads.ts';
+import { KeyedLock } from '../control/concurrency.ts';
 
 const SYSTEMD_HOMES = '/var/lib/robonet-services';
 const PODMAN_STORAGE = '/var/lib/containers';
@@ -62,18 +63,11 @@ const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 const podman = (): Promise<typeof Podman> => import('./podman.ts');
 
 function linuxServiceManager(drivers: Drivers): ServiceManager {
-  const lastChanges = new Map<string, Promise<void>>();
-  /** Each change of a service waits for the one before, also if that has passed its deadline. */
-  const inOrder = (name: string, change: () => Promise<void>): Promise<void> => {
-    const result = lastChanges.get(name)?.then(change, change) ?? change();
-    lastChanges.set(name, result);
-    return result.finally(() => {
-      if (lastChanges.get(name) === result) lastChanges.delete(name);
-    });
-  };
+  // Each change of a service waits for the one before, also if that has passed its deadline.
+  const changes = new KeyedLock();
   const stop = async (name: string): Promise<void> => (await drivers.of(name)).stop(name);
   const stopPart = (name: string, work: (driver: ContainerDriver) => Promise<void>): Promise<void> =>
-    inOrder(name, () => (drivers.hasContainers(name) ? drivers.containers().then(work) : stop(name)));
+    changes.run(name, () => (drivers.hasContainers(name) ? drivers.containers().then(work) : stop(name)));
   return {
     hasSystemd,
     missingSandbox: () => {
@@ -82,11 +76,11 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
     },
     isSystemStopping: async () => (await import('./shutdown.ts')).isSystemStopping(),
     start: (spec) =>
-      inOrder(spec.name, async () => {
+      changes.run(spec.name, async () => {
         const driver = await (spec.group === undefined ? drivers.commands() : drivers.containers());
         await driver.start(spec);
       }),
-    stop: (name) => inOrder(name, () => stop(name)),
+    stop: (name) => changes.run(name, () => stop(name)),
     stopChanged: (next) => stopPart(next.name, (driver) => driver.stopChanged(next)),
     stopFailing: (name) => stopPart(name, (driver) => driver.stopFailing(name)),
     inspect: async (name) => (await drivers.of(name)).inspect(name),
@@ -154,7 +148,10 @@ class Drivers {
 
   containers(): Promise<ContainerDriver> {
     this.#containers ??= import('./container-driver.ts').then(
-      ({ ContainerDriver }) => new ContainerDriver(this.#containerFolders),
+      ({ ContainerDriver }) =>
+        new ContainerDriver(this.#containerFolders, (service) => {
+          for (const listener of this.listeners) listener(service);
+        }),
     );
     return this.#containers;
   }

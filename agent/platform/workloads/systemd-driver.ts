@@ -15,6 +15,8 @@ import { podmanName } from './container-arguments.ts';
 import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { readProc, residentBytes } from './processes.ts';
 import type { Exit } from './exit.ts';
+import { OWNER_SCRIPT } from './shell/scripts.ts';
+import { rootShells } from './root-shell.ts';
 
 /** Earlier and later agents find units, versions and folders by these. */
 const UNIT_PREFIX = 'robonet-service-';
@@ -26,12 +28,7 @@ const PRIVATE_HOMES = `/var/lib/private/${STATE_FOLDER}`;
 /** Only root can enter it, because containers write files as root. */
 export const CONTAINER_DATA = '/var/lib/robonet-containers';
 
-/** A dynamic user is chosen at the start, and is the owner of its runtime folder. Root keeps the owners that it finds. */
-const OWNER_SCRIPT = `owner=$(stat -Lc %u:%g "$1") || exit; shift
-[ "\${owner%:*}" != 0 ] || exit 0
-for folder; do [ "$(stat -Lc %u "$folder")" = "\${owner%:*}" ] || chown -hR "$owner" "$folder/" || exit; done
-`;
-
+const TRANSIENT_UNITS = '/run/systemd/transient';
 const CLD_EXITED = '1';
 const UNIT_NOT_LOADED = 5;
 /** systemd's journal messages for "out of memory" and "process could not be executed". */
@@ -49,15 +46,8 @@ const journalEntry = z.object({
 export const unitOf = (name: string): string => `${UNIT_PREFIX}${name}.service`;
 
 /** The agent has given up the right to read other users' files. */
-const runAsRoot: RunAsRoot = (script, words) =>
-  run(
-    systemdRun({
-      description: 'roboNet inspection',
-      mode: 'attached',
-      properties: ['LogLevelMax=notice'],
-      command: ['/bin/sh', '-c', script, 'sh', ...words],
-    }),
-  );
+const runAsRoot: RunAsRoot = async (script, words) =>
+  String(await rootShells.run(['timeout', '60', '/bin/sh', '-c', script, 'sh', ...words]));
 
 export class SystemdDriver implements Driver {
   readonly #runDirectory: string;
@@ -96,6 +86,8 @@ export class SystemdDriver implements Driver {
   }
 
   async inspect(name: string): Promise<ProcessState | undefined> {
+    // An app that waits for its volumes is inspected often.
+    if (existsSync(TRANSIENT_UNITS) && !existsSync(join(TRANSIENT_UNITS, unitOf(name)))) return undefined;
     const unit = await show(
       name,
       'LoadState,Description,MainPID,NRestarts,Result,ExecMainCode,ExecMainStatus,ExecStart,CPUUsageNSec,MemoryCurrent',

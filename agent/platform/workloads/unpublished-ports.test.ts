@@ -1,12 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { createNetwork } from './container-network.ts';
+import { networkScript } from './container-network.ts';
 
 test.each([
   ["a task's dynamic user", 61_184, 'sent\nrefused\n'],
   ["one of the node's accounts", 1_000, 'sent\nsent\n'],
 ])("a packet to a container's unpublished port from %s", (_who, uid, stdout) => {
-  const [applyRules] = /nft "table [^"]*"/.exec(createNetwork('web'));
+  const applyRules = networkScript('web', 'isolate');
   const script = `PATH=$PATH:/usr/sbin; bridge=podman1
     ip link add $bridge type veth peer name eth0
     ip link set eth0 up; ip link set $bridge up; ip address add 10.89.0.1/24 dev $bridge

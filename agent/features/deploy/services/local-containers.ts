@@ -1,25 +1,18 @@
 /** What containers need on this node besides their supervisor: images, and commands from outside. */
 import { PassThrough } from 'node:stream';
-import {
-  CONTAINERS_SKILL,
-  type ContainerGroup,
-  type ExecOptions,
-  type Peer,
-} from '#agent/platform/workloads/containers.ts';
+import { CONTAINERS_SKILL, type ContainerGroup, type ExecOptions } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isPairedManager, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
 import { bundlesOf, effectiveContainers, imagesOf } from './public/containers.ts';
 import type { ExecOutput } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { errors } from './public/errors.ts';
 import type { ImageUse } from '#agent/features/deploy/images/contract.ts';
 import type { Parts } from './parts.ts';
-import { peersOf, type PlacedService } from './peers.ts';
 import type { Assignment } from './records.ts';
 import { HOST_PATHS } from './host-paths.ts';
 
@@ -44,39 +37,6 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
   );
   if (device !== undefined) throw new Error(`the device ${device} does not exist`);
   return group;
-}
-
-/** Of two services that use one name on a shared network, a protected one wins, and then the older one. */
-export function currentPeers(parts: Parts, own: Pick<Assignment, 'name' | 'spec'>): readonly Peer[] {
-  const { records, nodes, permissions, publisher } = parts;
-  const hosts = publisher.hosts();
-  const rank = (name: string): number => Number(!permissions.isProtected(name));
-  const others = records
-    .all()
-    .toSorted((a, b) => rank(a.key) - rank(b.key) || a.created - b.created)
-    .map(({ key: name, value }): PlacedService => {
-      const { replicas, versions } = records.placementOf(name);
-      const replica =
-        replicas.find(({ node }) => nodes.find(node)?.self) ??
-        replicas.find(({ node }) => nodes.isOnline(node)) ??
-        replicas[0];
-      const node = replica && nodes.find(replica.node);
-      const ofLink = node?.self === false ? node.address?.replace(/:\d+$/, '') : undefined;
-      // The members' link may use IPv6, which the containers lack.
-      const address = hosts.find(({ service }) => service === name)?.address ?? ofLink;
-      return { name, spec: versions[replica?.version ?? ''] ?? value.spec, address };
-    });
-  const published = hosts.map(({ host, service, address }) => ({
-    host,
-    address: address ?? others.find(({ name }) => name === service)?.address,
-  }));
-  return peersOf(own, published, others, lansOf()[0]?.address);
-}
-
-export async function renewPeers(parts: Parts, name: string, version: string): Promise<void> {
-  const spec = parts.records.placementOf(name).versions[version];
-  if (spec === undefined) return;
-  await parts.platform.workloads.containers.setPeers(name, currentPeers(parts, { name, spec }));
 }
 
 /** A path in a folder that the agent may not enter does not count as missing. */

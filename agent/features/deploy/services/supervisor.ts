@@ -11,9 +11,10 @@ import type {
   Workloads,
 } from '#agent/platform/workloads/workloads.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { currentPeers, prepareGroup, renewPeers } from './local-containers.ts';
+import { prepareGroup } from './local-containers.ts';
 import type { Parts } from './parts.ts';
 import type { Assignment } from './records.ts';
+import { PeerUpdates } from './peer-updates.ts';
 
 export type ProcessState = WorkloadState;
 export type CursorLine = OutputLine;
@@ -31,6 +32,8 @@ export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'
 export function supervisorOf(parts: Parts): Supervisor {
   const { platform, publisher } = parts;
   const { services } = platform.workloads;
+  const peers = new PeerUpdates(parts);
+  platform.loop('updating the names in containers', { every: LIMITS.checkMs }, () => peers.round());
   const groups = new WeakMap<Assignment, ContainerGroup>();
   const prepared = (assignment: Assignment, secrets: Secrets): ServiceWorkload => ({
     ...workloadOf(assignment, secrets),
@@ -41,20 +44,21 @@ export function supervisorOf(parts: Parts): Supervisor {
     ...services,
     inspect: async (name) => {
       const state = await services.inspect(name);
-      if (state?.containers !== undefined)
-        await platform.health
-          .loop('updating the names in containers')
-          .run(() => renewPeers(parts, name, state.version));
+      peers.observe(name, state?.containers && state.version);
       return state;
     },
     prepare: async (assignment) =>
       void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
     start: (assignment, secrets, volumes) =>
-      services.start({ ...prepared(assignment, secrets), volumes, peers: currentPeers(parts, assignment) }),
+      services.start({ ...prepared(assignment, secrets), volumes, peers: peers.forStart(assignment) }),
     stopChanged: (assignment, secrets) =>
       publisher.drain(assignment.name).then(() => services.stopChanged(prepared(assignment, secrets))),
     stopFailing: (name) => publisher.drain(name).then(() => services.stopFailing(name)),
-    stop: (name) => publisher.drain(name).then(() => services.stop(name)),
+    stop: async (name) => {
+      await publisher.drain(name);
+      peers.observe(name, undefined);
+      await services.stop(name);
+    },
     exec: (assignment, secrets, command, timeoutMs) =>
       services.exec(workloadOf(assignment, secrets), command, timeoutMs),
   };

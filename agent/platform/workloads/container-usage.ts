@@ -1,0 +1,26 @@
+/** The CPU time and memory of a container's unit, from its control groups of either version. */
+import { readProc, residentBytes } from './processes.ts';
+import type { ProcessState } from './workloads.ts';
+
+const ROOT = '/sys/fs/cgroup';
+
+/** `pid` is any process of the container. Zero if it has ended. */
+export function usageOf(unit: string, pid: string): NonNullable<ProcessState['usage']> {
+  const lines = [...readProc(`/proc/${pid}/cgroup`).matchAll(/^\d+:([^:]*):(.*)$/gm)];
+  const read = (controller: string, file: string, isOfUnit = true): string => {
+    const path = lines.find(([, names = '']) => names.split(',').includes(controller))?.[2] ?? '';
+    const at = path.indexOf(unit);
+    return at === -1
+      ? ''
+      : readProc(`${ROOT}/${controller}${isOfUnit ? path.slice(0, at + unit.length) : path}/${file}`);
+  };
+  const isUnified = lines.length === 1;
+  const cpuSeconds = isUnified
+    ? Number(/^usage_usec (\d+)/m.exec(read('', 'cpu.stat'))?.[1] ?? 0) / 1e6
+    : Number(read('cpuacct', 'cpuacct.usage')) / 1e9;
+  const memoryBytes = Number(isUnified ? read('', 'memory.current') : read('memory', 'memory.usage_in_bytes'));
+  if (memoryBytes > 0) return { cpuSeconds, memoryBytes };
+  // Raspberry Pi OS boots without the memory controller.
+  const pids = read(isUnified ? '' : 'pids', 'cgroup.procs', false).match(/\d+/g) ?? [];
+  return { cpuSeconds, memoryBytes: residentBytes(pids.map(Number)) };
+}

@@ -1,0 +1,166 @@
+# shellcheck shell=sh
+# The script CONTAINER.sh in a service's folder. container-script.ts defines the variables and the remaining functions.
+set -e
+cd "$FOLDER"
+container=$PODMAN_NAME
+number=$HOST_NUMBER
+gateway=
+if [ -s gateway ]; then read -r gateway <./gateway; fi
+subnet=${gateway%.*}
+
+# is_podman PATTERN: whether its version matches.
+is_podman() {
+  read -r _ _ version <./version
+  # shellcheck disable=SC2254
+  case $version in
+    $1) true ;;
+    *) false ;;
+  esac
+}
+
+inspect() { podman container inspect --format="$1" "$container" 2>/dev/null; }
+
+# False for a container that Podman has lost track of, as after a SIGKILL.
+is_stopped() { [ "$(inspect '{{.State.Status}}')" = exited ]; }
+
+remove() { podman rm --force --ignore --depend --time=0 "$container"; }
+
+store_secrets() {
+  for secret in $SECRETS; do podman secret create "$secret" "$secret"; done
+}
+
+forget_secrets() {
+  for secret in $SECRETS; do podman secret rm "$secret" >/dev/null 2>&1 || true; done
+}
+
+# Podman 4 sets TERM also without a terminal.
+gets_unwanted_term() {
+  [ "$HAS_TTY" = false ] && is_podman '4.*' || return
+  ! podman image inspect --format='{{json .Config.Env}}' "$IMAGE" | grep -q '"TERM='
+}
+
+# Takes the arguments of `podman create`, and sets `id`.
+create_like_docker() {
+  if gets_unwanted_term; then set -- --unsetenv=TERM "$@"; fi
+  if [ -n "$HOST_NUMBER" ]; then
+    read -r network <./network
+    set -- --network="$network" --ip="$subnet.$number" --mac-address="$(printf 02:42:00:00:00:%02x "$number")" "$@"
+  fi
+  # The file applies on top of the node's settings, or before Podman 4.6 in their place.
+  setting=CONTAINERS_CONF_OVERRIDE
+  if is_podman '4.[0-5].*'; then setting=CONTAINERS_CONF; fi
+  id=$(env "$setting=$PWD/containers.conf" podman --log-level=error create --name="$container" "$@")
+  if [ -n "$WORKDIR" ]; then create_workdir; fi
+}
+
+# It follows no link of the image.
+create_workdir() {
+  root=$(realpath "$(podman --log-level=error mount "$container")")
+  if [ "$(realpath -m "$root$WORKDIR")" = "$root$WORKDIR" ]; then mkdir -p "$root$WORKDIR"; fi
+  podman --log-level=error unmount "$container" >/dev/null
+}
+
+start() { exec podman --log-level=error --hooks-dir="$FOLDER/$NAME.hooks" start "$@" "$container"; }
+
+on_launch() {
+  rm -f "$NAME.exit" "$NAME.restarts"
+  start_unit
+}
+
+# The unit's command. A stopped container starts again with its own files, if its label shows the same settings.
+on_run() {
+  exec >/dev/null 2>"$NAME.error"
+  # Podman would start the owner of the network inside this unit.
+  until [ -z "$NETWORK_OWNER" ] || systemctl -q is-active "$NETWORK_OWNER"; do sleep 0.5; done
+  # They would stay in the network namespace of its last run.
+  for unit in $NETWORK_SHARERS; do systemctl --no-block try-restart "$unit" 2>/dev/null || true; done
+  prepare_mounts
+  forget_secrets
+  store_secrets
+  : >"$NAME.hosts"
+  : >>"$NAME.resolv"
+  found=
+  if [ ! -e "$NAME.absent" ]; then
+    found=$(inspect '{{.ID}} {{.State.Status}} {{index .Config.Labels "robonet.settings"}}') || true
+  fi
+  rm -f "$NAME.pid" "$NAME.absent"
+  case ${found#* } in
+    "exited $LABEL" | "created $LABEL") id=${found%% *} ;;
+    *)
+      [ -z "$found" ] || remove
+      create_permanent
+      ;;
+  esac
+  print_hosts >"$NAME.hosts"
+  write_resolv "$gateway"
+  join_peers "$id"
+  start
+}
+
+# once PODMAN_NAME HOST_NUMBER USER TERM [COMMAND]...
+on_once() {
+  container=$1
+  number=$2
+  user=$3
+  term=$4
+  shift 4
+  store_secrets >/dev/null 2>&1 || true
+  if [ $# = 0 ]; then with_own_command create_one_off; else create_one_off "$@"; fi
+  join_peers "$id"
+  start --attach --interactive --detach-keys=
+}
+
+create_one_off() {
+  create --rm --interactive --log-driver=none --sdnotify=ignore --tty=false ${term:+--tty "--env=TERM=$term"} \
+    ${user:+"--user=$user"} -- "$IMAGE" "$@"
+}
+
+# The OCI hook, which gets the container's state as JSON.
+on_created() {
+  set +e
+  exec >/dev/null 2>&1
+  state=$(cat)
+  pid=${state#*\"pid\":}
+  pid=${pid# }
+  bundle=${state#*\"bundle\":*\"}
+  # Docker's mode of /.
+  root=$(grep -o '"root":{"path":"[^"]*' "${bundle%%\"*}/config.json") && chmod u+w "${root##*\"}"
+  connect "${pid%%[!0-9]*}"
+  exit 0
+}
+
+on_peers() { renew_peers; }
+
+on_stop() {
+  for unit in $DEPENDANTS; do
+    while [ "$(systemctl is-active "$unit")" = deactivating ]; do sleep 0.2; done
+  done
+  exec podman stop --ignore --time="$STOP_SECONDS" "$container" >/dev/null
+}
+
+on_exited() {
+  set +e
+  exec >/dev/null
+  echo "$EXIT_CODE $EXIT_STATUS" >"$NAME.exit"
+  release_mounts
+  forget_secrets
+  remove_zone
+  if [ ! -e "$NAME.pid" ]; then
+    remove || true
+  elif ! is_stopped; then
+    podman stop --time=0 "$container"
+    podman container cleanup "$container"
+    is_stopped || remove
+  fi
+}
+
+on_forget() { forget_secrets; }
+
+on_remove() {
+  forget_secrets
+  remove
+}
+
+action=$1
+shift
+"on_$action" "$@"

@@ -1,0 +1,16 @@
+# shellcheck shell=sh
+
+# load LAYOUT TAG
+load() {
+  # Podman 4.3 names the image after the path, which must therefore be a valid name.
+  cd "${1%/*}" || exit
+  name=${1##*/}
+  id=$(podman pull --quiet "oci:$name:$2") || exit
+  podman tag "$id" "$2" || exit
+  podman untag "$id" "localhost/$name" 2>/dev/null || true
+}
+
+# Podman exits with 2 if a container uses the image.
+unload() { podman rmi --ignore "$1" || [ $? = 2 ]; }
+
+"$@"

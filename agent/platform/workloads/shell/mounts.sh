@@ -1,0 +1,115 @@
+# shellcheck shell=sh
+# Prepares the sources of a container's mounts.
+
+# A volume that holds only these folders counts as empty. The second stays until a new volume has its owner.
+FILLING=.robonet-filling
+UNOWNED=.robonet-unowned
+
+is_empty() { [ -z "$(ls -A -I "$FILLING" -I "$UNOWNED" "$1")" ]; }
+
+mark_if_new() {
+  if is_empty "$1" && [ "$(stat -c %u "$1")" = 0 ]; then mkdir -p "$1/$UNOWNED"; fi
+}
+
+give_if_new() {
+  [ -d "$1/$UNOWNED" ] || return 0
+  give "$@"
+  rm -rf "${1:?}/$UNOWNED"
+}
+
+# copy_whole FOLDER VOLUME: moves the files into place only when all are copied, so that a killed copy is repeated.
+copy_whole() (
+  cd -P "$2" || exit
+  volume=$PWD
+  rm -rf "$FILLING"
+  chown --reference="$1" "$volume"
+  chmod --reference="$1" "$volume"
+  if is_empty "$1"; then exit 0; fi
+  mkdir "$FILLING" && cd -P "$FILLING" && [ "$PWD" = "$volume/$FILLING" ] && cp -a "$1/." . || exit
+  find . -mindepth 1 -maxdepth 1 -exec mv -t "$volume" {} +
+  rmdir "$volume/$FILLING"
+)
+
+# fill VOLUME IMAGE FOLDER: fills an empty volume with the image's folder, as Docker does.
+# An image's links lead nowhere outside it.
+fill() {
+  is_empty "$1" || return 0
+  root=$(realpath "$(podman image mount "$2")")
+  source=$(realpath -e "$root$3" 2>/dev/null) || source=
+  case $source in
+    "$root"/*) if [ -d "$source" ]; then copy_whole "$source" "$1"; fi ;;
+  esac
+  podman image unmount "$2" >/dev/null
+}
+
+# give VOLUME IMAGE USER: hands a new volume to the container's user, who under Docker would have been given a folder
+# with mkdir and chown.
+give() {
+  if [ -z "$3" ] && [ "$(stat -c %u "$1")" != 0 ]; then return 0; fi
+  user=${3:-$(podman image inspect --format='{{.Config.User}}' "$2")}
+  case $user in
+    '' | 0 | 0:* | root | root:*) return 0 ;;
+    *[!0-9:]*) user=$(numeric_user "$2" "${user%%:*}") ;;
+  esac
+  [ -z "$user" ] || chown -hR -- "$user" "$1"
+}
+
+# numeric_user IMAGE NAME: prints UID:GID, or nothing.
+numeric_user() {
+  root=$(realpath "$(podman image mount "$1")")
+  accounts=$(realpath -e "$root/etc/passwd") || accounts=
+  case $accounts in
+    "$root"/*) [ -f "$accounts" ] || accounts=/dev/null ;;
+    *) accounts=/dev/null ;;
+  esac
+  awk -F: -v name="$2" '$1 == name || $3 == name { print ($3 + 0) ":" ($4 + 0); exit }' "$accounts"
+  podman image unmount "$1" >/dev/null
+}
+
+release_folder() {
+  umount -l "$1" 2>/dev/null || true
+  rmdir "$1" 2>/dev/null || true
+}
+
+# hold_folder MOUNTPOINT VOLUME NAME...: binds a folder of a volume. Another container could replace it with a link
+# before Podman resolves its path, so this binds the working directory after checking where that is.
+hold_folder() (
+  point=$1
+  release_folder "$point"
+  install -d -m 700 "${point%/*}" "$point"
+  cd -P "$2" || exit
+  shift 2
+  for part; do
+    expected=$PWD/$part
+    if [ ! -e "./$part" ] && [ ! -L "./$part" ]; then
+      mkdir -m 755 "./$part"
+      chown -h --reference=. "./$part"
+    fi
+    if ! cd -P "./$part" || [ "$PWD" != "$expected" ]; then refuse "$part in its volume is not a plain folder"; fi
+  done
+  mount --no-canonicalize --bind /proc/self/cwd "$point"
+)
+
+# stand_in PATH LINK: links to the node's file or socket, or writes a substitute if there is none.
+stand_in() {
+  rm -f "$2"
+  if [ -f "$1" ] || [ -S "$1" ]; then
+    ln -s "$1" "$2"
+  elif [ "$1" = /etc/timezone ]; then
+    realpath /etc/localtime | sed 's|.*/zoneinfo/||; s|^/.*|Etc/UTC|' >"$2"
+  else
+    : >"$2"
+  fi
+}
+
+# seed_if_empty BUNDLE VOLUME
+seed_if_empty() {
+  if is_empty "$2"; then copy_whole "$PWD/$1" "$2"; fi
+}
+
+# copy_bundle BUNDLE COPY
+copy_bundle() {
+  mkdir -p "${2%/*}"
+  rm -rf "$2"
+  cp -a "$1" "$2"
+}

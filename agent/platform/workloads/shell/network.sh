@@ -1,0 +1,151 @@
+# shellcheck shell=sh
+# Creates and removes the network of $SERVICE. Its rules are in the nftables table $TABLE.
+
+# The server takes port 53 on each bridge, so that Pi-hole or dnsmasq could not run on the node. With this setting, the
+# firewall redirects the containers' queries to another port. A running server would keep its port, so the setting
+# waits until there is none.
+move_dns_port() {
+  settings=/etc/containers/containers.conf.d/robonet.conf
+  if [ -e $settings ] || is_dns_running; then return; fi
+  mkdir -p "${settings%/*}" &&
+    printf '# Written by roboNet, so that port 53 stays free.\n[network]\ndns_bind_port = 10053\n' >$settings.$$ &&
+    mv $settings.$$ $settings
+}
+
+# Tasks, shells, workers and services without containers have dynamic users. They reach only published ports.
+sandbox_chain() {
+  echo "chain sandboxes {
+    type filter hook output priority -1
+    oifname $bridge meta skuid $SANDBOX_UIDS ct state new ct status & dnat == 0 reject
+  }"
+}
+
+# For a service that release 0.2 started, and that still runs.
+add_sandbox_chain() {
+  nft "list table $TABLE" || return 0
+  nft "list chain $TABLE sandboxes" && return 0
+  bridge=$(podman network inspect --format='{{.NetworkInterface}}' "robonet-$SERVICE") || return 0
+  nft "table $TABLE { $(sandbox_chain); }"
+}
+
+# The second chain is needed because Podman lets the bridge route loopback addresses, and a container can send raw packets.
+isolate() {
+  nft "table $TABLE
+    delete table $TABLE
+    table $TABLE {
+      chain forward {
+        type filter hook forward priority -1
+        oifname $bridge iifname != $bridge ct state new ct status & dnat == 0 drop
+      }
+      chain loopback {
+        type filter hook prerouting priority -300
+        iifname $bridge ip daddr 127.0.0.0/8 drop
+        iifname $bridge ip saddr 127.0.0.0/8 drop
+      }
+      $(sandbox_chain)
+    }"
+}
+
+# Containers still find each other through the DNS server on the node, and answer the node's health checks.
+disconnect() {
+  nft "table $TABLE {
+    chain offline_forward {
+      type filter hook forward priority -2
+      iifname $bridge oifname != $bridge reject
+    }
+    chain offline_input {
+      type filter hook input priority -2
+      ct direction reply accept
+      iifname $bridge ip daddr $gateway udp dport { 53, 10053 } accept
+      iifname $bridge reject
+    }
+  }"
+}
+
+# Docker and ufw set the policy of the FORWARD chain to DROP, under which a published port answers only on the node.
+# Each function takes the command of iptables.
+outbound_rule() { iptables -w "$1" FORWARD -i "$bridge" -j ACCEPT; }
+inbound_rule() { iptables -w "$1" FORWARD -o "$bridge" -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT; }
+
+allow_forwarding() {
+  outbound_rule -C || outbound_rule -A || return
+  inbound_rule -C || inbound_rule -A
+}
+
+# Prints the name of a network from before a reboot. Reading Podman's files takes far less time than starting Podman.
+find_network() {
+  set -- "$NETWORKS_FOLDER/robonet-$SERVICE".*.json
+  if [ -s "$1" ]; then
+    basename "$1" .json
+  elif [ ! -d "$NETWORKS_FOLDER" ]; then
+    podman network ls --quiet | grep -m 1 "^robonet-$SERVICE\\."
+  fi
+}
+
+# Prints the first value of this key in the network's JSON.
+network_field() {
+  description=$(cat "$NETWORKS_FOLDER/$network.json" || podman network inspect "$network") || return
+  rest=${description#*\""$1"\":*\"}
+  [ "$rest" != "$description" ] && echo "${rest%%\"*}"
+}
+
+# Writes the files `network`, `bridge` and, last, `gateway`. A new network gets a new name, because Podman keeps the
+# addresses of killed containers reserved under the old name.
+create_network() {
+  move_dns_port
+  # Podman's own isolation also blocks the published ports of the node's other services, so it is only the fallback.
+  lacks_nft=true
+  if command -v nft; then lacks_nft=false; fi
+  network=$(find_network)
+  if [ -z "$network" ]; then
+    network=robonet-$SERVICE.$(cut -c 1-8 /proc/sys/kernel/random/uuid)
+    error=$(podman network create --opt=isolate=$lacks_nft "$network" 2>&1) || fail "its network cannot be created: $error"
+    # A service's network is removed after its containers, so none of them exists.
+    for name in $CONTAINERS; do : >"$name.absent"; done
+  fi
+  gateway=$(network_field gateway) || fail 'network not found'
+  bridge=$(network_field network_interface) || fail 'network not found'
+  if [ $lacks_nft = false ]; then
+    error=$(isolate 2>&1) || fail "its network cannot be isolated: $error"
+    if ! error=$(allow_forwarding 2>&1) && iptables -w -S FORWARD | grep -e '-P FORWARD DROP'; then
+      fail "the firewall blocks its network: $error"
+    fi
+  fi
+  if [ "$IS_OFFLINE" = true ]; then
+    error=$(disconnect 2>&1) || fail "it cannot be disconnected: $error"
+  fi
+  echo "$network" >network
+  echo "$bridge" >bridge
+  echo "$gateway" >gateway
+}
+
+# Also removes what a killed Podman leaves behind: namespaces, the bridge, DNS records and the rules of published ports.
+remove_network() {
+  found=$(podman network inspect --format='{{.NetworkInterface}} {{.ID}}' "$1") || return
+  bridge=${found% *}
+  ip -oneline link show master "$bridge" | grep -o 'netns-[0-9a-f-]*$' | xargs -r -n 1 ip netns delete
+  rm -f "$DNS_FOLDER/$1" "$DNS_FOLDER/$1.peers"
+  reload_dns
+  ip link delete "$bridge"
+  iptables -w -t nat -S NETAVARK-HOSTPORT-DNAT | grep -F "name: $1 id:" | sed 's/^-A/-D/' |
+    xargs -r -L 1 iptables -w -t nat
+  nft list table inet netavark | grep -o "nv_$(printf %.8s "${found#* }")_[0-9a-z_]*_dnat" | sort -u |
+    xargs -r -n 1 nft flush chain inet netavark
+  outbound_rule -D
+  inbound_rule -D
+  podman network rm --force "$1"
+}
+
+# Removes everything but the volumes. The network goes after the containers, so that an interrupted run can be repeated.
+remove_service() {
+  podman ps --all --format='{{.Names}}' | grep "^robonet-$SERVICE\\." |
+    xargs -r -n 1 podman rm --force --ignore --depend --time=0
+  if known=$(podman network ls --quiet); then
+    own=$(echo "$known" | grep -x "robonet-$SERVICE\\(\\..*\\)\\?")
+    for each in $own; do remove_network "$each"; done
+    # Podman does not list a network whose file a power cut has damaged.
+    [ -n "$own" ] || rm -f "$NETWORKS_FOLDER/robonet-$SERVICE".*.json
+  fi
+  nft "delete table $TABLE"
+  rm -rf "$CONTAINER_DATA/.files/${SERVICE:?}"
+}

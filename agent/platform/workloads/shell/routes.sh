@@ -1,0 +1,117 @@
+# shellcheck shell=sh
+# A container's names and routes. container-names.ts and container-udp.ts define the variables and `print_hosts`.
+# shellcheck disable=SC2154 # container.sh sets `gateway` and `number`
+
+# write_hosts PEERS: renews the marked lines in place, because the file is mounted.
+write_hosts() {
+  node=$gateway
+  if [ "$NETWORK_MODE" = host ]; then node=127.0.0.1; fi
+  grep -av '# roboNet$' "$NAME.hosts" >"$NAME.hosts.new" || true
+  sed "s/^@node/$node/" "$1" >>"$NAME.hosts.new"
+  cat "$NAME.hosts.new" 1<>"$NAME.hosts"
+  truncate --reference="$NAME.hosts.new" "$NAME.hosts"
+}
+
+# write_resolv NAMESERVER
+write_resolv() {
+  search=$DNS_SEARCH
+  if [ -z "$search" ] && [ -r /etc/resolv.conf ]; then
+    while read -r key domains || [ -n "$key" ]; do
+      if [ "$key" = search ]; then search=${search:+$search }$domains; fi
+    done </etc/resolv.conf
+  fi
+  echo "nameserver $1"
+  if is_podman '4.*'; then
+    # Its DNS server forwards no name without a dot, so the search domains must come first.
+    echo "search $PODMAN_DOMAIN $search"
+  else
+    [ -z "$search" ] || echo "search $search"
+    echo options ndots:0
+  fi
+} >"$NAME.resolv"
+
+# join_peers ID
+join_peers() {
+  [ "$NETWORK_MODE" = private ] || return 0
+  echo "$1" >"$number.id"
+  write_records
+}
+
+# Lets a container reach its own published ports, which Podman 4.3 does not.
+allow_hairpin() {
+  read -r bridge <./bridge
+  for port in "/sys/class/net/$bridge/brif/"*; do
+    read -r mode <"$port/hairpin_mode"
+    [ "$mode" = 1 ] || ip link set dev "${port##*/}" type bridge_slave hairpin on
+  done
+}
+
+# load_rules PID FILE...: replaces the rules in the network namespace of that process.
+load_rules() {
+  target=$1
+  shift
+  sed "s/@node/$gateway/" "$@" | nsenter --target="$target" --net nft -f /dev/stdin
+}
+
+# A kernel may lack conntrack zones.
+route_peers() { load_rules "$1" peers.nft peers.zones || load_rules "$1" peers.nft; }
+
+# add_peers PID: sets `is_routed` if the container has the rules.
+add_peers() {
+  is_routed=false
+  if [ "$NETWORK_MODE" = private ] && route_peers "$1"; then
+    is_routed=true
+    if [ "$MAY_BYPASS_DNS" = true ]; then write_hosts peers.virtual; fi
+  elif [ "$NETWORK_MODE" != other ]; then
+    write_hosts peers.direct
+  fi
+}
+
+lock() {
+  exec 9>"$NAME.lock"
+  flock 9
+}
+
+# False for a one-off container, and for a process ID that is in use again.
+is_own() { grep -qsF "/$UNIT" "/proc/$1/cgroup"; }
+
+# connect PID: runs before the container's program.
+connect() {
+  lock
+  if [ "$NETWORK_MODE" = private ]; then allow_hairpin; fi
+  add_peers "$1"
+  nameserver=$gateway
+  # The rules include the one that keeps other containers away from the loopback addresses.
+  if $is_routed && nsenter --target="$1" --net sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet'; then
+    nameserver=$DOCKER_DNS
+  fi
+  is_own "$1" || return 0
+  echo "$1" >"$NAME.init"
+  write_resolv "$nameserver"
+  add_zone
+}
+
+renew_peers() {
+  lock
+  if [ -e "$NAME.init" ] && read -r pid <"$NAME.init" && is_own "$pid"; then add_peers "$pid"; fi
+}
+
+# Must run after Podman has published the ports.
+add_zone() {
+  [ -n "$UDP_PORTS" ] || return 0
+  zone=$(shuf -n 1 -i 1-65535)
+  for hook in prerouting output; do
+    chain="$TABLE zone_${hook}_$number"
+    nft "add chain $chain { type filter hook $hook priority -300; }
+      flush chain $chain
+      add rule $chain udp dport { $UDP_PORTS } fib daddr type local ct original zone set $zone"
+  done
+}
+
+remove_zone() {
+  [ -n "$UDP_PORTS" ] || return 0
+  for hook in prerouting output; do
+    chain="$TABLE zone_${hook}_$number"
+    nft "flush chain $chain; delete chain $chain" 2>/dev/null
+  done
+}

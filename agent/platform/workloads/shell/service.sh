@@ -1,0 +1,80 @@
+# shellcheck shell=sh
+# The script `start` in a service's folder. container-files.ts defines the variables and `await_dependencies`.
+#   up CONTAINER...  starts them in order. It writes what it waits for to `waiting`, and why it gave up to `failure`.
+#   down             removes all containers, except at a shutdown: they keep their own files through a reboot.
+#   peers            applies the files peers.* to the running containers.
+
+fail() {
+  printf %s "$1" >failure
+  exit 0
+}
+
+give_up() {
+  systemctl stop "robonet-container-$SERVICE.$1.service"
+  fail "container $1 $2"
+}
+
+now() { cut -d. -f1 /proc/uptime; }
+
+is_over() {
+  [ -e "$1.exit" ] || return
+  systemctl show --value -p SubState,Job "robonet-container-$SERVICE.$1.service" | tr -d '\n' | grep -qx 'dead\|failed'
+}
+
+# await_healthy CONTAINER SECONDS
+await_healthy() {
+  echo "waiting for container $1 to become healthy" >waiting
+  end=$(($(now) + $2))
+  until sh "./$1.sh" check; do
+    if is_over "$1" || [ "$(now)" -gt "$end" ]; then give_up "$1" 'did not become healthy'; fi
+    sleep 1
+  done
+}
+
+await_completed() {
+  echo "waiting for container $1 to complete" >waiting
+  until is_over "$1"; do sleep 0.5; done
+  [ "$(cat "$1.exit")" = 'exited 0' ] || give_up "$1" 'did not complete successfully'
+}
+
+launch() {
+  echo "container $1 is starting" >waiting
+  sh "./$1.sh" launch 2>>"$1.error" ||
+    give_up "$1" "cannot start: $(grep -v '^$\|level=warning\|^Job for\|^See ' "$1.error" | tail -n 1)"
+}
+
+# Asks each installed Podman only once.
+write_version() {
+  cached=../.podman-$(stat -Lc %i-%Y "$(command -v podman)")
+  if [ -s "$cached" ]; then cp "$cached" version; else podman --version >version && ln version "$cached"; fi
+}
+
+up() {
+  if [ ! -s gateway ]; then
+    error=$(install -d -m 700 "$CONTAINER_DATA" 2>&1) || fail "$error"
+    write_version
+    create_network
+  fi
+  for name; do
+    await_dependencies "$name"
+    launch "$name"
+  done
+  rm waiting
+} >/dev/null 2>&1
+
+down() {
+  if [ "$(systemctl is-system-running)" != stopping ]; then
+    for name in $CONTAINERS; do sh "./$name.sh" forget; done
+    remove_service
+  fi
+  : >removed
+} >/dev/null 2>&1
+
+peers() {
+  set -e
+  write_records
+  for name in $CONTAINERS; do sh "./$name.sh" peers; done
+}
+
+cd "$FOLDER" || exit
+"$@"
