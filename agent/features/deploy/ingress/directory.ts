@@ -60,8 +60,8 @@ export class Directory {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    this.added = platform.store.at('trusted/names/', addedName);
-    this.proxies = platform.store.at('nodes/', proxyRecord);
+    this.added = platform.store.at('trusted/names/', addedName).cached();
+    this.proxies = platform.store.at('nodes/', proxyRecord).cached();
     const parsed = localSettings.transform(({ certificate }) => new X509Certificate(certificate));
     this.#local = platform.store.at(HTTPS_KEYS, parsed).cached();
     this.#domain = platform.store.at(HTTPS_KEYS, domainSettings).cached();

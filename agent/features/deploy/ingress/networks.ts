@@ -21,6 +21,7 @@ export class Networks implements Network {
   isInternal: (client: string) => boolean = () => false;
   readonly #members: Platform['members'];
   readonly #addressesOf: (node: string) => readonly string[];
+  #interfacesText = '';
   #hosts = new Map<string, string>();
   #isNeighbour: (client: string) => boolean = () => false;
 
@@ -31,16 +32,9 @@ export class Networks implements Network {
 
   refresh(): void {
     const interfaces = fixedInterfaces();
-    const all = Object.entries(interfaces).flatMap(([device, infos]) =>
-      infos.filter(({ internal }) => !internal).map((info) => ({ ...info, device })),
-    );
-    const four = all.filter(({ family }) => family === 'IPv4');
-    this.addresses = four.map(({ address, device }) => ({ address, isContainer: isContainerInterface(device) }));
-    this.lans = lansOf(interfaces);
-    const bridges = all.flatMap(({ device, cidr }) => (isContainerInterface(device) ? (cidr ?? []) : []));
-    this.isInternal = inNetworks(['127.0.0.0/8', '::1', ...bridges]);
-    // Devices on a LAN with IPv6 use public addresses.
-    this.#isNeighbour = inNetworks(all.flatMap(({ cidr }) => (cidr?.endsWith('/64') === true ? [cidr] : [])));
+    const text = JSON.stringify(interfaces);
+    if (text !== this.#interfacesText) this.#readInterfaces(interfaces);
+    this.#interfacesText = text;
     const hostOf = (node: string, address: string | null): string => {
       const host = parseAddress(address ?? '', 1)?.host.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
       // Many programs listen only on IPv4, also where the members' link uses IPv6.
@@ -70,5 +64,18 @@ export class Networks implements Network {
 
   isLocal(client: string): boolean {
     return isLocalAddress(client) || this.#isNeighbour(client);
+  }
+
+  #readInterfaces(interfaces: ReturnType<typeof fixedInterfaces>): void {
+    const all = Object.entries(interfaces).flatMap(([device, infos]) =>
+      infos.filter(({ internal }) => !internal).map((info) => ({ ...info, device })),
+    );
+    const four = all.filter(({ family }) => family === 'IPv4');
+    this.addresses = four.map(({ address, device }) => ({ address, isContainer: isContainerInterface(device) }));
+    this.lans = lansOf(interfaces);
+    const bridges = all.flatMap(({ device, cidr }) => (isContainerInterface(device) ? (cidr ?? []) : []));
+    this.isInternal = inNetworks(['127.0.0.0/8', '::1', ...bridges]);
+    // Devices on a LAN with IPv6 use public addresses.
+    this.#isNeighbour = inNetworks(all.flatMap(({ cidr }) => (cidr?.endsWith('/64') === true ? [cidr] : [])));
   }
 }

@@ -44,7 +44,7 @@ export class Permissions {
     this.#platform = platform;
     this.#records = records;
     this.delegations = new Delegations(platform.store, records);
-    this.#scopes = platform.store.at(APPROVAL_KEYS.scopes, scope);
+    this.#scopes = platform.store.at(APPROVAL_KEYS.scopes, scope).cached();
   }
 
   /** Why its replicas must stop, or null. */

@@ -32,7 +32,7 @@ export function start(platform: Platform): Service<'volumes'> {
   const pool = new Pool(platform);
   const parts: Parts = {
     platform,
-    sets: store.at(KEYS.sets, volumeSet),
+    sets: store.at(KEYS.sets, volumeSet).cached(),
     pool,
     promises: new PromiseServer(platform),
   };

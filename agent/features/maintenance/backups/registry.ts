@@ -60,8 +60,8 @@ export class Registry {
     this.#platform = platform;
     this.drills = platform.store.at('trusted/drills/', drill);
     this.restore = platform.store.at('trusted/restore', restore);
-    this.#schedules = platform.store.at(SCHEDULES, schedule);
-    this.#results = platform.store.at(RESULTS, result);
+    this.#schedules = platform.store.at(SCHEDULES, schedule).cached();
+    this.#results = platform.store.at(RESULTS, result).cached();
   }
 
   schedules(): Schedule[] {

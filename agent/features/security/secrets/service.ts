@@ -21,7 +21,7 @@ const usesPrefix = (aid: string, name: string): string => `nodes/${aid}/${name}/
 
 export function start(platform: Platform): Service<'secrets'> {
   const { store, members, clock, redactor, log } = platform;
-  const secrets = store.at('approved/', envelope.extend({ setAt: z.number() }));
+  const secrets = store.at('approved/', envelope.extend({ setAt: z.number() })).cached();
   const shares = new Shares(platform);
   const approvedReaders = (name: string): readonly string[] =>
     secrets.local.get(name)?.value.readers.map(({ aid }) => aid) ?? [];

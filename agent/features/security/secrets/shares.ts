@@ -22,7 +22,7 @@ export class Shares {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    this.#shares = platform.store.at('trusted/shares/', share);
+    this.#shares = platform.store.at('trusted/shares/', share).cached();
   }
 
   nodesOf(name: string, approved: Envelope): readonly string[] {

@@ -1,5 +1,5 @@
 /** Identifies service definitions. Pure. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceSpec } from './spec.ts';
@@ -53,12 +53,16 @@ function privilegesOf({ grant, secrets, containers }: ServiceSpec): readonly str
   );
 }
 
+/** A definition is never changed in place, and every round asks for the versions of the stored ones. */
+const versions = new WeakMap<ServiceSpec, string>();
+
 /** Scaling and publishing keep the version, and so restart nothing. */
 export function versionOf(spec: ServiceSpec): string {
-  return createHash('sha256')
-    .update(canonicalJson({ ...spec, replicas: undefined, publish: undefined }))
-    .digest('hex')
-    .slice(0, 32);
+  const version =
+    versions.get(spec) ??
+    hash('sha256', canonicalJson({ ...spec, replicas: undefined, publish: undefined })).slice(0, 32);
+  versions.set(spec, version);
+  return version;
 }
 
 /** JSON with sorted keys. */
