@@ -8,16 +8,18 @@ import { createMachine, type Port } from '#agent/platform/machine/machine.ts';
 import { listenersPort } from '#agent/platform/workloads/ports.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import type { Rng } from '#core/random/random.ts';
+import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
 import type { FakeHost, VolumeFiles } from './fakes/host.ts';
 import { FakeVolumeDisk } from './fakes/volume-disk.ts';
 import { FakeWorkloads } from './fakes/workloads.ts';
 import type { History } from './history.ts';
-import { endUnsyncedWrites } from './os/files.ts';
+import { endUnsyncedWrites, FACTS_FOLDER } from './os/files.ts';
 import { type Acceptor, Network, type NetworkHost } from './os/network.ts';
 import { Process } from './os/processes.ts';
 import { now, sleep, Timer } from './os/time.ts';
 import { AppProgram } from './program.ts';
+import { quickCrypto } from './quick-crypto.ts';
 
 const FOLDERS = { stateDirectory: '/var/lib/robonet', runDirectory: '/run/robonet' };
 /** systemd's `TimeoutStopSec`. */
@@ -133,7 +135,8 @@ export class SimMachine implements NetworkHost, FakeHost {
       const agent = await startAgent({
         ...FOLDERS,
         features,
-        settings: { ...settingsSchema.parse({}), discovery: false, facts: '/facts', name: this.name, source: null },
+        settings: { ...settingsSchema.parse({}), discovery: false, facts: FACTS_FOLDER, name: this.name, source: null },
+        createNode: (options) => createMeshNode({ ...options, crypto: quickCrypto() }),
         transport: Network.current.transport,
         machine: createMachine((port) => this.#open(port)),
         log: (level, text) => process.isKilled || this.#history.detail(`${this.name} ${level}: ${text}`),

@@ -1,0 +1,28 @@
+/** Real keys, signatures and hashes, at less cost: a link's cipher is the simulated one, and a signature made here needs no check. */
+import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import { KeyRegistry } from '../crypto/sim-crypto.ts';
+
+const VALID_MAX = 10_000;
+const valid = new Set<string>();
+
+export function quickCrypto(): CryptoPort {
+  const real = createNodeCrypto();
+  const { aeadKey, seal, open, prepareSeal, prepareOpen } = new KeyRegistry().port();
+  const textOf = (parts: readonly Uint8Array[]): string => Buffer.concat(parts).toString('latin1');
+  return {
+    ...real,
+    aeadKey,
+    seal,
+    open,
+    prepareSeal,
+    prepareOpen,
+    sign(key, ...parts) {
+      const signature = real.sign(key, ...parts);
+      if (valid.size >= VALID_MAX) valid.clear();
+      valid.add(textOf([key.publicKey, signature, ...parts]));
+      return signature;
+    },
+    verify: (...input) => valid.has(textOf(input)) || real.verify(...input),
+  };
+}
