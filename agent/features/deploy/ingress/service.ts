@@ -1,4 +1,5 @@
 /** The ingress feature inside the running agent. */
+import { isDeepStrictEqual } from 'node:util';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { protectedServices, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
@@ -71,6 +72,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   return {
     provides: {
       setServices: (publications, occupied) => {
+        if (isDeepStrictEqual([publications, occupied], [directory.services, directory.occupied])) return;
         const hasNewName = publications.some(({ name }) => !gateway.pools.has(name));
         Object.assign(directory, { services: publications, occupied });
         sync();

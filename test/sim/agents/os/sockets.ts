@@ -97,7 +97,7 @@ const serverMethods = {
     if (typeof rest.at(-1) === 'function') this.once('listening', rest.at(-1));
     try {
       listening.set(this, { port: endpoint, stop: network.listen(endpoint, accept) });
-      if (typeof endpoint === 'string') fs.writeFileSync(endpoint, '');
+      if (String(endpoint).startsWith('/')) fs.writeFileSync(endpoint, '');
       // An HTTP server has a real timer, which would keep the whole agent in memory.
       currentProcess().resources.add(() => this.close());
       process.nextTick(() => this.emit('listening'));
