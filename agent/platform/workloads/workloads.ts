@@ -70,6 +70,8 @@ export interface ProcessState {
   readonly restartsTogether?: boolean;
   /** The whole service is being stopped, as for a move of its volumes, so exits are no failures. */
   readonly isStopping?: boolean;
+  /** Its fence has paused it. */
+  readonly isFrozen?: boolean;
   /** Why a container is not ready. */
   readonly unready?: string | undefined;
 }

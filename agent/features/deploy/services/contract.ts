@@ -13,6 +13,7 @@ import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { errors } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { serviceName, text, serviceSpec } from './public/spec.ts';
+import { WAIT_LIMITS_MS, type WaitReason } from '#agent/features/deploy/volumes/public/wait.ts';
 
 const replicaStatus = z.object({
   version: z.string(),
@@ -25,9 +26,18 @@ const replicaStatus = z.object({
   detail: z.string().nullable().describe('why it is not healthy'),
   exitCode: z.int().optional().describe('if it is failing because its command exited'),
   failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
+  failedToStart: z.boolean().optional().describe('it failed before a process ran, so its log does not have the cause'),
   isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
   isUpdating: z.boolean().optional().describe('its clients are held until an update is committed or undone'),
   isRejected: z.boolean().optional().describe('this version has failed before any client reached it'),
+  isInterrupted: z.boolean().optional().describe('it was rejected without being at fault, as after a power cut'),
+  wait: z
+    .object({
+      reason: z.enum(Object.keys(WAIT_LIMITS_MS) as WaitReason[]).catch('busy'),
+      remainingMs: z.int().describe('negative once it is overdue'),
+    })
+    .optional()
+    .describe('what it waits for; `detail` has the words'),
   restartsTogether: z.boolean().optional().describe('release 0.2 started it, so a change restarts all its containers'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
   healthyMs: z.int().optional().describe('how long its agent has seen it healthy without interruption'),
@@ -96,6 +106,7 @@ export const versionView = z.object({
   at: z.number().nullable().describe('when it was last deployed'),
   author: z.string().nullable(),
   state: z.enum(['current', 'replaced', 'failed', 'unproven']).describe('`unproven`: not known to have been healthy'),
+  wasInterrupted: z.boolean().optional().describe('it failed without being at fault, as in a power cut'),
   images: z.array(z.object({ container: z.string(), image: z.string(), digest: z.string().nullable() })),
   snapshot: z.object({ id: z.string(), at: z.number() }).nullable().describe('the data as this version last left it'),
 });
@@ -485,6 +496,12 @@ export const contract = {
       access: 'read',
       input: nothing.loose(),
       output: nodeReport,
+    },
+    'services.progress': {
+      summary: "Tell the leader that a replica's state has changed.",
+      access: 'member',
+      input: nothing.loose(),
+      output: z.null(),
     },
     'services.folders': {
       summary: 'The service folders on this node that hold data.',

@@ -1,4 +1,4 @@
-/** Ends committed deployments. It runs on the leader and uses only replicated state, so it survives any node. */
+/** Ends committed deployments. The scheduler calls it, and it uses only replicated state, so it survives any node. */
 import { versionOf } from './public/versions.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Parts } from './parts.ts';
@@ -21,14 +21,7 @@ export function fallbackOf({ records, permissions }: Parts, name: string): Assig
   return mayRun ? fallback : undefined;
 }
 
-export async function recordOutcomes(parts: Parts, registry: Registry): Promise<void> {
-  const results = await Promise.allSettled(
-    parts.records.all().flatMap((entry) => [recordOutcome(parts, registry, entry.key), endFallback(parts, entry)]),
-  );
-  for (const result of results) if (result.status === 'rejected') throw result.reason;
-}
-
-async function endFallback(
+export async function endFallback(
   { platform, permissions }: Parts,
   { key, value, revision }: Entry<Definition>,
 ): Promise<void> {
@@ -37,7 +30,7 @@ async function endFallback(
   if (writes.length > 0) await platform.store.transact({ checks, writes });
 }
 
-async function recordOutcome(parts: Parts, registry: Registry, name: string): Promise<void> {
+export async function recordOutcome(parts: Parts, registry: Registry, name: string): Promise<void> {
   const { records } = parts;
   const entry = records.deployments.local.get(name);
   const last = entry?.value.last;

@@ -12,7 +12,6 @@ import { loadSource, wholeSource } from './stored-source.ts';
 import type { Draft } from './deployment-draft.ts';
 import { movedTag, planImages } from './deployment-images.ts';
 import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
-import { INTERRUPTED_UPDATE } from './public/view.ts';
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 
@@ -79,8 +78,8 @@ async function updated(
     if (containers[container]?.pin?.digest !== digest) throw movedTag(containers[container]?.image ?? container);
 
   const wanted = { ...spec, containers };
-  const { failed, rejection } = parts.records.placementOf(name);
-  const wasInterrupted = rejection?.version === versionOf(wanted) && rejection.reason.startsWith(INTERRUPTED_UPDATE);
+  const { failed } = parts.records.placementOf(name);
+  const wasInterrupted = parts.records.wasInterrupted(name, versionOf(wanted));
   // A retry would stop the healthy version at every scheduled update.
   if (failed.includes(versionOf(wanted)) && !wasInterrupted)
     throw new Fault(errors['RN-SERVICE-003'], `${name} has no newer images than those of the version that failed`, {

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
+import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts';
 
 export const services: Feature = {
   name: 'services',
@@ -23,11 +24,17 @@ export const services: Feature = {
   ],
   service: () => import('./service.ts'),
   background: ({ store, directory }, wake) => {
+    // This feature also places the volumes that have no service.
+    const prefixes = ['services/trusted/definitions/', VOLUME_RECORDS];
     const check = (): void => {
-      if (store.local.list('trusted/definitions/', { limit: 1 }).entries.length > 0 || existsSync(directory)) wake();
+      const hasRecords = prefixes.some((prefix) => store.raw.local.list(prefix, { limit: 1 }).entries.length > 0);
+      if (hasRecords || existsSync(directory)) wake();
     };
     check();
-    return store.onChange('trusted/definitions/', check);
+    const subscriptions = prefixes.map((prefix) => store.raw.onChange(prefix, check));
+    return () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    };
   },
   backup: () => import('./backup.ts'),
 };

@@ -2,6 +2,7 @@
 import type { ReplicaStatus } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { describeExit, type Exit, exitCodeOf } from '#agent/platform/workloads/exit.ts';
+import { type Wait, WAIT_LIMITS_MS, type WaitReason } from '#agent/features/deploy/volumes/public/wait.ts';
 
 interface Observation {
   /** 0 between an exit and the restart. */
@@ -13,7 +14,10 @@ interface Observation {
 
 export class Health {
   readonly #startPeriodMs: number;
-  #state: Pick<ReplicaStatus, 'state' | 'detail' | 'isBlocked' | 'exitCode'> = { state: 'starting', detail: null };
+  #state: Pick<ReplicaStatus, 'state' | 'detail' | 'isBlocked' | 'exitCode' | 'failedToStart'> = {
+    state: 'starting',
+    detail: null,
+  };
   #process = { pid: 0, since: 0, hasPassed: false, failedChecks: 0 };
   /** The supervisor's counts, which begin at zero whenever the agent starts the replica. Undefined until an adopted replica is seen. */
   #supervised: { readonly restarts: number; readonly exits: number } | undefined;
@@ -27,6 +31,8 @@ export class Health {
   #earlyFailures: number | undefined = 0;
   /** When it became stable again after failures. */
   #recoveredAt: readonly number[] = [];
+  /** By reason, when it first came up since the replica last made progress. The present one is last. */
+  readonly #waits = new Map<WaitReason, number>();
 
   constructor(startPeriodMs: number = LIMITS.startPeriodMs) {
     this.#startPeriodMs = startPeriodMs;
@@ -52,18 +58,38 @@ export class Health {
       : Math.min(LIMITS.backoffMsMax, LIMITS.restartMs * 2 ** (this.#failures - LIMITS.crashLoopFailures + 1));
   }
 
-  /** It cannot start yet, which is no failure. */
-  wait(detail: string): void {
+  get isWaiting(): boolean {
+    return this.#waits.size > 0;
+  }
+
+  waitAt(now: number): Pick<ReplicaStatus, 'wait'> {
+    const [reason, since = now] = [...this.#waits].at(-1) ?? [];
+    if (reason === undefined) return {};
+    return { wait: { reason, remainingMs: Math.round(since + WAIT_LIMITS_MS[reason] - now) } };
+  }
+
+  wait({ reason, detail }: Wait, now: number): void {
+    const since = this.#waits.get(reason) ?? now;
+    this.#waits.delete(reason);
+    this.#waits.set(reason, since);
+    this.#process.failedChecks = 0;
+    if (!this.#process.hasPassed) this.#process.since = now;
     this.#state = { state: 'starting', detail };
+  }
+
+  endWait(): void {
+    this.#waits.clear();
   }
 
   /** Its volumes are unavailable. That says nothing about the version, so it does not count towards a rollback. */
   block(detail: string): void {
+    this.endWait();
     this.#state = { state: 'failing', detail, isBlocked: true };
     this.#isStable = false;
   }
 
   onStarted(): void {
+    this.endWait();
     if (this.#state.state !== 'failing' || this.#state.isBlocked === true)
       this.#state = { state: 'starting', detail: null };
     if (this.#supervised !== undefined) this.#earlierRestarts += this.#supervised.restarts + 1;
@@ -127,9 +153,15 @@ export class Health {
   }
 
   fail(detail: string, failures = 1, exitCode?: number): void {
+    this.endWait();
     this.#state = { state: 'failing', detail, ...(exitCode !== undefined && { exitCode }) };
     this.#failures += failures;
     this.#isStable = false;
+  }
+
+  failToStart(detail: string): void {
+    this.fail(detail);
+    this.#state = { ...this.#state, failedToStart: true };
   }
 
   #onFailedCheck(failure: string, now: number): boolean {

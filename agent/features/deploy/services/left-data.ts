@@ -34,7 +34,7 @@ export function leftBehind(
 export function holdingsOn(parts: Parts, node: string, folders: readonly DataFolder[]): readonly Holding[] {
   const { platform, records, nodes, volumes } = parts;
   const nodeName = nodes.nameOf(node);
-  const immovable = records.assignedTo(node).assignments.flatMap(({ name, spec }): Holding[] => {
+  const immovable = nodes.assignedTo(node).flatMap(({ name, spec }): Holding[] => {
     if (spec.on.length === 1 || volumes.holderOf(name, spec)?.canMove === false)
       return [
         {

@@ -1,4 +1,5 @@
 /** The replicas on this node. It follows the local copy of the store, so it needs no quorum. */
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
@@ -14,7 +15,7 @@ import type { Parts } from './parts.ts';
 import { assignment, type Assignment } from './records.ts';
 import { Replica } from './replica.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
-import { Updater } from './updater.ts';
+import { Update } from './update.ts';
 import { portHoldOf } from '#agent/platform/workloads/port-hold.ts';
 
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
@@ -79,15 +80,20 @@ export class LocalReplicas {
 
   /** A node that the mesh refuses no longer receives the store, so it stops its replicas by itself. */
   sync(): void {
-    const { platform, records } = this.#parts;
+    const { platform, records, nodes } = this.#parts;
     if (!this.#isReady || platform.signal.aborted) return;
     const { self, mesh, state } = platform.node.ownStatus();
     const isMember = mesh !== null && state !== 'refused';
-    const { revision, assignments } = isMember ? records.assignedTo(self.aid) : { revision: 0, assignments: [] };
+    const revision = isMember ? records.revision : 0;
     if (isMember && mesh.id === this.#saved.mesh && revision < this.#saved.revision) return;
-    for (const each of assignments) if (!this.#replicas.has(each.name)) this.#add(each);
-    for (const [name, replica] of this.#replicas) replica.assign(assignments.find((each) => each.name === name));
+    const assignments = new Map((isMember ? nodes.assignedTo(self.aid) : []).map((each) => [each.name, each]));
+    for (const [name, each] of assignments) if (!this.#replicas.has(name)) this.#add(each);
+    for (const [name, replica] of this.#replicas) replica.assign(assignments.get(name));
     this.#save(mesh?.id ?? null, revision);
+  }
+
+  onVolumesChange(): void {
+    for (const replica of this.#replicas.values()) replica.onVolumesChange();
   }
 
   report(): NodeReport {
@@ -133,7 +139,7 @@ export class LocalReplicas {
   #add(first: Assignment): void {
     const replica = new Replica(first, {
       supervisor: this.#supervisor,
-      updater: new Updater(this.#parts, first.name, portHoldOf(this.#parts.platform.machine, first.name)),
+      update: new Update(this.#parts, first.name, portHoldOf(this.#parts.platform.machine, first.name)),
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),
@@ -147,12 +153,21 @@ export class LocalReplicas {
           text: `service ${first.name} is failing: ${redactor.mask(detail)}`,
         });
       },
+      onProgress: () => this.#tellLeader(),
       onStopped: () => {
         this.#replicas.delete(first.name);
         this.sync();
       },
     });
     this.#replicas.set(first.name, replica);
+  }
+
+  /** A leader that misses this, or is too old for it, asks in its next round. */
+  #tellLeader(): void {
+    const { members, rpc } = this.#parts.platform;
+    const leader = members.online().find((node) => node.leader);
+    if (leader !== undefined)
+      rpc.call(leader.aid, 'services.progress', {}, { timeoutMs: LIMITS.responseMsMax }).catch(() => undefined);
   }
 
   /** Any trusted member can write a placement, so this node checks it again. */
@@ -180,7 +195,7 @@ export class LocalReplicas {
     const { health } = this.#parts.platform;
     health.loop("saving the list of this node's services").runUntilDone(() => {
       const next = { mesh, revision, assignments: [...this.#replicas.values()].map((replica) => replica.assignment) };
-      if (JSON.stringify(next.assignments) === JSON.stringify(this.#saved.assignments)) return;
+      if (isDeepStrictEqual(next.assignments, this.#saved.assignments)) return;
       if (next.assignments.length > 0) this.#file.writeJson(next);
       else this.#file.remove();
       this.#saved = next;

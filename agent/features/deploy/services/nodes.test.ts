@@ -2,7 +2,9 @@ import { expect, test, vi } from 'vitest';
 import { Nodes } from './nodes.ts';
 
 vi.mock('#agent/platform/workloads/eligibility.ts', () => ({
-  eligibility: ({ obstacles = ['out of service', 'storage-filling'] }) => ({ obstacles, prohibitions: [] }),
+  eligibility: ({ obstacles = [], conditions }) => ({
+    obstacles: [...obstacles, ...conditions.map(({ kind }) => kind)],
+  }),
 }));
 
 test.each([
@@ -12,23 +14,26 @@ test.each([
 ])('a full, drained node for a service that %s', (_title, placed, folders, expected) => {
   const records = {
     placementOf: () => ({ replicas: placed.map((node) => ({ node })) }),
-    foldersOn: () => folders.map((name) => ({ name })),
+    hasFolder: (_, name) => folders.includes(name),
   };
   const nodes = new Nodes({}, records, {}, { holderOf: () => undefined });
   expect(
-    nodes.obstacles({ aid: 'a', conditions: [{ kind: 'storage-filling' }] }, 'db', { on: [], needs: '', secrets: {} }),
+    nodes.obstacles({ aid: 'a', obstacles: ['out of service'], conditions: [{ kind: 'storage-filling' }] }, 'db', {
+      on: [],
+      needs: '',
+      secrets: {},
+    }),
   ).toEqual(expected);
 });
 
 test('a node that is low on memory keeps its services and their volumes, and gets no others', () => {
-  const online = ['placed', 'holder', 'other'].map((aid) => ({ aid, obstacles: ['memory-low'] }));
+  const online = ['placed', 'holder', 'other'].map((aid) => ({ aid, conditions: [{ kind: 'memory-low' }] }));
   const spec = { on: [], needs: '', secrets: {}, volumes: { data: {} } };
   const records = {
     definitions: { local: new Map([['db', { value: { spec } }]]) },
     placementOf: () => ({ replicas: [{ node: 'placed' }] }),
-    foldersOn: () => [],
+    hasFolder: () => false,
   };
   const nodes = new Nodes({ members: { online: () => online } }, records, {}, { holderOf: () => ({ node: 'holder' }) });
   expect(online.map((node) => nodes.obstacles(node, 'db', spec))).toEqual([[], [], ['memory-low']]);
-  expect(nodes.demandOf('db').candidates).toEqual(['placed', 'holder']);
 });

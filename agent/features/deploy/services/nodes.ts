@@ -1,16 +1,15 @@
 /** Which members can run a service, and what they report. */
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
-import type { Demand } from '#agent/features/deploy/volumes/contract.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { NodeReport } from './contract.ts';
-import type { ServiceSpec } from './public/spec.ts';
+import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import type { Records } from './records.ts';
-import { portsOf } from './public/versions.ts';
+import type { Assignment, Placement, Records } from './records.ts';
+import { portsOf, versionOf } from './public/versions.ts';
 import { hasVolumes, type VolumeLink } from './volume-link.ts';
 
 /** Undefined for a node that does not respond. */
@@ -21,6 +20,8 @@ export class Nodes {
   readonly #records: Records;
   readonly #secrets: Secrets;
   readonly #volumes: VolumeLink;
+  /** By node, the services on each of its ports at that revision of the store. */
+  readonly #ports = new Map<string, { readonly revision: number; readonly users: Map<string, { name: string }[]> }>();
 
   constructor(platform: Platform, records: Records, secrets: Secrets, volumes: VolumeLink) {
     this.#platform = platform;
@@ -46,6 +47,27 @@ export class Nodes {
     return this.#platform.members.get(id)?.liveness === 'up';
   }
 
+  /** As the scheduler has assigned them, except that a replica follows a takeover of its volumes at once. */
+  replicasOf(name: string): Placement['replicas'] {
+    const { replicas } = this.#records.placementOf(name);
+    const [only] = replicas;
+    if (only === undefined || replicas.length > 1 || this.isOnline(only.node)) return replicas;
+    const spec = this.#records.definitions.local.get(name)?.value.spec;
+    // During an update, only the scheduler knows which version should continue.
+    if (spec === undefined || versionOf(spec) !== only.version) return replicas;
+    return [{ ...only, node: this.#volumes.holderOf(name, spec)?.node ?? only.node }];
+  }
+
+  assignedTo(node: string): readonly Assignment[] {
+    return this.#records.placements.local.list('').entries.flatMap(({ key: name, value: { versions, authors } }) => {
+      const version = this.replicasOf(name).find((replica) => replica.node === node)?.version;
+      // Any trusted member can write a placement, and the name becomes part of paths.
+      if (version === undefined || !Object.hasOwn(versions, version) || !serviceName.safeParse(name).success) return [];
+      const spec = versions[version];
+      return spec === undefined ? [] : [{ name, version, spec, author: authors[version] }];
+    });
+  }
+
   /** Why a node gets no new replica; empty if it can. */
   obstacles(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
     const holder = this.#volumes.holderOf(name, spec);
@@ -54,27 +76,27 @@ export class Nodes {
         ? [`a local volume pins the service to ${this.nameOf(holder.node)}`]
         : [];
     // A hot or nearly full node is better than an empty folder on another.
-    const tolerated: readonly string[] = this.#runsWithData(node.aid, name)
-      ? node.conditions.map(({ kind }) => kind)
-      : [];
-    return [...this.#misses(node, name, spec).filter((miss) => !tolerated.includes(miss)), ...pinned];
+    const runsWithData = this.#isPlaced(node.aid, name) && this.#records.hasFolder(node.aid, name);
+    return [...this.misses(runsWithData ? { ...node, conditions: [] } : node, name, spec), ...pinned];
   }
 
-  /** For the volumes feature, which chooses the holder and the standbys from it. */
-  demandOf(name: string): Demand | undefined {
-    const spec = this.#records.definitions.local.get(name)?.value.spec;
-    if (spec === undefined || !hasVolumes(spec)) return undefined;
-    const fitting = this.#platform.members.online().filter((node) => this.#misses(node, name, spec).length === 0);
-    return {
-      volumes: spec.volumes ?? {},
-      isRunning: spec.replicas > 0,
-      on: spec.on,
-      candidates: fitting.map(({ aid }) => aid),
-      allows: (id) => {
-        const node = this.find(id);
-        return node !== undefined && isSelected(node, spec) && node.access?.rights.host !== false;
-      },
-    };
+  /** Why a node could not run the service even if it had its data. */
+  misses(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
+    const isThere = (): boolean =>
+      this.#isPlaced(node.aid, name) || this.#volumes.holderOf(name, spec)?.node === node.aid;
+    // Low memory keeps new services away, but evicts none: the kernel ends it by killing the largest process.
+    const conditions = node.conditions.filter(({ kind }) => kind !== 'memory-low' || !isThere());
+    return [
+      ...this.#eligibility({ ...node, conditions }, spec).obstacles,
+      ...containerObstacles(node, spec),
+      ...this.#portConflicts(node.aid, name, spec),
+    ];
+  }
+
+  /** Whether a node could keep a copy of the service's volumes, for which it needs no Podman, port or memory. */
+  canStore(node: NodeView, spec: ServiceSpec): boolean {
+    const conditions = node.conditions.filter(({ kind }) => kind !== 'memory-low');
+    return this.#eligibility({ ...node, conditions }, spec).obstacles.length === 0;
   }
 
   /** Why a node must give up a replica even if no other can take it. */
@@ -109,23 +131,8 @@ export class Nodes {
     return reasons.includes(null) ? null : reasons.slice(0, 8).join('; ') || 'each node runs at most one replica';
   }
 
-  /** Low memory keeps new services away, but evicts none: the kernel ends it by killing the largest process. */
-  #misses(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
-    const isThere = (): boolean =>
-      this.#isPlaced(node.aid, name) || this.#volumes.holderOf(name, spec)?.node === node.aid;
-    return [
-      ...this.#eligibility(node, spec).obstacles.filter((miss) => miss !== 'memory-low' || !isThere()),
-      ...containerObstacles(node, spec),
-      ...this.#portConflicts(node.aid, name, spec),
-    ];
-  }
-
   #isPlaced(node: string, name: string): boolean {
     return this.#records.placementOf(name).replicas.some((replica) => replica.node === node);
-  }
-
-  #runsWithData(node: string, name: string): boolean {
-    return this.#isPlaced(node, name) && this.#records.foldersOn(node).some((folder) => folder.name === name);
   }
 
   #eligibility(node: NodeView, { on, needs, secrets }: ServiceSpec): ReturnType<typeof eligibility> {
@@ -142,10 +149,20 @@ export class Nodes {
   #portConflicts(node: string, name: string, spec: ServiceSpec): readonly string[] {
     const wanted = portsOf(spec);
     if (wanted.length === 0) return [];
-    const others = this.#records.assignedTo(node).assignments.filter((other) => other.name !== name);
-    return others.flatMap((other) =>
-      portsOf(other.spec).flatMap((port) => (wanted.includes(port) ? [`service ${other.name} uses port ${port}`] : [])),
-    );
+    const { revision } = this.#records;
+    if (this.#ports.get(node)?.revision !== revision) {
+      const uses = this.assignedTo(node).flatMap((each) =>
+        portsOf(each.spec).map((port) => ({ name: each.name, port })),
+      );
+      this.#ports.set(node, { revision, users: Map.groupBy(uses, ({ port }) => port) });
+    }
+    return wanted.flatMap((port) => {
+      const other = this.#ports
+        .get(node)
+        ?.users.get(port)
+        ?.find((user) => user.name !== name);
+      return other === undefined ? [] : [`service ${other.name} uses port ${port}`];
+    });
   }
 
   /** Gives up when the node goes down, so that waiting for it does not delay a failover. */
@@ -183,6 +200,6 @@ function containerObstacles({ name, capabilities, access }: NodeView, { containe
 }
 
 /** Stored definitions name nodes by identity, which survives a rename. */
-export function isSelected({ aid }: NodeView, { on }: ServiceSpec): boolean {
+export function isSelected({ aid }: NodeView, { on }: Pick<ServiceSpec, 'on'>): boolean {
   return on.length === 0 || on.includes(aid);
 }

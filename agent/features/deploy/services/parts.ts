@@ -5,11 +5,13 @@ import type { Permissions } from './permissions.ts';
 import type { Publisher } from './publisher.ts';
 import type { Records } from './records.ts';
 import type { VolumeLink } from './volume-link.ts';
+import type { Layouts } from './layouts.ts';
 
 export interface Parts {
   readonly platform: Platform;
   readonly records: Records;
   readonly nodes: Nodes;
+  readonly layouts: Layouts;
   readonly permissions: Permissions;
   readonly volumes: VolumeLink;
   readonly publisher: Publisher;

@@ -1,6 +1,7 @@
-/** One scheduling step for one service. Pure; docs/internals/services.md explains the rules. */
+/** One step of a service's rollout: which version runs on which of the nodes that `place` has ranked. Pure; docs/internals/services.md explains the rules. */
 import type { ReplicaStatus } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
+import { assert } from '#core/errors/assert.ts';
 
 interface PlannedReplica {
   readonly node: string;
@@ -24,7 +25,7 @@ export interface ObservedReplica extends PlannedReplica {
   /** Undefined once it has outlasted the probation, and from older agents. */
   readonly earlyFailures?: number | undefined;
   /** Why its node has given up an update to this version. */
-  readonly rejection?: string | undefined;
+  readonly rejection?: { readonly reason: string; readonly isInterrupted?: boolean } | undefined;
   /** The node's words for the replica's state. */
   readonly detail?: string | undefined;
   /** Whether a move would leave data behind. */
@@ -82,7 +83,9 @@ export function plan(situation: Situation): Plan {
   step.recoverFailing();
   step.scaleUp();
   step.roll();
-  return step.result();
+  const result = step.result();
+  assert(result.replicas.length <= situation.count, 'a service gets no more replicas than it asks for');
+  return result;
 }
 
 class Step {

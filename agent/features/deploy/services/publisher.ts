@@ -175,7 +175,7 @@ export class Publisher {
 
   #push(): void {
     if (this.#ingress === undefined) return;
-    const { assignments } = this.#records.assignedTo(this.#platform.members.self().aid);
+    const assignments = this.#nodes.assignedTo(this.#platform.members.self().aid);
     this.#ingress.setServices(
       this.#publications(),
       assignments.flatMap(({ name, spec }) => occupiedBy(name, spec)),
@@ -187,8 +187,8 @@ export class Publisher {
     const oldestFirst = this.#records.all().toSorted((a, b) => a.created - b.created);
     return oldestFirst.flatMap(({ key: name, value: { spec } }) => {
       if (spec.publish === undefined) return [];
-      const { replicas, versions } = this.#records.placementOf(name);
-      const backends = replicas.map(({ node, version }): Backend => {
+      const { versions } = this.#records.placementOf(name);
+      const backends = this.#nodes.replicasOf(name).map(({ node, version }): Backend => {
         const http = httpPortOf({ ...(versions[version] ?? spec), publish: spec.publish }) ?? httpPortOf(spec);
         if (this.#nodes.find(node)?.liveness === 'suspect')
           return { node, http, state: 'pending', detail: 'not responding' };

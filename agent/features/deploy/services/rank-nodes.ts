@@ -1,30 +1,19 @@
-/** Where a service goes. Its replicas, the first holder of its volumes and the node of its host paths follow from it. */
-import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
-import type { NodeView } from '#mesh/node/state/views.ts';
+/** Where one version of a service can start. */
 import type { ServiceSpec } from './public/spec.ts';
 import type { Parts } from './parts.ts';
-import { hasVolumes } from './volume-link.ts';
 
-/**
- * The nodes that can start it now, the best first. Only the holder of its volumes, if it has any. Prefers nodes that
- * have its data, then those that never sleep and can replicate, then those with fewer replicas and more memory.
- */
-export function rankNodes({ platform, records, nodes, volumes }: Parts, name: string, spec: ServiceSpec): string[] {
+/** The nodes that can start it now, in the given order. Only the holder of its volumes, if it has any. */
+export function rankNodes(
+  { nodes, volumes, layouts }: Parts,
+  name: string,
+  spec: ServiceSpec,
+  order = layouts.rank(name, spec),
+): string[] {
   const holder = volumes.holderOf(name, spec)?.node;
-  const placed = records.placements.local.list('').entries.flatMap(({ value }) => value.replicas);
-  const costOf = ({ aid, capabilities }: NodeView): number => {
-    const lacksData = !records.foldersOn(aid).some((folder) => folder.name === name);
-    const cannotReplicate = hasVolumes(spec) && capabilities?.skills.includes(REPLICATION_SKILL) !== true;
-    const drawbacks = 4 * Number(lacksData) + 2 * Number(capabilities?.sleeps === true) + Number(cannotReplicate);
-    return drawbacks * LIMITS.servicesMax + placed.filter(({ node }) => node === aid).length;
-  };
-  return platform.members
-    .online()
-    .filter((node) => (holder ?? node.aid) === node.aid && nodes.obstacles(node, name, spec).length === 0)
-    .map((node) => ({ aid: node.aid, cost: costOf(node), memoryBytes: node.capabilities?.memoryBytes ?? 0 }))
-    .sort((a, b) => a.cost - b.cost || b.memoryBytes - a.memoryBytes)
-    .map(({ aid }) => aid);
+  return (holder === undefined ? order : [holder]).filter((id) => {
+    const node = nodes.find(id);
+    return node !== undefined && nodes.obstacles(node, name, spec).length === 0;
+  });
 }
 
 /** The same, but first where it runs now. */

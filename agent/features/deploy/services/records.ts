@@ -21,6 +21,9 @@ export const KEYS = {
   deployments: 'trusted/deployments/',
 } as const;
 
+/** Begins the reason for undoing an update whose version was not at fault. Release 0.3 has no other field for that. */
+export const INTERRUPTED_UPDATE = 'the update was interrupted';
+
 const names = z.array(z.string()).readonly();
 
 export const definition = z.object({
@@ -43,10 +46,12 @@ export const placement = z.object({
   isProvisional: z.boolean().default(false),
   failed: names.default([]),
   /** The last version that failed before clients reached it. */
-  rejection: z.object({ version: z.string(), reason: z.string() }).optional(),
+  rejection: z.object({ version: z.string(), reason: z.string(), isInterrupted: z.boolean().optional() }).optional(),
   /** What a replica last reported of a version in `failed`. */
   failure: z.object({ version: z.string(), reason: z.string() }).optional(),
   attempt: z.int().optional(),
+  /** What its largest replica uses. */
+  memoryBytes: z.number().min(0).optional(),
   /** Nodes whose left-behind data the owner has acknowledged. */
   dismissed: names.default([]),
 });
@@ -126,7 +131,12 @@ export class Records {
     this.placements = store.at(KEYS.placements, placement).cached();
     this.histories = store.at(KEYS.histories, z.array(change).readonly());
     this.deployments = store.at(KEYS.deployments, deployments).cached();
-    this.folders = store.at('nodes/', z.array(dataFolder).readonly());
+    this.folders = store.at('nodes/', z.array(dataFolder).readonly()).cached();
+  }
+
+  /** Of this node's copy of the whole store. */
+  get revision(): number {
+    return this.placements.local.list('', { limit: 1 }).revision;
   }
 
   all(): readonly Entry<Definition>[] {
@@ -174,6 +184,13 @@ export class Records {
     return latest.failed.includes(version) ? 'failed' : 'healthy';
   }
 
+  /** Whether the update to this version was undone although the version was not at fault. */
+  wasInterrupted(name: string, version: string): boolean {
+    const { rejection } = this.placementOf(name);
+    if (rejection?.version !== version) return false;
+    return rejection.isInterrupted ?? rejection.reason.startsWith(INTERRUPTED_UPDATE);
+  }
+
   deploymentsOf(name: string): Deployments {
     return this.deployments.local.get(name)?.value ?? { sources: [] };
   }
@@ -195,6 +212,10 @@ export class Records {
 
   foldersOn(node: string): readonly DataFolder[] {
     return this.folders.local.list(`${node}/folders`).entries[0]?.value ?? [];
+  }
+
+  hasFolder(node: string, name: string): boolean {
+    return this.foldersOn(node).some((folder) => folder.name === name);
   }
 
   /** What a rollback returns to. */
@@ -226,16 +247,5 @@ export class Records {
     if (found !== undefined || previous === null) return found ?? null;
     // An older agent recorded no outcome for the version that it replaced.
     return history.some((each) => each.spec !== null && versionOf(each.spec) === versionOf(previous)) ? null : previous;
-  }
-
-  assignedTo(node: string): { readonly revision: number; readonly assignments: readonly Assignment[] } {
-    const { entries, revision } = this.placements.local.list('');
-    const assignments = entries.flatMap(({ key: name, value: { replicas, versions, authors } }) => {
-      const version = replicas.find((replica) => replica.node === node)?.version;
-      return version === undefined
-        ? []
-        : (assignment.safeParse({ name, version, spec: versions[version], author: authors[version] }).data ?? []);
-    });
-    return { revision, assignments };
   }
 }

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Replica } from './replica.ts';
-import { idleUpdater } from '#test/kit/idle-updater.ts';
+import { idleUpdate } from '#test/kit/idle-update.ts';
 
 /** The status after a start that fails while systemd reports this state. */
 async function afterFailedStart(systemState) {
@@ -17,7 +17,7 @@ async function afterFailedStart(systemState) {
     { name: 'shop', version: '1', spec: {} },
     {
       supervisor,
-      updater: idleUpdater(),
+      update: idleUpdate(),
       signal: stopped.signal,
       admit: vi.fn(),
       readSecrets: vi.fn(),

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { SERVICE_LIMITS } from './public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Replica } from './replica.ts';
-import { idleUpdater } from '#test/kit/idle-updater.ts';
+import { idleUpdate } from '#test/kit/idle-update.ts';
 
 test('a restart that somebody asked for is no failure', async () => {
   let running = { version: '1', pid: 8, restarts: 1, unready: undefined };
@@ -10,7 +10,7 @@ test('a restart that somebody asked for is no failure', async () => {
   onTestFinished(() => stopped.abort());
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
-    { supervisor: { inspect: async () => running }, updater: idleUpdater(), signal: stopped.signal },
+    { supervisor: { inspect: async () => running }, update: idleUpdate(), signal: stopped.signal },
   );
   await vi.waitFor(() => expect(replica.status.restarts).toBe(1));
 
@@ -35,7 +35,7 @@ test('a crash loop is reported once', async () => {
   const supervisor = { inspect: async () => ({ version: '1', pid: 0, restarts, exit: { kind: 'exited', code: 3 } }) };
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
-    { supervisor, updater: idleUpdater(), signal: stopped.signal, onFailing },
+    { supervisor, update: idleUpdate(), signal: stopped.signal, onFailing },
   );
   await vi.waitFor(() => expect(replica.status.failures).toBe(1));
   restarts = 1;
@@ -51,7 +51,7 @@ test('unavailable volumes make a replica fail, but do not count against its vers
   const supervisor = { inspect: async () => undefined, prepare: vi.fn() };
   const host = {
     supervisor,
-    updater: idleUpdater(),
+    update: idleUpdate(),
     signal: stopped.signal,
     admit: vi.fn(),
     readSecrets: vi.fn(),
@@ -80,7 +80,7 @@ test('failed checks restart a replica only once its node has memory again', asyn
   inspect.mockResolvedValueOnce(running).mockRejectedValueOnce(new Error('systemctl failed'));
   const supervisor = { inspect, isSystemStopping: async () => false, stopFailing: vi.fn() };
   const lacksMemory = vi.fn(() => true);
-  const host = { supervisor, lacksMemory, updater: idleUpdater(), signal: stopped.signal, onFailing: vi.fn() };
+  const host = { supervisor, lacksMemory, update: idleUpdate(), signal: stopped.signal, onFailing: vi.fn() };
   const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
   const checkUntil = (isDone) => vi.waitUntil(() => isDone() || replica.loop.wake(), { timeout: 20_000, interval: 5 });
   await checkUntil(() => inspect.mock.calls.length > 6);
@@ -101,7 +101,7 @@ test('a container that stays down counts against its version, unless the service
   const onFailing = vi.fn();
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
-    { supervisor: { inspect: async () => running }, updater: idleUpdater(), signal: stopped.signal, onFailing },
+    { supervisor: { inspect: async () => running }, update: idleUpdate(), signal: stopped.signal, onFailing },
   );
   await vi.waitFor(() => expect(replica.status.detail).toBe('its containers are stopping'));
   expect(onFailing).not.toHaveBeenCalled();
@@ -123,7 +123,7 @@ test('a slow inspection lengthens the pause before the next one', async () => {
     now += 1_000;
     return { version: '1', pid: 8, restarts: 0, unready: 'starting' };
   });
-  const host = { supervisor: { inspect }, updater: idleUpdater(), signal: stopped.signal };
+  const host = { supervisor: { inspect }, update: idleUpdate(), signal: stopped.signal };
   const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
   await vi.waitFor(() => expect(replica.status.detail).toBe('starting'));
   await systemClock.sleep(2 * SERVICE_LIMITS.startingCheckMs);

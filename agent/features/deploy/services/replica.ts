@@ -1,4 +1,4 @@
-/** One service on this node: starts the assigned version or adopts it from an earlier agent, checks its health, and stops it. */
+/** The controller of one service on this node: it observes, asks `nextStep`, and performs that step. */
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import { type AttachedVolumes, PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -10,24 +10,47 @@ import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { probe } from './probe.ts';
 import type { Assignment } from './records.ts';
 import type { ProcessState, Supervisor } from './supervisor.ts';
-import type { Updater } from './updater.ts';
+import type { Update } from './update.ts';
+import { assert } from '#core/errors/assert.ts';
+import { type Facts, nextStep, type StartPhase, type Step } from './next-step.ts';
+import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 
 /** The agent has priority for the processor, so on a slow node frequent inspections would starve the replica. */
 const PAUSE_PER_INSPECTION = 8;
 
 interface Host {
   readonly supervisor: Supervisor;
-  readonly updater: Updater;
+  readonly update: Update;
   readonly signal: AbortSignal;
   /** Throws if it may not start here. */
   admit(assignment: Assignment): void;
   readSecrets(assignment: Assignment): Promise<Record<string, string>>;
-  /** A string says what the replica waits for. */
-  attachVolumes(assignment: Assignment): Promise<AttachedVolumes | string | undefined>;
+  attachVolumes(assignment: Assignment): Promise<AttachedVolumes | Wait | undefined>;
   lacksMemory?(): boolean;
   onFailing(detail: string): void;
+  /** Its status has changed in a way on which the scheduler acts. */
+  onProgress?(): void;
   onStopped(): void;
 }
+
+/** A start that is under way. */
+interface Start {
+  readonly assignment: Assignment;
+  readonly secrets: Record<string, string>;
+  readonly preparedAt: number;
+  phase: Exclude<StartPhase, 'none'>;
+}
+
+/** What one step acts on. `health` is replaced when the assignment changes, which outdates the round. */
+interface Round {
+  readonly assignment: Assignment;
+  readonly health: Health;
+  readonly running: ProcessState | undefined;
+  readonly facts: Facts;
+}
+
+/** The delay before the next step, or what that waits for. */
+type Outcome = number | Wait;
 
 export class Replica {
   readonly loop: ControlLoop;
@@ -36,6 +59,8 @@ export class Replica {
   #isWanted = true;
   #health: Health;
   #running: ProcessState | undefined;
+  #start: Start | undefined;
+  #progress = '';
   #failureReportedAt = -Infinity;
   /** The values that the running process got, for its health command. */
   #secrets: Record<string, string> | undefined;
@@ -61,7 +86,8 @@ export class Replica {
       version,
       ...(runningVersion !== version && runningVersion !== PARTLY_STOPPED && { runningVersion }),
       ...this.#health.status,
-      ...this.#host.updater.statusOf(version),
+      ...this.#health.waitAt(systemClock.mono()),
+      ...this.#host.update.statusOf(version),
       ...this.#usage?.figures,
       ...(containers && { containers }),
       ...(restartsTogether === true && { restartsTogether }),
@@ -89,7 +115,12 @@ export class Replica {
     if (this.#health.status.state !== 'failing') this.loop.wake();
   }
 
+  onVolumesChange(): void {
+    if (this.#health.isWaiting) this.loop.wake();
+  }
+
   #startOver(): void {
+    this.#start = undefined;
     this.#failureReportedAt = -Infinity;
     this.#health = new Health(startPeriodOf(this.assignment.spec));
     this.loop.wake();
@@ -98,22 +129,28 @@ export class Replica {
   async #step(): Promise<number | null> {
     const health = this.#health;
     try {
-      return await (this.#isWanted ? this.#check(this.assignment, health) : this.#stop());
+      return await (this.#isWanted ? this.#advance(this.assignment, health) : this.#stop());
     } catch (error) {
+      this.#start = undefined;
       // If systemd does not respond, the first error is the one to report.
       const isStopping = await this.#host.supervisor.isSystemStopping().catch(() => false);
-      if (isStopping) health.wait('the node is shutting down');
-      else if (this.#host.updater.reject(messageOf(error))) return 0;
+      if (!isStopping && this.#host.update.phase === 'trial') {
+        this.#host.update.reject({ detail: messageOf(error), isInterrupted: false });
+        return 0;
+      }
+      if (isStopping) health.wait(new Wait('shutdown', 'the node is shutting down'), systemClock.mono());
+      else if (this.#running?.version !== this.assignment.version) health.failToStart(messageOf(error));
       else health.fail(messageOf(error), this.#isStarved() ? 0 : 1);
       return Math.max(LIMITS.checkMs, health.backoffMs);
     } finally {
       this.#reportFailure();
+      this.#reportProgress();
     }
   }
 
   /** systemd may then respond too late, which says nothing about the running replica. */
   #isStarved(): boolean {
-    return this.#running?.version === this.assignment.version && this.#host.lacksMemory?.() === true;
+    return this.#host.lacksMemory?.() === true;
   }
 
   #reportFailure(): void {
@@ -129,27 +166,149 @@ export class Replica {
     this.#host.onFailing(detail ?? 'the cause is unknown');
   }
 
-  async #check(assignment: Assignment, health: Health): Promise<number> {
-    const { supervisor, updater } = this.#host;
+  #reportProgress(): void {
+    const { version, state, isOnTrial, isRejected } = this.status;
+    const progress = [version, state, isOnTrial, isRejected].join();
+    if (progress !== this.#progress && state !== 'starting') this.#host.onProgress?.();
+    this.#progress = progress;
+  }
+
+  async #advance(assignment: Assignment, health: Health): Promise<number> {
+    const { supervisor, update } = this.#host;
     const askedAt = systemClock.mono();
     const running = await supervisor.inspect(assignment.name);
     const pauseMsMin = Math.min(PAUSE_PER_INSPECTION * (systemClock.mono() - askedAt), 2 * LIMITS.checkMs);
     this.#measure(running?.usage);
     this.#running = running;
-    const obstacle =
-      running?.isStopping === true ? 'its containers are stopping' : await updater.review(assignment, running);
-    if (obstacle !== undefined) {
-      health.wait(obstacle);
+    const facts: Facts = {
+      ...(await update.observe(assignment)),
+      process: processOf(running, assignment),
+      start: this.#start?.phase ?? 'none',
+    };
+    if (health !== this.#health) return 0;
+    const outcome = await this.#perform(nextStep(facts), { assignment, health, running, facts });
+    if (outcome instanceof Wait) {
+      const now = systemClock.mono();
+      health.wait(outcome, now);
+      if (now - (this.#start?.preparedAt ?? now) > LIMITS.preparedMs) this.#start = undefined;
       return LIMITS.startingCheckMs;
     }
-    if (running?.version !== assignment.version) return this.#start(assignment, health, running !== undefined);
-    const pauseMs = await this.#watch(assignment, health, running);
-    const isUrgent = pauseMs === 0 || running.pid === 0;
-    return isUrgent ? pauseMs : Math.max(pauseMs, pauseMsMin);
+    const isUrgent = outcome === 0 || facts.process !== 'assigned' || running?.pid === 0;
+    return isUrgent ? outcome : Math.max(outcome, pauseMsMin);
   }
 
-  async #watch(assignment: Assignment, health: Health, running: ProcessState): Promise<number> {
-    const { supervisor, updater } = this.#host;
+  async #perform(step: Step, round: Round): Promise<Outcome> {
+    const { update } = this.#host;
+    switch (step) {
+      case 'prepare':
+        return this.#prepare(round);
+      case 'hold-clients':
+        await update.begin(round.assignment);
+        return 0;
+      case 'stop-earlier':
+        return this.#stopEarlier();
+      case 'mark-data':
+        return this.#markData(round);
+      case 'start':
+        return this.#launch(round);
+      case 'check':
+      case 'judge':
+        return this.#watch(step, round);
+      case 'resume-trial':
+        update.resumeTrial(round.assignment);
+        return 0;
+      case 'abandon-trial':
+        update.reject();
+        return 0;
+      case 'commit-data':
+        return (await update.commitData()) ?? 0;
+      case 'undo-data':
+        this.#start = undefined;
+        return update.undoData(round.assignment);
+      case 'await-stop':
+        return new Wait('stopping', 'its containers are stopping');
+      case 'await-lease':
+        // Time without a lease does not count against a version.
+        if (update.phase === 'trial') update.beginTrial();
+        return new Wait('lease', 'paused until this node can confirm that it still holds its volumes');
+      case 'await-rollback':
+        return new Wait('rollback', 'waiting for the earlier version');
+    }
+  }
+
+  async #prepare({ assignment, health }: Round): Promise<Outcome> {
+    if (health.status.state === 'failing') await this.#host.update.admitClients('failing');
+    this.#host.admit(assignment);
+    const secrets = await this.#host.readSecrets(assignment);
+    await this.#host.supervisor.prepare(assignment);
+    if (health === this.#health)
+      this.#start = { assignment, secrets, preparedAt: systemClock.mono(), phase: 'prepared' };
+    return 0;
+  }
+
+  #prepared(): Start {
+    assert(this.#start?.assignment.version === this.assignment.version, 'the assigned version is prepared');
+    return this.#start;
+  }
+
+  async #stopEarlier(): Promise<Outcome> {
+    const { supervisor, update } = this.#host;
+    const start = this.#prepared();
+    const { assignment, secrets } = start;
+    const replacesData = update.restoreOf(assignment) !== undefined;
+    await (replacesData ? supervisor.stop(assignment.name) : supervisor.stopChanged(assignment, secrets));
+    this.#running = undefined;
+    start.phase = 'cleared';
+    return 0;
+  }
+
+  async #markData({ assignment, health }: Round): Promise<Outcome> {
+    const start = this.#prepared();
+    try {
+      const wait = await this.#host.update.markData(assignment);
+      if (wait === undefined) start.phase = 'recorded';
+      return wait ?? 0;
+    } catch (error) {
+      return this.#block(health, error);
+    }
+  }
+
+  async #launch({ health, facts }: Round): Promise<Outcome> {
+    const { supervisor, update } = this.#host;
+    const { assignment, secrets } = this.#prepared();
+    await update.holdClients('all');
+    let volumes: AttachedVolumes | Wait | undefined;
+    try {
+      volumes = await this.#host.attachVolumes(assignment);
+    } catch (error) {
+      return this.#block(health, error);
+    }
+    if (volumes instanceof Wait) return volumes;
+    // Attaching reads the record with a quorum, which may reveal a trial.
+    const { dataOnTrial } = await update.observe(assignment);
+    if (health !== this.#health || dataOnTrial !== facts.dataOnTrial) return 0;
+    assert(dataOnTrial === 'none' || update.phase === 'marked', 'only its own trial starts on data that can be undone');
+    this.#host.admit(assignment);
+    this.#start = undefined;
+    update.beginTrial();
+    await supervisor.start(assignment, secrets, volumes);
+    this.#secrets = secrets;
+    health.onStarted();
+    return LIMITS.firstCheckMs;
+  }
+
+  /** Its volumes are unavailable. */
+  #block(health: Health, error: unknown): Outcome {
+    if (health !== this.#health) return 0;
+    this.#start = undefined;
+    health.block(messageOf(error));
+    this.#host.update.onBlocked(messageOf(error));
+    return LIMITS.checkMs;
+  }
+
+  async #watch(step: 'check' | 'judge', { assignment, health, running }: Round): Promise<Outcome> {
+    assert(running !== undefined, 'only a running version is checked');
+    const { supervisor, update } = this.#host;
     const { name, spec } = assignment;
     const readSecrets = async (): Promise<Record<string, string>> => {
       this.#secrets ??= await this.#host.readSecrets(assignment);
@@ -157,47 +316,16 @@ export class Replica {
     };
     const failure = running.pid === 0 ? null : (running.unready ?? (await probe(assignment, supervisor, readSecrets)));
     if (health !== this.#health) return 0;
-    if (updater.isOnTrial) {
-      if (await updater.judge(running, failure)) health.onPassedTrial(running, systemClock.mono());
-      return updater.isOnTrial ? LIMITS.startingCheckMs : 0;
+    health.endWait();
+    if (step === 'judge') {
+      if (await update.judge(running, failure)) health.onPassedTrial(running, systemClock.mono());
+      return update.phase === 'trial' ? LIMITS.startingCheckMs : 0;
     }
     const mustStop = health.observe(running, failure, systemClock.mono(), this.#host.lacksMemory?.());
-    if (failure === null || health.status.state !== 'starting') await updater.admitClients(health.status.state);
+    if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
     await supervisor.stopFailing(name);
     return health.backoffMs;
-  }
-
-  async #start(assignment: Assignment, health: Health, isReplacing: boolean): Promise<number> {
-    const { supervisor, updater } = this.#host;
-    if (health.status.state === 'failing') await updater.admitClients('failing');
-    this.#host.admit(assignment);
-    const secrets = await this.#host.readSecrets(assignment);
-    await supervisor.prepare(assignment);
-    if (health !== this.#health) return 0;
-    const mustStopAll = await updater.beforeStop(assignment);
-    if (isReplacing)
-      await (mustStopAll ? supervisor.stop(assignment.name) : supervisor.stopChanged(assignment, secrets));
-    this.#running = undefined;
-    const volumes = await updater
-      .beforeStart(assignment)
-      .then(async (obstacle) => obstacle ?? this.#host.attachVolumes(assignment))
-      .catch((error: unknown) => new Error(messageOf(error)));
-    if (health !== this.#health) return 0;
-    if (volumes instanceof Error) {
-      health.block(volumes.message);
-      updater.onBlocked(volumes.message);
-      return LIMITS.checkMs;
-    }
-    if (typeof volumes === 'string') {
-      health.wait(volumes);
-      return LIMITS.startingCheckMs;
-    }
-    updater.beginTrial();
-    await supervisor.start(assignment, secrets, volumes);
-    this.#secrets = secrets;
-    health.onStarted();
-    return LIMITS.startingCheckMs;
   }
 
   #measure(usage: ProcessState['usage']): void {
@@ -217,11 +345,18 @@ export class Replica {
 
   async #stop(): Promise<number | null> {
     await this.#host.supervisor.stop(this.assignment.name);
-    await this.#host.updater.end();
+    await this.#host.update.end();
     if (this.#isWanted) return 0;
     this.#host.onStopped();
     return null;
   }
+}
+
+function processOf(running: ProcessState | undefined, { version }: Assignment): Facts['process'] {
+  if (running === undefined) return 'none';
+  if (running.isStopping === true) return 'stopping';
+  if (running.isFrozen === true) return 'frozen';
+  return running.version === version ? 'assigned' : 'other';
 }
 
 /** After an exit it looks more often than the supervisor restarts, so that it can delay the next start. A command costs more than a connection. */

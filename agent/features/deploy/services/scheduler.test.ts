@@ -5,14 +5,14 @@ import { versionOf } from './public/versions.ts';
 const spec = { command: ['postgres'], replicas: 1, needs: '', on: [], env: {}, secrets: {}, volumes: { data: {} } };
 const version = versionOf(spec);
 
-/** The nodes with a replica of `db` after one round. Without a holder, the scheduler prefers `a` for its memory. */
+/** The nodes with a replica of `db` after one round. Without a holder, the layout prefers `a`. */
 async function placed({ holder, runsOn = [], offline = [], refusal = null, revocation = null }) {
   const members = ['a', 'b', 'c'].map((aid, index) => ({
     aid,
     self: index === 0,
     leader: index === 0,
     liveness: offline.includes(aid) ? 'down' : 'up',
-    capabilities: { skills: [], memoryBytes: 8 - index },
+    capabilities: {},
   }));
   let placement = {
     replicas: runsOn.map((node) => ({ node, version })),
@@ -31,23 +31,31 @@ async function placed({ holder, runsOn = [], offline = [], refusal = null, revoc
     platform: {
       members: { online: () => members.filter(({ liveness }) => liveness === 'up'), hasFailed: () => true },
       store: { transact },
-      node: { record: vi.fn() },
+      node: { record: vi.fn(), ownStatus: () => ({}) },
     },
     records: {
       all: () => [{ key: 'db', value: { spec }, revision: 1 }],
       placements: { local: { get: () => undefined, list: () => ({ entries: [] }) } },
       placementOf: () => placement,
-      foldersOn: () => [],
+      hasFolder: () => false,
+      definitions: { local: new Map([['db', { revision: 1 }]]) },
+      deployments: { local: new Map() },
     },
     nodes: {
       find: (id) => members.find(({ aid }) => aid === id),
       nameOf: (id) => id,
       isOnline: (id) => !offline.includes(id),
-      obstacles: () => [],
+      obstacles: ({ aid }) => (offline.includes(aid) ? ['offline'] : []),
       prohibitions: () => [],
       reports: () => async () => ({ refusal: null, supportsVolumes: true, replicas: [] }),
     },
-    permissions: { refusal: () => refusal, revocation: () => revocation },
+    layouts: { current: () => ({}), replicaOrderOf: () => ['a', 'b', 'c'] },
+    permissions: {
+      addMissingMarks: vi.fn(),
+      withdrawFallback: () => [],
+      refusal: () => refusal,
+      revocation: () => revocation,
+    },
     volumes: { connect: vi.fn(), holderOf: () => holder && { node: holder, canMove: true } },
   });
   await scheduler.round();

@@ -1,50 +1,97 @@
-/** Assigns replicas to nodes. It acts on the leader of the log, and every write is a compare-and-swap. */
+/** The leader's controller: it assigns replicas and ends deployments. Every write is a compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
 import { packSpec } from './public/stored-spec.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Entry } from '#mesh/store/types.ts';
-import type { ServiceSpec } from './public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
-import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
+import { conditionOf, type ObservedReplica, type Plan, plan, type Standing } from './plan.ts';
 import { rankNodes } from './rank-nodes.ts';
 import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
 import { versionOf } from './public/versions.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { assert } from '#core/errors/assert.ts';
+import type { NodeReport, ReplicaStatus } from './contract.ts';
+import { endFallback, recordOutcome } from './deployment-outcomes.ts';
+import type { Placed } from './layouts.ts';
+import { MemoryUse } from './memory-use.ts';
+import type { Registry } from './registry.ts';
 
 const REASON_CHARACTERS_MAX = 500;
 
+/** The nodes that were asked. Undefined for one that did not respond. */
+type Responses = ReadonlyMap<string, NodeReport | undefined>;
+
 export class Scheduler {
   readonly #parts: Parts;
+  readonly #registry: Registry;
+  readonly #memory = new MemoryUse();
+  /** A decision must see the ports and the memory that the one before it has taken. */
+  readonly #decisions = new Semaphore(1);
+  /** The services that ran as defined under these layouts, and needed no step. */
+  readonly #settled = new WeakMap<Placed, Set<string>>();
   /** When each node was last seen online. */
   readonly #seenAt = new Map<string, number>();
   readonly #startedAt = systemClock.mono();
+  /** When this node last reached too few voters. After an outage of the network, the others return one by one. */
+  #cutOffAt = -Infinity;
 
-  constructor(parts: Parts) {
+  constructor(parts: Parts, registry: Registry) {
     this.#parts = parts;
+    this.#registry = registry;
   }
 
-  /** One service's error does not keep the others from being scheduled. */
+  /** Neither one service's error nor its silent node keeps the others from being scheduled. */
   async round(): Promise<void> {
-    const { platform, records, nodes, volumes } = this.#parts;
-    const entries = records.all();
-    if (entries.length === 0) return;
+    const { platform, records, nodes, volumes, layouts, permissions } = this.#parts;
+    if (records.all().length === 0) return;
     await volumes.connect();
     const online = platform.members.online();
     for (const { aid } of online) this.#seenAt.set(aid, systemClock.mono());
+    const quorum = platform.node.ownStatus().mesh?.quorum ?? 0;
+    if (online.filter(({ voter }) => voter).length < quorum) this.#cutOffAt = systemClock.mono();
     if (!online.some(({ self, leader }) => self && leader)) return;
+    const placed = layouts.current();
+    const marking = this.#settled.has(placed) ? [] : [permissions.addMissingMarks()];
+    const settled = this.#settled.get(placed) ?? new Set();
+    this.#settled.set(placed, settled);
     const reports = nodes.reports();
-    const errors: unknown[] = [];
-    for (const entry of entries) await this.#schedule(entry, reports).catch((error: unknown) => errors.push(error));
-    if (errors.length > 0) throw errors[0];
+    const steps = records.all().map((entry) => this.#step(entry, reports, settled));
+    for (const result of await Promise.allSettled([...steps, ...marking]))
+      if (result.status === 'rejected') throw result.reason;
   }
 
-  async #schedule(
-    { key: name, value: { spec, author }, revision }: Entry<Definition>,
-    reports: Reports,
-  ): Promise<void> {
-    const { platform, records } = this.#parts;
-    const stored = records.placements.local.get(name);
+  async #step(entry: Entry<Definition>, reports: Reports, settled: Set<string>): Promise<void> {
+    const { key: name, value } = entry;
+    const responses = new Map<string, NodeReport | undefined>();
+    const ask = (nodes: readonly string[]): Promise<unknown> =>
+      Promise.all(nodes.map(async (node) => responses.set(node, await reports(node))));
+    const { replicas } = this.#parts.records.placementOf(name);
+    await ask(replicas.map(({ node }) => node));
+    const isStable = ({ node }: { readonly node: string }): boolean => {
+      const report = responses.get(node);
+      return report?.refusal === null && conditionOf(statusIn(report, name, versionOf(value.spec))) === 'stable';
+    };
+    const isSteady = replicas.length === value.spec.replicas && replicas.every(isStable);
+    if (isSteady && settled.has(name)) return;
+
+    let unasked: readonly string[] = [];
+    do {
+      await ask(unasked);
+      unasked = await this.#decisions.run(() => this.#assign(entry, responses));
+    } while (unasked.length > 0);
+    await recordOutcome(this.#parts, this.#registry, name);
+    await endFallback(this.#parts, entry);
+    if (isSteady) settled.add(name);
+  }
+
+  /** Writes nothing if a node would get a replica without having been asked, and returns those nodes. */
+  async #assign(entry: Entry<Definition>, responses: Responses): Promise<readonly string[]> {
+    const { records, permissions, layouts, volumes } = this.#parts;
+    const { key: name } = entry;
+    const { spec, author } = entry.value;
+    if (records.definitions.local.get(name)?.revision !== entry.revision) return [];
     const before = records.placementOf(name);
     const wanted = versionOf(spec);
     const known = new Map<string, Assignment>(
@@ -53,58 +100,50 @@ export class Scheduler {
         { name, version, spec: earlier, author: before.authors[version] },
       ]),
     ).set(wanted, { name, version: wanted, spec, author });
-    const observed = await Promise.all(
-      before.replicas.map((replica) => this.#observe(replica, known.get(replica.version), reports)),
-    );
-    const fitting = new Map([...known].map(([version, each]) => [version, this.#fitting(each, spec.replicas)]));
-    const step = (isWilling: (node: string) => boolean): ReturnType<typeof plan> =>
-      plan({
-        ...before,
-        count: spec.replicas,
-        version: wanted,
-        replicas: observed,
-        candidates: (version) => fitting.get(version)?.filter(isWilling) ?? [],
-      });
-
-    // Only the nodes that would get a replica are asked whether they accept one.
-    const unwilling = new Set<string>();
-    let planned = step(() => true);
-    for (;;) {
-      const added = planned.replicas.filter(({ node }) => !before.replicas.some((replica) => replica.node === node));
-      const refusing = (
-        await Promise.all(added.map(async ({ node }) => (refusalOf(await reports(node), spec) === null ? [] : [node])))
-      ).flat();
-      if (refusing.length === 0) break;
-      for (const node of refusing) unwilling.add(node);
-      planned = step((node) => !unwilling.has(node));
-    }
-
-    const kept = [...known.values()].filter(
-      ({ version }) =>
-        planned.proven.slice(0, 2).includes(version) || planned.replicas.some((replica) => replica.version === version),
-    );
-    const [rejection] = observed.flatMap(({ version, rejection: reason }) =>
-      reason === undefined ? [] : [{ version, reason }],
-    );
-    const [failure] = observed.flatMap(({ version, condition, detail: reason }) => {
-      const hasJustFailed = planned.failed.includes(version) && !before.failed.includes(version);
-      return hasJustFailed && condition === 'looping' && reason !== undefined ? [{ version, reason }] : [];
-    });
-    const next: Placement = {
-      ...before,
-      ...(rejection && { rejection }),
-      ...(failure && { failure }),
-      ...planned,
-      versions: Object.fromEntries(kept.map((each) => [each.version, each.spec])),
-      authors: Object.fromEntries(
-        kept.flatMap((each) => (each.author === undefined ? [] : [[each.version, each.author]])),
-      ),
-      dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
+    const hasReplica = (node: string): boolean => before.replicas.some((replica) => replica.node === node);
+    const isWilling = (node: string): boolean =>
+      hasReplica(node) || !responses.has(node) || refusalOf(responses.get(node), spec) === null;
+    const order = layouts.replicaOrderOf(name);
+    const nodesFor = (each: Assignment): readonly string[] => {
+      const refusal = permissions.refusal(name, each.spec, each.author, Math.min(spec.replicas, each.spec.replicas));
+      return refusal === null ? rankNodes(this.#parts, name, each.spec, order).filter(isWilling) : [];
     };
-    if (!planned.failed.includes(next.rejection?.version ?? '')) delete next.rejection;
-    if (!planned.failed.includes(next.failure?.version ?? '')) delete next.failure;
-    if (isDeepStrictEqual(next, before)) return;
-    const packed = Object.fromEntries(kept.map((each) => [each.version, packSpec(each.spec)]));
+    const fitting = new Map(Array.from(known, ([version, each]) => [version, nodesFor(each)]));
+    const observed = before.replicas.map((each) =>
+      this.#observe(each, known.get(each.version), responses.get(each.node)),
+    );
+    const planned = plan({
+      ...before,
+      count: spec.replicas,
+      version: wanted,
+      replicas: observed,
+      candidates: (version) => fitting.get(version) ?? [],
+    });
+    const hosts = planned.replicas.map(({ node }) => node);
+    const unasked = hosts.filter((node) => !responses.has(node));
+    if (unasked.length > 0) return unasked;
+    const holder = volumes.holderOf(name, spec)?.node;
+    assert(
+      hosts.every((node) => hasReplica(node) || node === (holder ?? node)),
+      'a new replica goes to the holder of its volumes',
+    );
+
+    const statuses = before.replicas.flatMap(({ node, version }) => statusIn(responses.get(node), name, version) ?? []);
+    const memoryBytes = this.#memory.toRecord(name, before.memoryBytes, statuses, systemClock.mono());
+    const next = {
+      ...placementAfter(before, planned, observed, known),
+      ...(memoryBytes !== undefined && { memoryBytes }),
+    };
+    if (!isDeepStrictEqual(next, before)) await this.#write(entry, before, next);
+    return [];
+  }
+
+  async #write({ key: name, revision }: Entry<Definition>, before: Placement, next: Placement): Promise<void> {
+    const { platform, records } = this.#parts;
+    const stored = records.placements.local.get(name);
+    const packed = Object.fromEntries(
+      Object.entries(next.versions).map(([version, spec]) => [version, packSpec(spec)]),
+    );
     const { succeeded } = await platform.store.transact({
       checks: [
         { kind: 'revision', key: KEYS.definitions + name, equals: revision },
@@ -127,14 +166,14 @@ export class Scheduler {
     );
   }
 
-  async #observe(
+  #observe(
     replica: Placement['replicas'][number],
     running: Assignment | undefined,
-    reports: Reports,
-  ): Promise<ObservedReplica> {
+    report: NodeReport | undefined,
+  ): ObservedReplica {
     if (running === undefined) return { ...replica, standing: 'forbidden', condition: 'unknown', hasData: false };
-    const report = await reports(replica.node);
-    const status = report?.replicas.find(({ name, version }) => name === running.name && version === running.version);
+    const status = statusIn(report, running.name, running.version);
+    const { isRejected, isInterrupted } = status ?? {};
     const isRefusing = report !== undefined && report.refusal !== null;
     const standing = isRefusing ? 'forbidden' : this.#standing(replica.node, running);
     const detail = status?.detail?.slice(0, REASON_CHARACTERS_MAX);
@@ -143,14 +182,13 @@ export class Scheduler {
       standing,
       detail,
       condition: conditionOf(status),
-      rejection: status?.isRejected === true ? (detail ?? '') : undefined,
+      rejection:
+        isRejected === true
+          ? { reason: detail ?? '', ...(isInterrupted !== undefined && { isInterrupted }) }
+          : undefined,
       earlyFailures: status?.earlyFailures,
-      hasData: this.#hasData(replica.node, running.name),
+      hasData: this.#parts.records.hasFolder(replica.node, running.name),
     };
-  }
-
-  #hasData(node: string, name: string): boolean {
-    return this.#parts.records.foldersOn(node).some((folder) => folder.name === name);
   }
 
   #standing(id: string, { name, spec, author }: Assignment): Standing {
@@ -162,8 +200,9 @@ export class Scheduler {
       if (node.capabilities === null) return 'away';
       return nodes.prohibitions(node, spec).length > 0 ? 'forbidden' : 'up';
     }
+    if (systemClock.mono() - this.#cutOffAt < LIMITS.startupGraceMs) return 'away';
     const seenAt = this.#seenAt.get(id);
-    const unseenMs = this.#hasData(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
+    const unseenMs = this.#parts.records.hasFolder(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
     const graceMs = Math.max(
       node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : 0,
       seenAt === undefined ? unseenMs : 0,
@@ -171,9 +210,42 @@ export class Scheduler {
     const isUncertain = node.liveness === 'suspect' || (node.liveness === 'down' && !platform.members.hasFailed(id));
     return isUncertain || systemClock.mono() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
   }
+}
 
-  #fitting({ name, spec, author }: Assignment, count: ServiceSpec['replicas']): readonly string[] {
-    const mayStart = this.#parts.permissions.refusal(name, spec, author, Math.min(count, spec.replicas)) === null;
-    return mayStart ? rankNodes(this.#parts, name, spec) : [];
-  }
+function statusIn(report: NodeReport | undefined, name: string, version: string): ReplicaStatus | undefined {
+  return report?.replicas.find((each) => each.name === name && each.version === version);
+}
+
+/** Adds to a plan the definitions that it needs, and why its versions failed. */
+function placementAfter(
+  before: Placement,
+  planned: Plan,
+  observed: readonly ObservedReplica[],
+  known: ReadonlyMap<string, Assignment>,
+): Placement {
+  const kept = [...known.values()].filter(
+    ({ version }) =>
+      planned.proven.slice(0, 2).includes(version) || planned.replicas.some((replica) => replica.version === version),
+  );
+  const [rejection] = observed.flatMap((each) =>
+    each.rejection === undefined ? [] : [{ version: each.version, ...each.rejection }],
+  );
+  const [failure] = observed.flatMap(({ version, condition, detail: reason }) => {
+    const hasJustFailed = planned.failed.includes(version) && !before.failed.includes(version);
+    return hasJustFailed && condition === 'looping' && reason !== undefined ? [{ version, reason }] : [];
+  });
+  const next: Placement = {
+    ...before,
+    ...(rejection && { rejection }),
+    ...(failure && { failure }),
+    ...planned,
+    versions: Object.fromEntries(kept.map((each) => [each.version, each.spec])),
+    authors: Object.fromEntries(
+      kept.flatMap((each) => (each.author === undefined ? [] : [[each.version, each.author]])),
+    ),
+    dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
+  };
+  if (!planned.failed.includes(next.rejection?.version ?? '')) delete next.rejection;
+  if (!planned.failed.includes(next.failure?.version ?? '')) delete next.failure;
+  return next;
 }

@@ -10,7 +10,6 @@ import { errors } from './public/errors.ts';
 import { compareHere } from './deliver-files.ts';
 import { Jobs } from './deployment-jobs.ts';
 import { deploymentMethods } from './deployment-methods.ts';
-import { recordOutcomes } from './deployment-outcomes.ts';
 import { Handover } from './handover.ts';
 import { dismiss, holdingsOn } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
@@ -40,6 +39,7 @@ import { listVersions } from './version-history.ts';
 import { delegateUpdates, witnessUpdate } from './delegate-updates.ts';
 import { Drills } from './backup-drill.ts';
 import { fillHostPath } from './backup-host-paths.ts';
+import { Layouts } from './layouts.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -52,6 +52,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     platform,
     records,
     nodes,
+    layouts: new Layouts(platform, records, nodes, volumes),
     permissions: new Permissions(platform, records),
     volumes,
     publisher,
@@ -60,7 +61,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const registry = new Registry(parts);
   const jobs = new Jobs(parts);
   const changes = new Changes(parts);
-  const scheduler = new Scheduler(parts);
+  const scheduler = new Scheduler(parts, registry);
   const problems = new Problems(parts);
   const local = new LocalReplicas(parts, secrets, supervisor);
   const handover = new Handover(parts);
@@ -69,22 +70,24 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const scheduling = platform.loop('scheduling services', { every: LIMITS.scheduleMs, startNow: true }, () =>
     scheduler.round().catch(ignoreLostQuorum),
   );
-  const ending = platform.loop('ending deployments', { every: LIMITS.scheduleMs, leaderOnly: true }, () =>
-    recordOutcomes(parts, registry).catch(ignoreLostQuorum),
-  );
-  platform.loop('marking protected services', { every: LIMITS.scheduleMs, leaderOnly: true }, () =>
-    parts.permissions.addMissingMarks().catch(ignoreLostQuorum),
+  const follow = (): void => {
+    volumes.follow(() => parts.layouts.current().plans);
+    local.sync();
+  };
+  platform.loop("following this node's services", { every: LIMITS.scheduleMs, startNow: true }, () =>
+    volumes.connect().finally(follow),
   );
   const onChange = (): void => {
     scheduling.wake();
-    ending.wake();
     publisher.sync();
     handover.observe(local.report());
-    local.sync();
+    void health.loop('placing apps').run(follow);
   };
-  volumes.serve((name) => nodes.demandOf(name), onChange);
+  volumes.onChange(() => {
+    onChange();
+    local.onVolumesChange();
+  });
   const subscriptions = [store.onChange('', onChange), members.onChange(onChange), changes.close];
-  platform.loop("following this node's services", { every: LIMITS.checkMs }, () => local.sync());
   platform.loop('looking for data in service folders', { every: LIMITS.folderScanMsMin }, () =>
     folders.publish(local.report()).catch(ignoreLostQuorum),
   );
@@ -192,6 +195,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
       'services.restart-here': (target, { principal }) => restartContainer(parts, local, target, principal),
       'services.witness-update': ({ name, pins }, { from }) => witnessUpdate(parts, from, name, pins),
+      'services.progress': () => {
+        scheduling.wake();
+        return null;
+      },
       'services.report': () => local.report(),
       'services.folders': async () => [...(await folders.list())],
     },

@@ -45,6 +45,7 @@ export async function listVersions(parts: Parts, name: string): Promise<VersionV
       at: at || null,
       author: author?.name ?? null,
       state: isCurrent ? 'current' : earlierState,
+      ...(records.wasInterrupted(name, version) && { wasInterrupted: true }),
       images: Object.entries(spec.containers ?? {}).map(([container, { image, pin }]) => ({
         container,
         image,

@@ -1,5 +1,5 @@
-/** Connects services to the volumes feature, which starts only once a service has volumes. A service runs where that feature puts them. */
-import type { Demand, Volumes, VolumeUndo } from '#agent/features/deploy/volumes/contract.ts';
+/** Connects services to the volumes feature, which starts only once a service has volumes. */
+import type { VolumePlan, Volumes, VolumeState, VolumeUndo } from '#agent/features/deploy/volumes/contract.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
@@ -8,6 +8,8 @@ import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { deliverFiles } from './deliver-files.ts';
 import type { Assignment, Records } from './records.ts';
+import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
+import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts';
 
 export const hasVolumes = ({ volumes = {} }: ServiceSpec): boolean => Object.keys(volumes).length > 0;
 
@@ -15,20 +17,32 @@ export class VolumeLink {
   readonly #platform: Platform;
   readonly #records: Records;
   #volumes: Volumes | undefined;
-  #client: Parameters<Volumes['serve']> | undefined;
+  #onChange: (() => void) | undefined;
 
   constructor(platform: Platform, records: Records) {
     this.#platform = platform;
     this.#records = records;
   }
 
-  serve(demandOf: (service: string) => Demand | undefined, onChange: () => void): void {
-    this.#client = [demandOf, onChange];
+  /** Also calls back once the volumes feature has started. */
+  onChange(listener: () => void): void {
+    this.#onChange = listener;
+  }
+
+  states(): ReadonlyMap<string, VolumeState> {
+    return this.#volumes?.states() ?? new Map();
+  }
+
+  /** `plans` is not called in a mesh without volumes. */
+  follow(plans: () => ReadonlyMap<string, VolumePlan>): void {
+    this.#volumes?.follow(plans());
   }
 
   /** `holderOf` knows nothing until this has resolved. `planned` is a definition that is not stored yet. */
   async connect(...planned: readonly ServiceSpec[]): Promise<void> {
-    if ([...planned, ...this.#records.all().map(({ value }) => value.spec)].some(hasVolumes)) await this.#use();
+    const exist = this.#platform.store.raw.local.list(VOLUME_RECORDS, { limit: 1 }).entries.length > 0;
+    if (exist || [...planned, ...this.#records.all().map(({ value }) => value.spec)].some(hasVolumes))
+      await this.#use();
   }
 
   holderOf(name: string, spec: ServiceSpec): ReturnType<Volumes['holderOf']> {
@@ -50,13 +64,12 @@ export class VolumeLink {
     return (await this.#use()).planUndo(span, caller);
   }
 
-  /** A string says what the replica waits for. */
-  async attach(assignment: Assignment): Promise<AttachedVolumes | string | undefined> {
+  async attach(assignment: Assignment): Promise<AttachedVolumes | Wait | undefined> {
     const { name, spec } = assignment;
     const current = this.#withCurrentVolumes(name, spec);
     if (!hasVolumes(current)) return undefined;
     const attached = await (await this.#use()).attach(name, current.volumes ?? {});
-    if (typeof attached === 'object') await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
+    if (!(attached instanceof Wait)) await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
     return attached;
   }
 
@@ -72,8 +85,10 @@ export class VolumeLink {
 
   async #use(): Promise<Volumes> {
     const volumes = await this.#platform.use('volumes');
-    if (volumes !== this.#volumes && this.#client !== undefined) volumes.serve(...this.#client);
+    if (volumes === this.#volumes) return volumes;
     this.#volumes = volumes;
-    return this.#volumes;
+    volumes.onChange(() => this.#onChange?.());
+    this.#onChange?.();
+    return volumes;
   }
 }

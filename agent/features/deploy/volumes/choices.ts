@@ -1,23 +1,7 @@
-/** Which nodes keep a copy, and which one takes over. Pure. */
+/** Which standby takes over. Pure. */
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { VolumeSet } from './records.ts';
 import { compareSnapshots, type Snapshot } from './snapshots.ts';
-
-export interface StandbyChoice {
-  readonly count: number;
-  /** The current standbys that may stay, and those of them that give way to any candidate. */
-  readonly current: readonly string[];
-  readonly absent: readonly string[];
-  /** Other nodes that can take a copy now, the best first. */
-  readonly candidates: readonly string[];
-  /** The target of a move, which needs a copy whatever the count. */
-  readonly target: string | undefined;
-}
-
-export function chooseStandbys({ count, current, absent, candidates, target }: StandbyChoice): readonly string[] {
-  const ranked = new Set([...current.filter((node) => !absent.includes(node)), ...candidates, ...absent]);
-  return [...new Set([...[...ranked].slice(0, count), ...(target === undefined ? [] : [target])])].sort();
-}
 
 export interface StandbyCopy {
   readonly node: string;

@@ -1,7 +1,7 @@
 /** The folders of a service's volumes on its holder. Call these on the disk queue. */
 import { join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { Demand } from './contract.ts';
+import type { VolumePlan } from './contract.ts';
 import { refused, unavailable } from './public/errors.ts';
 import { localFolderOf, type LocalSet } from './local-set.ts';
 import { type VolumeKind, volumesOfKind } from './records.ts';
@@ -93,7 +93,7 @@ export async function kindFor(set: LocalSet, name: string, copies: number | unde
 }
 
 /** Creates the volumes that are new, and converts those whose kind has changed. The service must not be running. Returns their paths. */
-export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise<Record<string, string>> {
+export async function prepare(set: LocalSet, wanted: VolumePlan['volumes']): Promise<Record<string, string>> {
   const { parts, service } = set;
   const { disk } = parts.pool;
   const paths: Record<string, string> = {};

@@ -7,7 +7,18 @@ import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.t
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { errors } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { loss, mark, retention, serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
+import {
+  loss,
+  mark,
+  retention,
+  serviceName,
+  snapshotId,
+  volumeKind,
+  volumeName,
+  type VolumeSet,
+  volumeSet,
+} from './records.ts';
+import type { Wait } from './public/wait.ts';
 
 const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either name if that is unambiguous');
 const isLocal = z.boolean().describe('a new volume is local, unless its service asks for copies');
@@ -160,17 +171,40 @@ const inventory = z.object({
 export type Inventory = z.infer<typeof inventory>;
 const progress = z.object({ text: z.string() });
 
-/** What a service asks of its volumes. */
-export interface Demand {
+/** What placement needs to know of a service's volumes. */
+export interface VolumeState extends Pick<VolumeSet, 'epoch' | 'holder' | 'standbys' | 'policy'> {
+  readonly kinds: VolumeSet['volumes'];
+  readonly canMove: boolean;
+  /** Only until its lease has ended. */
+  readonly formerHolder?: string | undefined;
+  /** By standby. Only the holder knows them, so the order of successors must not depend on them. */
+  readonly copies: Readonly<Record<string, 'recent' | 'old'>>;
+}
+
+/** Where a service's volumes should be. */
+export interface VolumeLayout {
+  /** The present holder, or `nextHolder` if the present one must hand over. */
+  readonly holder: string;
+  readonly nextHolder: string | undefined;
+  readonly standbys: readonly string[];
+  /** The standbys that can run the service. Of those with the newest copy, the first takes over. */
+  readonly successors: readonly string[];
+}
+
+/** What the services feature has decided for a service's volumes. */
+export interface VolumePlan {
   readonly volumes: Readonly<Record<string, { readonly copies?: number | undefined }>>;
-  /** False if it is scaled to 0. */
-  readonly isRunning: boolean;
+  /** `stopped`: scaled to 0. `removed`: no service asks for these volumes. */
+  readonly use: 'running' | 'stopped' | 'removed';
   /** Identities of the only nodes that may run it; empty for all. */
   readonly on: readonly string[];
   /** The reachable nodes that can start it now. */
   readonly candidates: readonly string[];
-  /** Whether a node may ever run it, even if it is offline or draining. */
-  allows(node: string): boolean;
+  /** The members that may ever run it, even if they are offline or draining. */
+  readonly allowed: readonly string[];
+  /** The layout is valid only in this epoch. Both are undefined until the volumes exist. */
+  readonly epoch: number | undefined;
+  readonly layout: VolumeLayout | undefined;
 }
 
 /** A change of the version that runs on a service's volumes. */
@@ -213,16 +247,20 @@ export interface Volumes {
   commitUpdate(service: string, version: string): Promise<void>;
   /** If this node holds volumes that are on trial, stops the service and returns them to the marked snapshot. */
   undoUpdate(service: string): Promise<void>;
-  /** The services feature calls this once. `demandOf` is undefined for a service that does not exist or has no volumes. */
-  serve(demandOf: (service: string) => Demand | undefined, onChange: () => void): void;
+  /** By service, the volumes that exist. */
+  states(): ReadonlyMap<string, VolumeState>;
+  /** Replaces all plans. Volumes without one stay where they are. */
+  follow(plans: ReadonlyMap<string, VolumePlan>): void;
+  /** Sets the listener that runs after a record has changed, before this feature acts on it. */
+  onChange(listener: () => void): void;
   /** The only node that may run the service. Undefined until its volumes have been created. */
   holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
   /** Why no standby would take over if the holder failed now, or null. */
   whyNoFailover(service: string): Promise<string | null>;
   /** Where a volume is on this node, which must be its holder. */
   folderOf(service: string, name: string): Promise<string>;
-  /** Call while the service is not running, and start it at once. A string says what it waits for. Throws if the data is not here. */
-  attach(service: string, volumes: Demand['volumes']): Promise<AttachedVolumes | string>;
+  /** Call while the service is not running, and start it at once. Throws if the data is not here. */
+  attach(service: string, volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait>;
 }
 
 export const contract = {

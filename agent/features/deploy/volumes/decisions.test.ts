@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { HOUR, MINUTE } from '#core/time/time.ts';
-import { chooseStandbys, chooseSuccessor } from './choices.ts';
+import { chooseSuccessor } from './choices.ts';
 import { lossesOf } from './describe.ts';
 import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
@@ -46,13 +46,6 @@ test('the state just before a mistake outlasts the changes that follow it', () =
 
 test('the newest snapshot does not depend on clocks, and is never a set of unreplicated changes', () => {
   expect(newestOf(['1-99-5000', '2-9-30', '2-10-20', '2-11-40-unreplicated'])?.id).toBe('2-10-20');
-});
-
-test('an absent standby stays until another node can replace it, and the target of a move is added', () => {
-  const choice = { count: 2, current: ['b', 'c'], absent: ['c'], candidates: ['b'], target: undefined };
-  expect(chooseStandbys(choice)).toEqual(['b', 'c']);
-  expect(chooseStandbys({ ...choice, candidates: ['d', 'b'] })).toEqual(['b', 'd']);
-  expect(chooseStandbys({ ...choice, target: 'e' })).toEqual(['b', 'c', 'e']);
 });
 
 test('the standby with the newest recent copy takes over, unless the holder is pinned or paused', () => {

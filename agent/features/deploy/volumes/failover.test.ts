@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { canFailOver } from './choices.ts';
-import { demandFor } from './placement.ts';
 import { Recovery } from './recovery.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 import { takeOverFrom } from './takeover.ts';
@@ -86,17 +85,6 @@ test('a member without a key takes over only as the only voter', async () => {
   };
   const sets = [{ service: 'db', self: 'b', record: { holder: 'a', volumes: { data: 'replicated' } } }];
   await expect(takeOverFrom({ platform }, sets, { node: 'a', dryRun: false })).rejects.toThrow('only an admin');
-});
-
-test('volumes without a service go only to verified nodes that the service allowed', () => {
-  const nodes = Object.entries({ a: 'verified', c: 'verified', d: 'invited', e: 'verified' }).map(
-    ([aid, admission]) => ({ aid, access: { admission, rights: {} } }),
-  );
-  const parts = { platform: { members: { list: () => nodes, online: () => nodes } } };
-  expect(demandFor(parts, 'db', { ...record, policy: { on: ['a', 'c', 'd'], copies: 3 } }).candidates).toEqual([
-    'a',
-    'c',
-  ]);
 });
 
 test('only an admin may recover the volumes of an earlier installation', async () => {

@@ -19,6 +19,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     members: { list: () => members, online: () => members },
     rpc: { call: async () => ({ isPromised: true, snapshots: standby, failure: null }) },
     streams: { open },
+    settings: { tasks: true },
     node: { ownStatus: () => ({ mesh: { quorum: 1 } }) },
     workloads: { services: { stop: vi.fn() } },
     clock: { now: () => ({ wall: 0 }) },
@@ -32,7 +33,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     self: 'a',
     record,
     entry: { value: record, revision: 1 },
-    parts: { platform, pool },
+    parts: { platform, pool, plans: new Map() },
     lease: { hasWaited: () => true, hasWritten: () => true, mayStart: () => true, onPromised },
     copy: { snapshots: own, lives: [2], load: vi.fn(), livePath: () => '/live', snapshot },
     guard: { onResponse: vi.fn(), review: vi.fn(), supersededBy: vi.fn(), awaited: () => [], ...guard },
@@ -46,7 +47,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
 
 test('a holder whose disk has gone back in time neither starts the service nor overwrites the newer copy', async () => {
   const { holder, open, start } = restarted(['2-3-30'], ['2-3-30', '2-5-50']);
-  expect(await holder.attach({})).toBe('comparing its volumes with their copies');
+  expect(await holder.attach({})).toMatchObject({ reason: 'standby' });
   await holder.renewal.askStandbys();
   const refusal = {
     message: 'the holder of db has lost changes that the copy on attic has',
@@ -80,7 +81,7 @@ test.each([
 ])('a holder with a valid lease does not start if a standby may have taken over', async (guard, reason) => {
   const { holder } = restarted(['2-3-30'], ['2-3-30'], {}, guard);
   await holder.renewal.askStandbys();
-  expect(await holder.attach({})).toBe(reason);
+  expect(await holder.attach({})).toMatchObject({ detail: reason });
 });
 
 const update = { from: 'old', to: 'new', isTrial: true };

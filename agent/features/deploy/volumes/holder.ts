@@ -1,24 +1,27 @@
-/** The holder's side, for one epoch: it chooses standbys, and stops the service for a move, a restore or an import. */
+/** The holder's side, for one epoch: it follows the plan, and stops the service for a move, a restore or an import. */
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { chooseStandbys } from './choices.ts';
 import { isLiveLost, openLive, pathOf, prepare } from './contents.ts';
-import type { Demand, Update } from './contract.ts';
+import type { Update, VolumeLayout, VolumePlan } from './contract.ts';
 import { refused, unavailable } from './public/errors.ts';
 import { fetchSnapshot } from './fetch.ts';
 import { packFolder } from './folders.ts';
 import { handedOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { canReplicate, isOnline, memberOf, nameOf } from './parts.ts';
+import { nameOf } from './parts.ts';
 import { POOL } from './disk/calls.ts';
 import { type VolumeSet, volumesOfKind, withFork, withMark, withoutTrial } from './records.ts';
 import { LeaseRenewal } from './renewal.ts';
 import { Replicator } from './replicator.ts';
-import { demandFor, hasVotersForFailover } from './placement.ts';
+import { hasVotersForFailover } from './placement.ts';
 import { pastUndoneTakeover } from './split-brain.ts';
+import { assert } from '#core/errors/assert.ts';
+import { type HolderFacts, nextHolderStep } from './holder-step.ts';
+import { copiesWanted } from './public/copies.ts';
+import { Wait } from './public/wait.ts';
 
 export const canMove = (record: VolumeSet): boolean => volumesOfKind(record, 'local').length === 0;
 const isReplicated = (record: VolumeSet): boolean => volumesOfKind(record, 'replicated').length > 0;
@@ -37,8 +40,6 @@ export class Holder {
   #mayHaveFence = true;
   #moveFailedAt = -Infinity;
   readonly #createdAt = sinceBoot();
-  /** When each standby could last have run the service. */
-  readonly #fitAt = new Map<string, number>();
 
   constructor(set: LocalSet) {
     this.#set = set;
@@ -71,38 +72,45 @@ export class Holder {
 
   /** Leaves a node that drains, shuts down or may no longer run the service. */
   async follow(): Promise<void> {
-    const { parts, record, fence, self } = this.#set;
-    const isFree = this.activity === null && !fence.isStopping;
-    if (isFree && this.replicator.hasUndoneTakeover) return this.#passUndoneTakeover();
-    const demand = this.#demand();
-    if ((demand === undefined && !fence.isStopping) || this.activity !== null || record.waitMs > 0) return;
-    const { isStopping } = fence;
-    const lagOf = (node: string): number =>
-      record.standbys.includes(node) ? this.replicator.statusOf(node).lagMs : Number.MAX_SAFE_INTEGER;
-    const others =
-      demand?.candidates.filter(
-        (node) => node !== self && canReplicate(parts, node) && (!isStopping || record.standbys.includes(node)),
-      ) ?? [];
-    const [to] = canMove(record) && isReplicated(record) ? others.sort((a, b) => lagOf(a) - lagOf(b)) : [];
-    const isExcluded =
-      demand?.candidates.includes(self) === false && parts.platform.members.self().capabilities !== null;
-    const isUnfit = isExcluded || !parts.platform.settings.tasks;
-    const mustLeave = isStopping || (isUnfit && sinceBoot() - this.#moveFailedAt >= LIMITS.retryMs);
-    try {
-      if (mustLeave && to !== undefined) await this.handOver(to);
-      if (isStopping && to !== undefined) await this.#awaitSuccessor();
-    } catch (error) {
-      this.#moveFailedAt = sinceBoot();
-      throw error;
-    } finally {
-      const isUnused = parts.demandOf !== undefined && demand?.isRunning !== true;
-      // A failed file system can be mounted again only when no service uses it.
-      const mayBeIdle = (isUnused || parts.pool.hasFailed) && this.#mayHaveFence && isReplicated(record);
-      if (mayBeIdle) this.#mayHaveFence = await fence.isActive();
-      const isIdle = mayBeIdle && this.#mayHaveFence;
-      if (fence.isStopping || isIdle)
-        await this.#exclusive('stopping', () => this.#whileStopped(() => Promise.resolve()));
+    const step = nextHolderStep(this.#observe());
+    switch (step.kind) {
+      case 'none':
+        return;
+      case 'skip-epochs':
+        return this.#passUndoneTakeover();
+      case 'hand-over':
+        return this.handOver(step.to).catch((error: unknown) => {
+          this.#moveFailedAt = sinceBoot();
+          throw error;
+        });
+      case 'shut-down':
+        return this.#shutDown(step.to);
+      case 'close-fence':
+        this.#mayHaveFence = await this.#set.fence.isActive();
+        if (this.#observe().hasIdleFence) await this.#closeFence();
     }
+  }
+
+  #observe(): HolderFacts {
+    const { parts, service, record, fence, self } = this.#set;
+    const use = parts.plans.get(service)?.use;
+    // A failed file system can be mounted again only when no service uses it.
+    const isUnused = use === 'stopped' || use === 'removed' || parts.pool.hasFailed;
+    return {
+      self,
+      standbys: record.standbys,
+      layout: this.#layout(),
+      isBusy: this.activity !== null || record.waitMs > 0,
+      isShuttingDown: fence.isStopping,
+      refusesWork: !parts.platform.settings.tasks,
+      hasMoveJustFailed: sinceBoot() - this.#moveFailedAt < LIMITS.retryMs,
+      hasUndoneTakeover: this.replicator.hasUndoneTakeover,
+      hasIdleFence: isUnused && this.#mayHaveFence && isReplicated(record),
+    };
+  }
+
+  #closeFence(): Promise<void> {
+    return this.#exclusive('stopping', () => this.#whileStopped(() => Promise.resolve()));
   }
 
   async folderOf(name: string): Promise<string> {
@@ -112,19 +120,19 @@ export class Holder {
     return pathOf(this.#set, name, kind);
   }
 
-  async attach(volumes: Demand['volumes']): Promise<AttachedVolumes | string> {
+  async attach(volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait> {
     if (!this.#set.lease.hasWritten(this.#set.entry.revision) && !this.#set.lease.isPinned)
       await this.renewal.step().catch(() => undefined); // reported below
     return (
       this.#obstacle() ??
       this.#set.disk.run(async () => {
         const paths = this.#obstacle() ?? (await prepare(this.#set, volumes));
-        if (typeof paths === 'string') return paths;
+        if (paths instanceof Wait) return paths;
         if (!isReplicated(this.#set.record)) return { paths };
         this.#requireNewest();
         const isResumed = this.replicator.isResumed && canMove(this.#set.record);
         if (isResumed && !this.replicator.hasCompared && sinceBoot() - this.#createdAt < LIMITS.compareMs)
-          return 'comparing its volumes with their copies';
+          return new Wait('standby', 'comparing its volumes with their copies');
         this.#set.applyLease();
         this.#mayHaveFence = true;
         await this.#set.fence.start(POOL);
@@ -260,19 +268,22 @@ export class Holder {
     if (!this.#set.record.isPinned) await this.#set.write((record) => ({ ...record, isPaused: true }));
   }
 
-  #obstacle(): string | null {
+  #obstacle(): Wait | null {
     const { lease, record } = this.#set;
-    if (this.#isStopped || record.epoch !== this.epoch) return `its volumes are busy: ${this.activity ?? 'moving'}`;
-    if (this.#set.fence.isStopping) return 'this node is shutting down';
+    if (this.#isStopped || record.epoch !== this.epoch)
+      return new Wait('busy', `its volumes are busy: ${this.activity ?? 'moving'}`);
+    if (this.#set.fence.isStopping) return new Wait('shutdown', 'this node is shutting down');
     const { guard, parts } = this.#set;
     const successor = guard.supersededBy(record);
-    if (successor !== undefined) return `its volumes were taken over, according to ${nameOf(parts, successor)}`;
+    if (successor !== undefined)
+      return new Wait('holder', `its volumes were taken over, according to ${nameOf(parts, successor)}`);
     const [awaited] = guard.awaited({ ...record, isPinned: record.isPinned || lease.isPinned }, lease.isCurrent);
-    if (awaited !== undefined) return `waiting for ${nameOf(parts, awaited)} to confirm that it has not taken over`;
+    if (awaited !== undefined)
+      return new Wait('standby', `waiting for ${nameOf(parts, awaited)} to confirm that it has not taken over`);
     if (lease.mayStart(record, sinceBoot())) return null;
     return record.waitMs > 0
-      ? "waiting until the lease of its volumes' former holder has ended"
-      : 'waiting for a quorum to confirm that this node holds its volumes';
+      ? new Wait('lease', "waiting until the lease of its volumes' former holder has ended")
+      : new Wait('quorum', 'waiting for a quorum to confirm that this node holds its volumes');
   }
 
   async #passUndoneTakeover(): Promise<void> {
@@ -288,56 +299,44 @@ export class Holder {
     );
   }
 
-  /** Undefined just after the agent's start, while the services feature may still connect. */
-  #demand(): Demand | undefined {
-    const { parts, service, record } = this.#set;
-    const mayConnect = parts.demandOf === undefined && sinceBoot() - this.#createdAt < LIMITS.compareMs;
-    return mayConnect ? undefined : demandFor(parts, service, record);
+  #layout(): VolumeLayout | undefined {
+    const plan = this.#set.parts.plans.get(this.#set.service);
+    return plan?.epoch === this.epoch ? plan.layout : undefined;
   }
 
-  /** The new holder may need this node's vote to confirm its epoch and to be assigned the service. */
-  async #awaitSuccessor(): Promise<void> {
-    const { parts, record } = this.#set;
-    if (!hasVotersForFailover(parts, record)) await parts.platform.clock.sleep(LIMITS.roundMs + LIMITS.responseMsMax);
+  /** The fence holds up the shutdown until it is closed. */
+  async #shutDown(to: string | undefined): Promise<void> {
+    try {
+      if (to === undefined) return;
+      await this.handOver(to);
+      // The new holder may need this node's vote to confirm its epoch and to be assigned the service.
+      const { parts, record } = this.#set;
+      if (!hasVotersForFailover(parts, record)) await parts.platform.clock.sleep(LIMITS.roundMs + LIMITS.responseMsMax);
+    } finally {
+      await this.#closeFence();
+    }
   }
 
   #wanted(record: VolumeSet): VolumeSet {
-    const { parts, self } = this.#set;
-    const demand = this.#demand();
-    const counts = volumesOfKind(record, 'replicated').map((name) => demand?.volumes[name]?.copies ?? LIMITS.copies);
-    const copies = Math.max(1, ...counts);
-    const standbys = this.#chooseStandbys(record, demand, copies - 1);
+    const { parts, service, self } = this.#set;
+    const plan = parts.plans.get(service);
+    const copies = copiesWanted(record.volumes, plan?.volumes ?? {});
+    // The target of a move needs a copy whatever the plan says, and displaces no standby before the move.
+    const planned = this.#target === undefined ? this.#layout()?.standbys : [...record.standbys, this.#target];
+    const standbys = [...new Set(planned ?? record.standbys)].sort();
+    assert(!standbys.includes(self), 'the holder is not its own standby');
     // A holder whose disk has failed serves nothing, but still votes.
     const mayFailOver = this.renewal.hasDiskFailed || hasVotersForFailover(parts, { holder: self, standbys });
     const isPinned = standbys.length === 0 || !canMove(record) || !mayFailOver;
     return {
       ...record,
-      ...(demand !== undefined && copies > 1 && { policy: { on: demand.on, copies } }),
+      ...(plan !== undefined && copies > 1 && { policy: { on: plan.on, copies } }),
       standbys,
       waitMs: 0,
       isPinned,
       isDegraded: this.renewal.isDegraded(record, standbys) && !isPinned,
       isPaused: parts.platform.signal.aborted,
     };
-  }
-
-  #chooseStandbys(record: VolumeSet, demand: Demand | undefined, count: number): readonly string[] {
-    const { parts, self } = this.#set;
-    const current = record.standbys.filter(
-      (node) => memberOf(parts, node) !== undefined && demand?.allows(node) !== false,
-    );
-    const canRun = (node: string): boolean => demand?.candidates.includes(node) !== false && canReplicate(parts, node);
-    const givesWay = (node: string): boolean => {
-      if (!isOnline(parts, node)) return this.replicator.statusOf(node).lagMs >= LIMITS.replaceMs;
-      // A node that is hot or has just started is not worth a whole new copy.
-      const since = canRun(node) ? sinceBoot() : (this.#fitAt.get(node) ?? this.#createdAt);
-      this.#fitAt.set(node, since);
-      return memberOf(parts, node)?.capabilities?.drain !== undefined || sinceBoot() - since >= LIMITS.replaceMs;
-    };
-    const candidates = (demand?.candidates ?? []).filter(
-      (node) => node !== self && canRun(node) && memberOf(parts, node)?.capabilities?.sleeps !== true,
-    );
-    return chooseStandbys({ count, current, absent: current.filter(givesWay), candidates, target: this.#target });
   }
 
   #requireNewest(): void {

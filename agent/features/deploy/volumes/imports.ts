@@ -11,7 +11,7 @@ import { handedOver, takenOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { ignoreLostQuorum, type LocalVolumes } from './local-volumes.ts';
-import { isAbsent, nameOf } from './parts.ts';
+import { isAbsent, nameOf, servicePlanOf } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { type PendingImport, type VolumeKind, type VolumeSet, volumesOfKind, withoutTrial } from './records.ts';
 
@@ -40,7 +40,7 @@ export async function importVolumes(
   const takesOver = mayTakeOver && set.record.holder !== set.self;
   const earlier = await (takesOver ? job.takeOver() : job.replace(local.holder(service)));
   // The caller may ask next whether the volumes have standbys.
-  await local.find(service)?.holder?.askQuorum().catch(ignoreLostQuorum);
+  await local.find(service)?.holder?.renewal.step().catch(ignoreLostQuorum);
   return earlier;
 }
 
@@ -115,7 +115,7 @@ class Import {
     const { volumes } = set.record;
     for (const { name, isLocal } of this.#archives) {
       const before = Object.hasOwn(volumes, name) ? volumes[name] : undefined;
-      const { copies } = set.parts.demandOf?.(set.service)?.volumes[name] ?? { copies: isLocal ? 1 : undefined };
+      const { copies } = servicePlanOf(set.parts, set.service)?.volumes[name] ?? { copies: isLocal ? 1 : undefined };
       this.#kinds[name] = before ?? (await kindFor(set, name, copies));
     }
     await this.#discard();

@@ -4,8 +4,6 @@ import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 const MIB = 1_024 * 1_024;
 
 export const VOLUME_LIMITS = {
-  /** Nodes that keep a volume by default, with its holder. */
-  copies: 3,
   /** Time between snapshots of a volume that changes, and between renewals of the lease. */
   roundMs: 2 * SECOND,
   /** Time between snapshots of a volume that has no standby, and between full checks of an idle one. */
@@ -41,8 +39,6 @@ export const VOLUME_LIMITS = {
   responseMsMax: 3 * SECOND,
   /** A transfer of a snapshot fails if it makes no progress for this time. */
   stallMsMax: MINUTE,
-  /** A standby that is offline for this time is replaced, if another node can take its place. */
-  replaceMs: 10 * MINUTE,
   /** The age at which a copy is reported as lagging, and at which that sends an alert. */
   lagWarningMs: MINUTE,
   lagAlertMs: 5 * MINUTE,

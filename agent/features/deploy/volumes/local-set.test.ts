@@ -17,7 +17,11 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
     runDirectory: '/run/robonet',
     workloads: { services: { hasSystemd: () => true } },
   };
-  const set = new LocalSet({ platform, sets: { local: new Map() }, demandOf: () => ({ isRunning: true }) }, 'db', '1');
+  const set = new LocalSet(
+    { platform, sets: { local: new Map() }, plans: new Map([['db', { use: 'running' }]]) },
+    'db',
+    '1',
+  );
   const value = { holder: 'a', epoch: 1, waitMs: 0, isPinned: false };
   const applyAt = (now, change = () => undefined) => {
     clock.now = now;

@@ -254,7 +254,7 @@ export class LocalSet {
       return;
     }
     this.#fencedAt = deadline > now ? deadline : Infinity;
-    if (now < earlier || parts.demandOf?.(service)?.isRunning !== true) return;
+    if (now < earlier || parts.plans.get(service)?.use !== 'running') return;
     const text = `service ${service} was killed on ${nameOf(parts, this.self)}, which could not confirm in time that it still holds the volumes`;
     parts.platform.node.record({ code: 'VOLUME_LEASE_ENDED', severity: 'warning', text });
   }

@@ -3,17 +3,18 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
-import type { Report } from './contract.ts';
+import type { Report, VolumeState } from './contract.ts';
 import { Copy } from './copy.ts';
 import { describeDamage } from './describe.ts';
 import { notFound, refused } from './public/errors.ts';
-import { Holder } from './holder.ts';
+import { canMove, Holder } from './holder.ts';
 import type { Versioned } from './lease.ts';
 import { folderNameOf, localFolderOf, LocalSet } from './local-set.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
 import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
 import { Standby } from './standby.ts';
+import { isRecent } from './choices.ts';
 
 interface Sides {
   readonly set: LocalSet;
@@ -82,6 +83,11 @@ export class LocalVolumes {
       this.#start(set, activities.copy, () => holder?.replicate() ?? standby.round());
       this.#start(set, activities.move, async () => holder?.follow());
     }
+  }
+
+  states(): ReadonlyMap<string, VolumeState> {
+    const existing = this.all().filter(({ set }) => !isEmpty(set.record));
+    return new Map(existing.map((sides) => [sides.set.service, stateOf(sides)]));
   }
 
   report(service: string): Report {
@@ -172,6 +178,19 @@ export class LocalVolumes {
       .run(() => step().catch(onFailure))
       .finally(() => this.#running.delete(activity));
   }
+}
+
+function stateOf(sides: Sides): VolumeState {
+  const { record } = sides.set;
+  const { epoch, holder, standbys, policy, volumes: kinds, waitMs } = record;
+  const copies: Record<string, 'recent' | 'old'> = {};
+  for (const node of standbys) {
+    const status = sides.holder?.replicator.statusOf(node);
+    if (status?.ageMs != null) copies[node] = isRecent(status) ? 'recent' : 'old';
+  }
+  // A takeover puts the former holder first among the standbys.
+  const formerHolder = waitMs > 0 ? standbys[0] : undefined;
+  return { epoch, holder, standbys, policy, kinds, canMove: canMove(record), formerHolder, copies };
 }
 
 function activitiesOf(service: string): Readonly<Record<'copy' | 'lease' | 'move' | 'record', string>> {

@@ -3,7 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Demand, Report } from './contract.ts';
+import type { VolumePlan, Report } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Pool } from './pool.ts';
 import type { VolumeSet } from './records.ts';
@@ -15,8 +15,14 @@ export interface Parts {
   readonly sets: FeatureStore<VolumeSet>;
   readonly pool: Pool;
   readonly promises: PromiseServer;
-  /** Undefined until the services feature has connected. */
-  demandOf?: (service: string) => Demand | undefined;
+  /** By service. Empty until the services feature has started. */
+  plans: ReadonlyMap<string, VolumePlan>;
+}
+
+/** Undefined unless a service asks for these volumes. */
+export function servicePlanOf({ plans }: Parts, service: string): VolumePlan | undefined {
+  const plan = plans.get(service);
+  return plan?.use === 'removed' ? undefined : plan;
 }
 
 export function memberOf({ platform }: Parts, node: string): NodeView | undefined {

@@ -1,36 +1,9 @@
-/** Where a service's volumes may be kept, and whether they can fail over now. */
+/** Whether a service's volumes can fail over now. */
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { canFailOver } from './choices.ts';
-import type { Demand } from './contract.ts';
-import { canReplicate, isAbsent, memberOf, nameOf, type Parts, reportOf } from './parts.ts';
+import { canReplicate, isAbsent, nameOf, type Parts, reportOf } from './parts.ts';
 import type { VolumeSet } from './records.ts';
 import { compareSnapshots, newestOf, type Snapshot } from './snapshots.ts';
-
-/** Volumes without a service keep its last policy. Their new copies go only to verified members. */
-export function demandFor(parts: Parts, service: string, record: VolumeSet): Demand {
-  const demand = parts.demandOf?.(service);
-  if (demand !== undefined) return demand;
-  const { on = [], copies } = record.policy ?? {};
-  const allows = (node: string): boolean =>
-    (on.length === 0 || on.includes(node)) && memberOf(parts, node)?.access?.rights.host !== false;
-  const isCandidate = ({ aid, access, capabilities }: NodeView): boolean => {
-    const hasCopy = aid === record.holder || record.standbys.includes(aid);
-    return allows(aid) && capabilities?.drain === undefined && (hasCopy || access?.admission === 'verified');
-  };
-  const volumes = Object.entries(record.volumes).map(
-    ([name, kind]) => [name, { copies: kind === 'local' ? 1 : copies }] as const,
-  );
-  return {
-    volumes: Object.fromEntries(volumes),
-    isRunning: false,
-    on,
-    candidates: parts.platform.members
-      .online()
-      .filter(isCandidate)
-      .map(({ aid }) => aid),
-    allows,
-  };
-}
 
 export function hasVotersForFailover(
   parts: Parts,
@@ -55,7 +28,7 @@ export interface UsableCopy {
 
 /** The intact copies on reachable standbys that can run the service, the newest first. */
 export async function usableCopies(parts: Parts, service: string, record: VolumeSet): Promise<readonly UsableCopy[]> {
-  const { candidates } = demandFor(parts, service, record);
+  const candidates = parts.plans.get(service)?.candidates ?? record.standbys;
   const copyOn = async (node: string): Promise<UsableCopy[]> => {
     const { snapshots = [], damage, isDiskFull, ageMs = null, windowMs } = (await reportOf(parts, node, service)) ?? {};
     const newest = newestOf(snapshots);

@@ -9,7 +9,7 @@ function setUp(reportOfStandby) {
     platform: { members: { list: () => nodes, online: () => nodes }, rpc: { call: async () => reportOfStandby } },
     sets: { local: { list: () => ({ entries: [] }) } },
     pool: {},
-    demandOf: () => ({ candidates: ['a', 'b'] }),
+    plans: new Map([['db', { candidates: ['a', 'b'] }]]),
   };
   const set = {
     service: 'db',

@@ -12,7 +12,7 @@ import type { LocalVolumes } from './local-volumes.ts';
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
-import { demandFor, hasVotersForFailover, takeOverCommand, usableCopies } from './placement.ts';
+import { hasVotersForFailover, takeOverCommand, usableCopies } from './placement.ts';
 
 export class Problems {
   readonly #parts: Parts;
@@ -94,7 +94,7 @@ export class Problems {
         ? `switch it off and run ${takeOverCommand(parts, record.holder)} on ${standby ?? ''}`
         : `use the newest copy with \`robonet volume move ${service} --to ${standby ?? ''} --accept-loss\``;
     const next = `Bring ${holder} back${standby === undefined ? '' : `, or ${rescue}`}.`;
-    if (parts.demandOf?.(service)?.isRunning !== true) {
+    if (parts.plans.get(service)?.use !== 'running') {
       const text = `the volumes of ${service}, which is not running, are on ${holder}, which is offline`;
       return [{ code: 'VOLUME_WAITING', severity: 'warning', text, next }];
     }
@@ -169,8 +169,9 @@ export class Problems {
   }
 
   #unprotected(service: string, record: VolumeSet): readonly Problem[] {
-    const demand = demandFor(this.#parts, service, record);
-    const wanted = Object.entries(demand.volumes);
+    const plan = this.#parts.plans.get(service);
+    if (plan === undefined) return [];
+    const wanted = Object.entries(plan.volumes);
     const single = wanted.filter(
       ([name, { copies }]) =>
         copies !== 1 && (record.volumes[name] === 'local' || (name in record.volumes && record.standbys.length === 0)),
@@ -178,8 +179,7 @@ export class Problems {
     if (single.length === 0 || memberOf(this.#parts, record.holder) === undefined) return [];
     const names = single.map(([name]) => `${service}/${name}`).join(', ');
     const text = `${nameOf(this.#parts, record.holder)} has the only copy of ${names}: ${whyPinned(this.#parts, service, record) ?? ''}`;
-    const allowed = this.#parts.platform.members.list().filter(({ aid }) => demand.allows(aid));
-    const canGetStandby = allowed.length > 1 && demand.isRunning;
+    const canGetStandby = plan.allowed.length > 1 && plan.use === 'running';
     if (!canGetStandby && isInScheduledBackup(this.#parts.platform, service)) return [];
     const next = canGetStandby
       ? `Install btrfs-progs on at least two nodes that may run it, and run \`robonet service update ${service} --restart\`.`

@@ -36,7 +36,7 @@ function requestTakeover({
       get: async () => ({ value: before, revision: 7 }),
       transact: async () => ({ succeeded: true, revision: 8 }),
     },
-    demandOf: () => ({ allows: () => isAllowed }),
+    plans: new Map([['db', { allowed: isAllowed ? [from] : [] }]]),
   };
   const value = withLoss(takenOver(before, from, '1-1-0'), { node: 'a', since: 0, maxMs: 1 });
   return swapFor(parts, from, 'db', { revision: 7, value });

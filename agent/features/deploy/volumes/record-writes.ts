@@ -5,7 +5,7 @@ import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { refused } from './public/errors.ts';
 import { takenOver, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { memberOf, nameOf, type Parts, reportOf } from './parts.ts';
+import { memberOf, nameOf, type Parts, reportOf, servicePlanOf } from './parts.ts';
 import { isEmpty, type VolumeSet } from './records.ts';
 import { withDivergence } from './split-brain.ts';
 
@@ -32,7 +32,7 @@ export async function swapFor(
   const change = changeBy(from, before, replacement.value);
   const mayHold =
     memberOf(parts, from)?.access?.rights.host !== false &&
-    (change === 'update' || parts.demandOf?.(service)?.allows(from) !== false);
+    (change === 'update' || servicePlanOf(parts, service)?.allowed.includes(from) !== false);
   if (change === undefined || !mayHold) throw refused(`${name} may not make this change to the volumes of ${service}`);
   if (change === 'takeover' && before !== undefined) {
     const isWorking = before.isPinned

@@ -109,8 +109,18 @@ export class Removals {
     }
   }
 
+  #usedBy(service: string): readonly string[] {
+    const plan = this.#parts.plans.get(service);
+    if (plan === undefined)
+      throw refused(
+        `this node does not know yet whether ${service} uses its volumes`,
+        'Try again, or see `robonet status`.',
+      );
+    return plan.use === 'removed' ? [] : Object.keys(plan.volumes);
+  }
+
   #removalOfAll({ service, record, names }: Found): Transaction['writes'] {
-    if (this.#parts.demandOf?.(service) !== undefined)
+    if (this.#usedBy(service).length > 0)
       throw refused(`service ${service} uses them`, `Run \`robonet service stop ${service}\` first.`);
     return [
       { kind: 'put', key: KEYS.removed + record.id, value: { service, holder: record.holder, volumes: names } },
@@ -120,7 +130,7 @@ export class Removals {
 
   #removalOfOne({ service, record, names: [name = ''] }: Found): Transaction['writes'] {
     const parts = this.#parts;
-    if (Object.hasOwn(parts.demandOf?.(service)?.volumes ?? {}, name))
+    if (this.#usedBy(service).includes(name))
       throw refused(
         `service ${service} uses ${name}`,
         'Deploy it without that volume first. A rollback keeps the volumes of the later version.',

@@ -164,11 +164,11 @@ export class Replicator {
 
   /** Starts the transfers that are due. Their failures show in `statusOf`. */
   sendAll(): void {
-    const demand = this.#set.parts.demandOf?.(this.#set.service);
+    const plan = this.#set.parts.plans.get(this.#set.service);
     const { standbys } = this.#set.record;
     for (const [node, { transfer }] of this.#peers)
       if (!standbys.includes(node) && transfer === undefined) this.#peers.delete(node);
-    for (const node of standbys.filter((each) => demand?.allows(each) !== false)) {
+    for (const node of standbys.filter((each) => plan?.allowed.includes(each) !== false)) {
       const { transfer, failure, snapshots, diskFailure = null } = this.#peer(node);
       const isDue = diskFailure === null && sinceBoot() >= (failure?.retryAt ?? 0);
       if (transfer === undefined && snapshots !== null && isDue && isOnline(this.#set.parts, node))

@@ -51,7 +51,9 @@ function setUp({
       authority: { record: vi.fn(), isLoneMember: () => isLoneMember },
     },
     sets: { list: vi.fn(), get: () => entry, local: { get: () => entry, list: () => ({ entries: [entry] }) } },
-    demandOf: () => (isUsed ? { candidates: ['a', 'b', 'c'], volumes: { data: {} } } : undefined),
+    plans: new Map([
+      ['db', { use: isUsed ? 'running' : 'removed', candidates: ['a', 'b', 'c'], volumes: { data: {} } }],
+    ]),
   };
   const handlers = [new Requests(parts, {}), new Removals(parts)];
   const request = (method, input) => handlers.find((each) => method in each)[method](input);

@@ -7,7 +7,7 @@ import { MINUTE } from '#core/time/time.ts';
 import { nextForOrphaned, notFound, refused } from './public/errors.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf } from './parts.ts';
+import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf, servicePlanOf } from './parts.ts';
 import { serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
 import {
   compareSnapshots,
@@ -46,7 +46,7 @@ export class Requests {
     if (!isOnline(parts, to)) throw refused(`${name} is offline`);
     if (!canReplicate(parts, to))
       throw refused(`${name} lacks btrfs-progs or systemd`, `Install btrfs-progs on ${name}.`);
-    if (parts.demandOf?.(service)?.candidates.includes(to) === false)
+    if (servicePlanOf(parts, service)?.candidates.includes(to) === false)
       throw refused(`${name} cannot run ${service}`, `See \`robonet service list ${service}\`.`);
     if ((await reportOf(parts, record.holder, service))?.failure === null) {
       if (!canMove(record))
@@ -206,7 +206,7 @@ export class Requests {
   /** The service can move on from the newest copy without a loss. */
   async #requireNewestCopy(service: string, { standbys }: VolumeSet, chosen: Snapshot): Promise<void> {
     const parts = this.#parts;
-    for (const node of standbys.filter((each) => parts.demandOf?.(service)?.candidates.includes(each) === true)) {
+    for (const node of standbys.filter((each) => servicePlanOf(parts, service)?.candidates.includes(each) === true)) {
       const { snapshots = [], damage, isDiskFull } = (await reportOf(parts, node, service)) ?? {};
       const other = newestOf(snapshots);
       if (other !== undefined && compareSnapshots(other, chosen) > 0 && damage === undefined && isDiskFull !== true)

@@ -26,6 +26,7 @@ import { Recovery } from './recovery.ts';
 import { takeOverFrom } from './takeover.ts';
 import { planUndo } from './undo.ts';
 import { editOnHolder, keepUndoPoint, supersedeUndoPoints } from './undo-points.ts';
+import { Wait } from './public/wait.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
@@ -34,6 +35,7 @@ export function start(platform: Platform): Service<'volumes'> {
     platform,
     sets: store.at(KEYS.sets, volumeSet).cached(),
     pool,
+    plans: new Map(),
     promises: new PromiseServer(platform),
   };
   const local = new LocalVolumes(parts);
@@ -41,7 +43,13 @@ export function start(platform: Platform): Service<'volumes'> {
   const sizes = new Sizes();
   const problems = new Problems(parts, local);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
-  const subscriptions = [store.onChange(KEYS.sets, round), members.onChange(round)];
+  let onRecordChange: (() => void) | undefined;
+  // Listeners run in this order, so a round has the plan for the new record.
+  const subscriptions = [
+    store.onChange(KEYS.sets, () => onRecordChange?.()),
+    store.onChange(KEYS.sets, round),
+    members.onChange(round),
+  ];
   platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
   platform.loop('watching the disk of volumes', { every: LIMITS.roundMs }, () => pool.watchProgress());
   platform.loop('measuring the space for volumes', { every: LIMITS.spaceCheckMs }, () => pool.maintain());
@@ -165,9 +173,12 @@ export function start(platform: Platform): Service<'volumes'> {
     provides: {
       keepUndoPoint: (service, by) => keepUndoPoint(parts, service, by, 'data'),
       planUndo: (span, caller) => planUndo(parts, span, caller),
-      serve: (demandOf, onChange) => {
-        parts.demandOf = demandOf;
-        subscriptions.push(store.onChange(KEYS.sets, onChange));
+      states: () => local.states(),
+      follow: (plans) => {
+        parts.plans = plans;
+      },
+      onChange: (listener) => {
+        onRecordChange = listener;
       },
       holderOf: (service) => {
         const record = parts.sets.local.get(service)?.value;
@@ -186,8 +197,11 @@ export function start(platform: Platform): Service<'volumes'> {
       attach: async (service, volumes) => {
         await local.create(service).catch(ignoreLostQuorum);
         const sides = local.find(service);
-        if (sides === undefined) return 'waiting for a quorum to create its volumes';
-        return sides.holder?.attach(volumes) ?? `its volumes are on ${nameOf(parts, sides.set.record.holder)}`;
+        if (sides === undefined) return new Wait('quorum', 'waiting for a quorum to create its volumes');
+        return (
+          sides.holder?.attach(volumes) ??
+          new Wait('holder', `its volumes are on ${nameOf(parts, sides.set.record.holder)}`)
+        );
       },
     },
     drain: (node) => holdingsOn(parts, node),

@@ -47,7 +47,7 @@ async function takesOver({
         members: { list: () => members, online: () => members, hasFailed: () => detector.isDown },
         rpc: { call },
       },
-      demandOf: () => ({ isRunning: true, candidates: ['b', 'c'] }),
+      plans: new Map([['db', { use: 'running', layout: { successors: ['b', 'c'] } }]]),
     },
     lease: { isCurrent: true, silenceMs: () => silenceMs },
     disk: { run: vi.fn() },

@@ -5,7 +5,7 @@ import { refused } from './public/errors.ts';
 import { takenOver, termsOf, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { canReplicate, isAbsent, memberOf, nameOf, reportOf } from './parts.ts';
+import { isAbsent, memberOf, nameOf, reportOf } from './parts.ts';
 import { newestOf } from './snapshots.ts';
 import type { Renewal } from './contract.ts';
 import { takeOverCommand } from './placement.ts';
@@ -176,8 +176,8 @@ export class Standby {
 
   async #successor(): Promise<string | undefined> {
     const { parts, service, record } = this.#set;
-    const demand = parts.demandOf?.(service);
-    if (demand?.isRunning !== true) return undefined;
+    const plan = parts.plans.get(service);
+    if (plan?.use !== 'running') return undefined;
     const copyOn = async (node: string): Promise<StandbyCopy> => {
       const report = await reportOf(parts, node, service);
       return {
@@ -187,11 +187,6 @@ export class Standby {
         windowMs: report?.windowMs,
       };
     };
-    return chooseSuccessor(
-      record,
-      await Promise.all(
-        record.standbys.filter((node) => demand.candidates.includes(node) && canReplicate(parts, node)).map(copyOn),
-      ),
-    );
+    return chooseSuccessor(record, await Promise.all((plan.layout?.successors ?? []).map(copyOn)));
   }
 }

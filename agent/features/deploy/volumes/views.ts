@@ -3,7 +3,16 @@ import { isFault } from '#core/errors/fault.ts';
 import type { Inventory, SnapshotView, Usage, VolumeView } from './contract.ts';
 import { notFound } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf, snapshotsByNode } from './parts.ts';
+import {
+  canReplicate,
+  isOnline,
+  memberOf,
+  nameOf,
+  type Parts,
+  reportOf,
+  snapshotsByNode,
+  servicePlanOf,
+} from './parts.ts';
 import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';
 import { compareSnapshots, isAbandoned, newestOf, parseSnapshot } from './snapshots.ts';
 import { hasVotersForFailover, usableCopies } from './placement.ts';
@@ -55,10 +64,10 @@ export function whyPinned(parts: Parts, service: string, record: VolumeSet): str
   const [local] = volumesOfKind(record, 'local');
   if (local === undefined && record.standbys.length > 0) return record.isPinned ? TOO_FEW_VOTERS : null;
   if (local === undefined)
-    return parts.demandOf?.(service) === undefined
+    return servicePlanOf(parts, service) === undefined
       ? 'no other verified node with btrfs-progs and systemd may keep a copy'
       : 'no other node with btrfs-progs and systemd may run the service';
-  if (parts.demandOf?.(service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
+  if (servicePlanOf(parts, service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
   return canReplicate(parts, record.holder)
     ? `${local} is local until the service restarts and btrfs can be mounted`
     : `${local} is local, because ${nameOf(parts, record.holder)} lacks btrfs-progs or systemd`;
@@ -94,7 +103,7 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
         service,
         name,
         kind,
-        isInUse: parts.demandOf?.(service)?.isRunning === true,
+        isInUse: parts.plans.get(service)?.use === 'running',
         isOrphaned: memberOf(parts, record.holder) === undefined,
       })),
     ),

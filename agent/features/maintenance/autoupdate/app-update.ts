@@ -1,5 +1,4 @@
 /** One unattended update of an app. It is an ordinary deployment, so a version that fails is undone with its data. */
-import { INTERRUPTED_UPDATE } from '#agent/features/deploy/services/public/view.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Containers, ImagePin } from '#agent/platform/workloads/container-spec.ts';
@@ -76,10 +75,9 @@ export async function updateApp(
       ? `${name} was updated: ${describe(due)}`
       : `the update of ${name} (${describe(due)}) ${outcome === 'undone' ? 'was undone' : 'failed'}: ${error?.message ?? ''}`
   ).slice(0, 1_000);
-  const hasFailed = (await api.call('services.versions', { name })).some(
-    (each) => each.version === version && each.state === 'failed',
+  const isImageAtFault = (await api.call('services.versions', { name })).some(
+    (each) => each.version === version && each.state === 'failed' && each.wasInterrupted !== true,
   );
-  const isImageAtFault = hasFailed && error?.message.includes(INTERRUPTED_UPDATE) !== true;
   await apps.put(name, {
     ...checked,
     available: outcome === 'updated' ? available.filter((each) => !due.includes(each)) : available,

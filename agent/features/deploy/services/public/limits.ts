@@ -1,6 +1,8 @@
 /** Limits and timing of services. */
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
+const MIB = 1_024 * 1_024;
+
 export const SERVICE_LIMITS = {
   /** Services in one mesh, and replicas of one service. */
   servicesMax: 64,
@@ -27,6 +29,10 @@ export const SERVICE_LIMITS = {
   /** Time between health checks, and the same while a replica starts. */
   checkMs: 5 * SECOND,
   startingCheckMs: 500,
+  /** Time from a start to the first check. */
+  firstCheckMs: 200,
+  /** A start that has waited this long checks its images, ports and secrets again. */
+  preparedMs: MINUTE,
   /** A health check or a call to another node fails after this time. */
   responseMsMax: 3 * SECOND,
   /** Failed checks in a row after which a replica is restarted. */
@@ -81,6 +87,22 @@ export const SERVICE_LIMITS = {
   bootGraceMs: 3 * MINUTE,
   /** Time between scheduling rounds, besides those that changes trigger. */
   scheduleMs: 2 * SECOND,
+  /** Apps are placed anew this often while neither the store nor a member changes. */
+  layoutMs: 10 * SECOND,
+  /** A standby that is offline or cannot run its app for this time is replaced, if another node can take its place. */
+  replaceStandbyMs: 10 * MINUTE,
+  /** Volumes get a further standby once all of theirs have been offline for this time. */
+  addStandbyMs: 2 * MINUTE,
+  /** Memory of a node that placement leaves to the system and the agent. */
+  systemMemoryBytes: 256 * MIB,
+  /** The memory that placement assumes for a replica until it is measured, and the least that it counts. */
+  unmeasuredMemoryBytes: 128 * MIB,
+  memoryBytesMin: 32 * MIB,
+  /** A recorded memory use is replaced when it is wrong by this factor; by a lower one only after this time. */
+  memoryTolerance: 1.15,
+  memoryDecayMs: HOUR,
+  /** Free disk space that a node needs for each app that fails over to it, for its containers and logs. */
+  startDiskBytes: 64 * MIB,
   /** Log lines per replica in one request, and the characters of a line. */
   logLinesMax: 1_000,
   logLineCharactersMax: 2_000,

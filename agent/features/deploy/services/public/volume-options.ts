@@ -1,7 +1,7 @@
 /** `--volume`, and what a deployment says about its volumes. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { describeCopies } from '#agent/features/deploy/volumes/public/describe-copies.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ServiceSpec } from './spec.ts';
@@ -37,7 +37,10 @@ export async function reportVolumes(
   service: string,
   { output, signal }: VerbContext,
 ): Promise<void> {
-  for (const each of (await client.call('volumes.list', {}, { signal })).filter((view) => view.service === service)) {
+  const views = await client
+    .call('volumes.list', { volume: service }, { signal })
+    .catch((error: unknown) => (isFault(error, 'RN-VOLUME-001') ? [] : Promise.reject(error)));
+  for (const each of views.filter((view) => view.service === service)) {
     const where =
       each.pinned === null ? `; copies: ${describeCopies(each)}` : `, and ${service} is pinned there: ${each.pinned}`;
     output.note(printable(`The volume ${each.name} is on ${each.holder}${where}.`));

@@ -1,6 +1,9 @@
 /** Whether this machine can replicate volumes. */
 import { existsSync } from 'node:fs';
 
+/** The prefix of the volumes' records in the whole store. */
+export const VOLUME_RECORDS = 'volumes/trusted/sets/';
+
 /** What a node announces if it can. */
 export const REPLICATION_SKILL = 'btrfs';
 

@@ -1,10 +1,10 @@
-import { Updater } from '#agent/features/deploy/services/updater.ts';
+import { Update } from '#agent/features/deploy/services/update.ts';
 
 /** For a replica that has no earlier version and no volumes. */
-export function idleUpdater(): Updater {
+export function idleUpdate(): Update {
   const parts = {
     volumes: { featureFor: () => undefined },
     records: { placementOf: () => ({ proven: [], versions: {} }), definitions: { local: new Map() } },
   };
-  return new Updater(parts as never, 'shop', { isActive: false, release: () => undefined } as never);
+  return new Update(parts as never, 'shop', { isActive: false, release: () => undefined } as never);
 }

@@ -4,7 +4,7 @@ import { serviceSpec } from './public/spec.ts';
 import { plan } from './plan.ts';
 import { Replica } from './replica.ts';
 import { Trial } from './trial.ts';
-import { Updater } from './updater.ts';
+import { Update } from './update.ts';
 
 const specOf = (image, db = 'db:1', more = {}) =>
   serviceSpec.parse({
@@ -42,7 +42,7 @@ function update(given) {
     Object.assign(node, change);
   };
   const volumes = {
-    versionsOf: () => node,
+    versionsOf: () => ({ id: '1', ...node }),
     attach: async () => ({}),
     beginUpdate: async (_, { to, isTrial }) => step('mark', isTrial ? { onTrial: to } : { committed: to }),
     commitUpdate: async (_, committed) => {
@@ -80,12 +80,12 @@ function update(given) {
   const callbacks = { admit: vi.fn(), readSecrets: vi.fn(), attachVolumes: vi.fn(), onFailing: vi.fn() };
   const replica = new Replica(NEW, {
     supervisor,
-    updater: new Updater(parts, 'shop', hold),
+    update: new Update(parts, 'shop', hold),
     signal: stopped.signal,
     ...callbacks,
   });
   const settle = async () => {
-    for (let round = 0; round < 10; round += 1) {
+    for (let round = 0; round < 20; round += 1) {
       node.now += 1_000;
       replica.loop.wake();
       await new Promise((resolve) => setTimeout(resolve, 2));
@@ -163,7 +163,9 @@ test('a container may exit for a while if its database restarts too', () => {
 });
 
 test('a rejected version is replaced on its node, even if that takes no new replicas', () => {
-  const replicas = [{ node: 'a', version: 'new', standing: 'up', condition: 'looping', rejection: 'it exited' }];
+  const replicas = [
+    { node: 'a', version: 'new', standing: 'up', condition: 'looping', rejection: { reason: 'it exited' } },
+  ];
   const next = plan({ count: 1, version: 'new', proven: ['old'], failed: [], replicas, candidates: () => [] });
   expect(next).toMatchObject({ replicas: [{ node: 'a', version: 'old' }], failed: ['new'] });
 });

@@ -1,6 +1,6 @@
 /**
- * One replica's changes of version: holds its clients, marks its data, and commits or undoes the update
- * (docs/internals/updates.md). No client reaches the service while its volumes are on trial.
+ * The steps of one replica's change of version, which `nextStep` orders. No client reaches the service while its
+ * volumes are on trial.
  */
 import type { Volumes } from '#agent/features/deploy/volumes/contract.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
@@ -8,17 +8,30 @@ import type { Hold, PortHold } from '#agent/platform/workloads/port-hold.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { effectiveContainers } from './public/containers.ts';
-import { INTERRUPTED_UPDATE } from './public/view.ts';
 import type { ReplicaStatus } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Parts } from './parts.ts';
-import type { Assignment } from './records.ts';
+import { type Assignment, INTERRUPTED_UPDATE } from './records.ts';
 import type { ProcessState } from './supervisor.ts';
 import { Trial } from './trial.ts';
 import { versionOf } from './public/versions.ts';
+import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
+import { assert } from '#core/errors/assert.ts';
+import type { UpdateFacts, UpdatePhase } from './next-step.ts';
 
-const STOPPED = `${INTERRUPTED_UPDATE}, because its node restarted or its volumes moved`;
+interface Rejection {
+  readonly detail: string;
+  /** The version was not at fault. */
+  readonly isInterrupted: boolean;
+}
+
+const STOPPED: Rejection = {
+  detail: `${INTERRUPTED_UPDATE}, because its node restarted or its volumes moved`,
+  isInterrupted: true,
+};
+
+const RETURNING = new Wait('rollback', 'returning its data to the state before the update');
 
 interface Attempt {
   readonly assignment: Assignment;
@@ -32,10 +45,10 @@ interface Attempt {
   /** Why clients cannot be held. The data is then never restored, because they may have written to it. */
   holdFailure?: string;
   /** Why it has failed. The replica then waits for another version. */
-  rejection?: string;
+  rejection?: Rejection;
 }
 
-export class Updater {
+export class Update {
   readonly #parts: Parts;
   readonly #name: string;
   readonly #hold: PortHold;
@@ -50,8 +63,12 @@ export class Updater {
     this.#hold = hold;
   }
 
-  get isOnTrial(): boolean {
-    return this.#attempt?.trial !== undefined && this.#attempt.rejection === undefined;
+  get phase(): UpdatePhase {
+    const attempt = this.#attempt;
+    if (attempt === undefined) return 'none';
+    if (attempt.rejection !== undefined) return 'rejected';
+    if (attempt.trial !== undefined) return 'trial';
+    return attempt.isMarked === true ? 'marked' : 'begun';
   }
 
   /** What replaces the replica's own status. An older leader acts on the count of failures. */
@@ -60,7 +77,7 @@ export class Updater {
     if (rejection !== undefined)
       return {
         state: 'failing',
-        detail: rejection,
+        ...rejection,
         failures: LIMITS.crashLoopFailures,
         isRejected: true,
         isUpdating: true,
@@ -69,57 +86,50 @@ export class Updater {
     return this.#hold.isActive || this.#isSettling ? { isUpdating: true } : {};
   }
 
-  /** Call first in each round. Resumes or undoes what was left open. A string says what the replica must wait for. */
-  async review(assignment: Assignment, running: ProcessState | undefined): Promise<string | undefined> {
+  /** Call before each step. It forgets the attempt of another version. */
+  async observe(assignment: Assignment): Promise<UpdateFacts> {
     const { version } = assignment;
     this.#volumes = await this.#parts.volumes.featureFor(assignment);
     if (this.#attempt?.assignment.version !== version) this.#attempt = undefined;
-    const isRunning = running?.version === version;
-    if (!isRunning) this.reject(STOPPED);
-    if (this.isOnTrial) return undefined;
-    const { onTrial } = this.#versions();
-    const rejection = this.#attempt?.rejection;
-    if (isRunning && rejection === undefined && (onTrial ?? version) === version) return this.#adopt(assignment);
-    const isAboutToStart = this.#attempt?.isMarked === true && rejection === undefined;
-    if (onTrial === undefined || isAboutToStart) return rejection;
-    // Clients have reached what is running, so its data must stay.
-    if (isRunning && !this.#hold.isActive) return obstacleOf(this.#volumes?.commitUpdate(this.#name, onTrial));
-    const obstacle = await obstacleOf(this.#volumes?.undoUpdate(this.#name));
-    const earlier = this.#earlierOf(assignment);
-    const isUndone = this.#versions().onTrial === undefined;
-    if (isUndone && onTrial === version && earlier !== undefined)
-      this.#attempt = { assignment, earlier, rejection: rejection ?? STOPPED };
-    return obstacle ?? 'returning its data to the state before the update';
+    const { id, onTrial } = this.#versions();
+    const current = this.#current();
+    const tried = onTrial === version ? 'assigned' : 'other';
+    return {
+      update: this.phase,
+      dataOnTrial: onTrial === undefined ? 'none' : tried,
+      areClientsHeld: this.#hold.isActive,
+      canReturn: this.#earlierOf(assignment) !== undefined,
+      changesVersion: this.#volumes !== undefined && (current === null ? id !== undefined : current !== version),
+    };
   }
 
-  /** Call before anything stops. Returns whether all containers must stop, because the data is replaced. */
-  async beforeStop(assignment: Assignment): Promise<boolean> {
-    const earlier = this.#earlierOf(assignment);
-    if (earlier !== undefined && this.#attempt === undefined) {
-      this.#attempt = { assignment, earlier };
-      if (!this.#hold.isActive) await this.#holdClients(this.#attempt, 'new');
-    }
-    return this.#restoreOf(assignment) !== undefined;
+  /** Open connections may finish while the earlier version stops. */
+  async begin(assignment: Assignment): Promise<void> {
+    this.#attempt = this.#attemptOf(assignment);
+    if (!this.#hold.isActive) await this.holdClients('new');
   }
 
-  /** Call between the stop and the start. Takes the marked snapshot. A string says what the replica must wait for. */
-  async beforeStart(assignment: Assignment): Promise<string | undefined> {
+  /** Takes the snapshot to which a failed trial, or a later rollback, returns. */
+  async markData(assignment: Assignment): Promise<Wait | undefined> {
     const attempt = this.#attempt;
     const volumes = this.#volumes;
-    if (attempt !== undefined) await this.#holdClients(attempt, 'all');
-    const from = this.#current();
-    const isChange = from === null ? volumes?.versionsOf(this.#name) !== undefined : from !== assignment.version;
-    if (volumes === undefined || !isChange || attempt?.isMarked === true) return undefined;
+    assert(volumes !== undefined, 'only volumes are marked');
+    await this.holdClients('all');
     // The snapshot must contain the volumes that this version adds.
     const attached = await volumes.attach(this.#name, assignment.spec.volumes ?? {});
-    if (typeof attached === 'string') return attached;
-    if (volumes.versionsOf(this.#name) === undefined) return undefined;
+    if (attached instanceof Wait) return attached;
+    // Attaching reads the record with a quorum, so only now is it certainly current.
+    const { id, onTrial } = this.#versions();
+    if (onTrial !== undefined) return RETURNING;
+    const from = this.#current();
+    if (id === undefined || from === assignment.version) return undefined;
     const isTrial = attempt !== undefined && attempt.holdFailure === undefined;
+    assert(!isTrial || this.#hold.isActive, 'clients are held before data goes on trial');
     await volumes.beginUpdate(this.#name, {
       from,
       to: assignment.version,
       isTrial,
-      restore: this.#restoreOf(assignment),
+      restore: this.restoreOf(assignment),
     });
     if (attempt !== undefined) attempt.isMarked = true;
     return undefined;
@@ -132,40 +142,62 @@ export class Updater {
       attempt.trial = new Trial(attempt.assignment.spec, attempt.earlier, this.#parts.platform.clock.mono());
   }
 
+  resumeTrial(assignment: Assignment): void {
+    this.#attempt = this.#attemptOf(assignment);
+    this.beginTrial();
+  }
+
+  /** Without a version, that on trial. */
+  async commitData(version?: string): Promise<Wait | undefined> {
+    const { onTrial } = this.#versions();
+    return onTrial === undefined ? undefined : waitOf(this.#volumes?.commitUpdate(this.#name, version ?? onTrial));
+  }
+
+  async undoData(assignment: Assignment): Promise<Wait> {
+    const wasOnTrial = this.#versions().onTrial === assignment.version;
+    const rejection = this.#attempt?.rejection ?? STOPPED;
+    const wait = await waitOf(this.#volumes?.undoUpdate(this.#name));
+    const attempt = this.#attemptOf(assignment);
+    const isUndone = this.#versions().onTrial === undefined;
+    if (wasOnTrial && isUndone && attempt !== undefined) this.#attempt = { ...attempt, rejection };
+    return wait ?? RETURNING;
+  }
+
   /** Call if the volumes could not be prepared. The earlier version is down, so the update does not wait for long. */
   onBlocked(reason: string): void {
     const attempt = this.#attempt;
     if (attempt === undefined) return;
     attempt.blockedCount = (attempt.blockedCount ?? 0) + 1;
-    if (attempt.blockedCount >= LIMITS.crashLoopFailures) attempt.rejection = `${INTERRUPTED_UPDATE}: ${reason}`;
+    if (attempt.blockedCount >= LIMITS.crashLoopFailures)
+      attempt.rejection = { detail: `${INTERRUPTED_UPDATE}: ${reason}`, isInterrupted: true };
   }
 
   /** Call in each round of a trial. Returns true once the version is committed, and clients reach it. */
   async judge(running: ProcessState, failure: string | null): Promise<boolean> {
     const attempt = this.#attempt;
-    if (attempt?.trial === undefined) return false;
-    await this.#holdClients(attempt, 'all');
+    assert(attempt?.trial !== undefined, 'only a trial is judged');
+    await this.holdClients('all');
     const verdict = attempt.trial.observe(running, failure, this.#parts.platform.clock.mono());
-    if (verdict.state === 'failed') this.reject(verdict.detail);
-    const obstacle = verdict.state === 'passed' ? await this.#commit(attempt.assignment) : verdict.detail;
+    if (verdict.state === 'failed') this.reject({ detail: verdict.detail, isInterrupted: false });
+    const obstacle = verdict.state === 'passed' ? await this.commitData(attempt.assignment.version) : verdict;
     if (obstacle !== undefined) {
-      attempt.detail = obstacle;
+      attempt.detail = obstacle.detail;
       return false;
     }
+    assert(this.#versions().onTrial === undefined, 'clients reach only committed data');
     this.#attempt = undefined;
     await this.#hold.release();
     return true;
   }
 
-  /** Returns false, and does nothing, unless a version is on trial. */
-  reject(reason: string): boolean {
+  /** Ends the trial, by default because its containers are gone. */
+  reject({ detail, isInterrupted }: Rejection = STOPPED): void {
     const attempt = this.#attempt;
-    if (attempt === undefined || !this.isOnTrial) return false;
+    assert(attempt?.trial !== undefined, 'only a trial is rejected');
     const { committed } = this.#versions();
     const keepsData = committed === attempt.assignment.version;
     const why = attempt.holdFailure === undefined ? '' : `, because clients could not be held (${attempt.holdFailure})`;
-    attempt.rejection = keepsData ? `${reason}; its data was not restored${why}` : reason;
-    return true;
+    attempt.rejection = { detail: keepsData ? `${detail}; its data was not restored${why}` : detail, isInterrupted };
   }
 
   /** Call when a version that is not on trial is ready, or has failed. */
@@ -179,28 +211,13 @@ export class Updater {
   async end(): Promise<void> {
     this.#attempt = undefined;
     await this.#hold.release();
-    await obstacleOf(this.#volumes?.undoUpdate(this.#name));
+    await waitOf(this.#volumes?.undoUpdate(this.#name));
   }
 
-  /** An earlier agent may have begun a trial of the running version. */
-  async #adopt(assignment: Assignment): Promise<string | undefined> {
-    const earlier = this.#hold.isActive ? this.#earlierOf(assignment) : undefined;
-    this.#attempt = earlier && {
-      assignment,
-      earlier,
-      trial: new Trial(assignment.spec, earlier, this.#parts.platform.clock.mono()),
-    };
-    return earlier === undefined ? this.#commit(assignment) : undefined;
-  }
-
-  async #commit({ version }: Assignment): Promise<string | undefined> {
-    return this.#versions().onTrial === undefined
-      ? undefined
-      : obstacleOf(this.#volumes?.commitUpdate(this.#name, version));
-  }
-
-  async #holdClients(attempt: Attempt, connections: Hold['connections']): Promise<void> {
-    if (attempt.holdFailure !== undefined) return;
+  /** Does nothing outside an update that can be undone. */
+  async holdClients(connections: Hold['connections']): Promise<void> {
+    const attempt = this.#attempt;
+    if (attempt === undefined || attempt.holdFailure !== undefined) return;
     const { spec } = attempt.assignment;
     const versions = [attempt.earlier, spec].map(effectiveContainers);
     const published = versions.flatMap((containers) => publishedPorts(containers));
@@ -216,6 +233,19 @@ export class Updater {
           `the clients of service ${this.#name} cannot be held: ${attempt.holdFailure}`,
         );
       });
+  }
+
+  /** The snapshot on which this version starts instead of the present data. */
+  restoreOf({ name, version }: Assignment): string | undefined {
+    const wanted = this.#parts.records.definitions.local.get(name)?.value;
+    return wanted !== undefined && versionOf(wanted.spec) === version && this.#current() !== version
+      ? wanted.restore
+      : undefined;
+  }
+
+  #attemptOf(assignment: Assignment): Attempt | undefined {
+    const earlier = this.#earlierOf(assignment);
+    return earlier && { assignment, earlier };
   }
 
   #versions(): Partial<NonNullable<ReturnType<Volumes['versionsOf']>>> {
@@ -237,22 +267,15 @@ export class Updater {
     if (!isUpdate || earlier === undefined || spec.containers === undefined) return undefined;
     return permissions.refusal(name, earlier, authors[last], 1) === null ? earlier : undefined;
   }
-
-  #restoreOf({ name, version }: Assignment): string | undefined {
-    const wanted = this.#parts.records.definitions.local.get(name)?.value;
-    return wanted !== undefined && versionOf(wanted.spec) === version && this.#current() !== version
-      ? wanted.restore
-      : undefined;
-  }
 }
 
 /** A missing quorum or a busy volume says nothing about the version. */
-async function obstacleOf(work: Promise<void> | undefined): Promise<string | undefined> {
+async function waitOf(work: Promise<void> | undefined): Promise<Wait | undefined> {
   try {
     await work;
     return undefined;
   } catch (error) {
-    if (isFault(error)) return error.message;
+    if (isFault(error)) return new Wait('quorum', error.message);
     throw error;
   }
 }

@@ -1,0 +1,69 @@
+/** Chooses a node's next step for one app. Pure; docs/internals/app-life.md has the state diagram. */
+
+/**
+ * An update that can be undone. `begun`: new clients are held. `marked`: the snapshot to return to is recorded.
+ * `trial`: the new version was started. `rejected`: it has failed, and the leader must assign another.
+ */
+export type UpdatePhase = 'none' | 'begun' | 'marked' | 'trial' | 'rejected';
+
+/** How far a start has come. `cleared`: nothing of another version is in the way. `recorded`: the volumes know the version. */
+export type StartPhase = 'none' | 'prepared' | 'cleared' | 'recorded';
+
+export interface UpdateFacts {
+  readonly update: UpdatePhase;
+  /** The version whose writes to the volumes can still be undone. */
+  readonly dataOnTrial: 'none' | 'assigned' | 'other';
+  readonly areClientsHeld: boolean;
+  /** Another version was last healthy, and could return. */
+  readonly canReturn: boolean;
+  /** Clients last reached its volumes through another version. */
+  readonly changesVersion: boolean;
+}
+
+export interface Facts extends UpdateFacts {
+  readonly process: 'none' | 'assigned' | 'other' | 'stopping' | 'frozen';
+  readonly start: StartPhase;
+}
+
+export type Step =
+  | 'prepare'
+  | 'hold-clients'
+  | 'stop-earlier'
+  | 'mark-data'
+  | 'start'
+  | 'check'
+  | 'judge'
+  | 'resume-trial'
+  | 'abandon-trial'
+  | 'commit-data'
+  | 'undo-data'
+  | 'await-stop'
+  | 'await-lease'
+  | 'await-rollback';
+
+export function nextStep(facts: Facts): Step {
+  const { process, update, dataOnTrial, areClientsHeld } = facts;
+  if (process === 'stopping') return 'await-stop';
+  if (process === 'frozen') return 'await-lease';
+  const isRunning = process === 'assigned';
+  if (update === 'trial') return isRunning ? 'judge' : 'abandon-trial';
+  if (isRunning && update !== 'rejected' && dataOnTrial !== 'other') return stepWhileRunning(facts);
+  const isAboutToBeTried = update === 'marked' && dataOnTrial === 'assigned';
+  // Clients have reached what runs without a hold, so its data must stay.
+  if (dataOnTrial !== 'none' && !isAboutToBeTried) return isRunning && !areClientsHeld ? 'commit-data' : 'undo-data';
+  return update === 'rejected' ? 'await-rollback' : stepTowardsStart(facts);
+}
+
+/** An earlier agent may have left a trial open. */
+function stepWhileRunning({ update, areClientsHeld, canReturn, dataOnTrial }: Facts): Step {
+  if (update !== 'none' || (areClientsHeld && canReturn)) return 'resume-trial';
+  return dataOnTrial === 'none' ? 'check' : 'commit-data';
+}
+
+/** The earlier version serves until everything that the new one needs is here. */
+function stepTowardsStart({ process, start, update, canReturn, changesVersion }: Facts): Step {
+  if (start === 'none') return 'prepare';
+  if (canReturn && update === 'none') return 'hold-clients';
+  if (process === 'other' && start === 'prepared') return 'stop-earlier';
+  return changesVersion && update !== 'marked' && start !== 'recorded' ? 'mark-data' : 'start';
+}

@@ -1,0 +1,35 @@
+/** Chooses what a holder does about its service's plan. Pure. The lease and the copies have steps of their own. */
+import type { VolumeLayout } from './contract.ts';
+
+export interface HolderFacts {
+  readonly self: string;
+  readonly standbys: readonly string[];
+  readonly layout: VolumeLayout | undefined;
+  /** A move, restore, import or takeover is under way. */
+  readonly isBusy: boolean;
+  readonly isShuttingDown: boolean;
+  /** Its own settings forbid work, which other nodes cannot see. */
+  readonly refusesWork: boolean;
+  readonly hasMoveJustFailed: boolean;
+  /** A standby has snapshots of a later epoch, which the record does not know. */
+  readonly hasUndoneTakeover: boolean;
+  /** The fence may be up, although no service should use the volumes. */
+  readonly hasIdleFence: boolean;
+}
+
+export type HolderStep =
+  | { readonly kind: 'none' | 'skip-epochs' | 'close-fence' }
+  | { readonly kind: 'hand-over'; readonly to: string }
+  | { readonly kind: 'shut-down'; readonly to: string | undefined };
+
+export function nextHolderStep(facts: HolderFacts): HolderStep {
+  const { self, standbys, layout } = facts;
+  const to = layout?.nextHolder;
+  if (facts.isBusy) return { kind: 'none' };
+  // A shutdown leaves no time for a first copy.
+  if (facts.isShuttingDown) return { kind: 'shut-down', to: standbys.find((node) => node === to) };
+  if (facts.hasUndoneTakeover) return { kind: 'skip-epochs' };
+  const mustLeave = layout?.holder !== self || facts.refusesWork;
+  if (mustLeave && to !== undefined && !facts.hasMoveJustFailed) return { kind: 'hand-over', to };
+  return { kind: facts.hasIdleFence ? 'close-fence' : 'none' };
+}
