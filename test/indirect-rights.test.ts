@@ -110,6 +110,8 @@ const ROUTES = {
     ['volumes.export', { volume }, 'refused'],
     ['volumes.checkpoint', { volume }, 'refused'],
     ['volumes.import', { volume }, 'refused'],
+    ['volumes.import-all', { service: name, volumes: [{ name: 'data' }] }, 'refused'],
+    ['volumes.fingerprint', { volume }, 'refused'],
     ['volumes.restore', { volume, at: 0 }, 'refused'],
     ['volumes.move', { volume, to: 'b' }, 'refused'],
     ['volumes.dismiss', { volume }, 'refused'],

@@ -89,6 +89,19 @@ export function volumeDiskCases({ disk, folder, write }: Subject): Record<string
       assert.deepEqual(await subvolumes(), ['1-1-0', '1-2-0', '1-3-0', 'live-1']);
     },
 
+    async 'a staged subvolume can be renamed, and only a write changes a fingerprint'() {
+      await disk.createLive(COPY, 'import-1', null);
+      await disk.unpack(`${COPY}/import-1/data`, disk.pack(DATA));
+      assert.equal(await disk.setAside(`${COPY}/live-2`, `${COPY}/aside`, `${COPY}/import-1`), false);
+      const path = `${COPY}/live-2/data`;
+      const before = await disk.fingerprint(path);
+      assert.deepEqual(await read(path), await read(DATA));
+      assert.equal(await disk.fingerprint(path), before);
+      write(path, 'a', '6');
+      assert.notEqual(await disk.fingerprint(path), before);
+      await disk.drop(COPY, ['live-2']);
+    },
+
     async 'a copy can be measured and checked'() {
       assert.ok((await disk.size(DATA)) > 0);
       assert.equal((await disk.usage(COPY, ['.', 'snapshots/1-1-0'], 60_000)).length, 2);

@@ -3,6 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { features } from '#agent/features.ts';
 import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
+import { BACKUP_DISK } from '#agent/features/maintenance/backups/backup-disk.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import { createMachine, type Port } from '#agent/platform/machine/machine.ts';
 import { listenersPort } from '#agent/platform/workloads/ports.ts';
@@ -10,6 +11,7 @@ import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import type { Rng } from '#core/random/random.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
+import { fakeBackupDisk } from './fakes/backup-disk.ts';
 import type { FakeHost, VolumeFiles } from './fakes/host.ts';
 import { FakeVolumeDisk } from './fakes/volume-disk.ts';
 import { FakeWorkloads } from './fakes/workloads.ts';
@@ -212,6 +214,7 @@ export class SimMachine implements NetworkHost, FakeHost {
 
   #open<Calls extends object>(port: Port<Calls>): Calls {
     if (port === volumeDisk) return this.disk.connect();
+    if (port === BACKUP_DISK) return fakeBackupDisk(this);
     if (port === listenersPort) {
       const sockets = listenersPort.linux(FOLDERS);
       const ready = (name: string): Promise<void> => this.call(`listeners.${name}`, 20, () => undefined);

@@ -5,7 +5,7 @@ import { startPeriodOf } from './public/containers.ts';
 import { drillCopy, type DrillCopy, drillLabel } from './public/drill-copy.ts';
 import { dataPathsOf } from './public/host-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { PartReader } from './public/parts-stream.ts';
+import { PartReader } from '#agent/platform/codec/parts-stream.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { versionOf } from './public/versions.ts';
 import { validate } from '#agent/platform/codec/validate.ts';

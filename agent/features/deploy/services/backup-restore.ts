@@ -122,7 +122,8 @@ async function fillHostPaths(
   archives: ReadonlyMap<string, AsyncIterable<Uint8Array>>,
   { api, approve }: Restore,
 ): Promise<void> {
-  await approve(await api.call('services.apply', { name, spec: { ...spec, replicas: 0 }, ifRevision: 0 }));
+  const ifRevision = (await api.call('services.list', {})).find((each) => each.name === name)?.revision ?? 0;
+  await approve(await api.call('services.apply', { name, spec: { ...spec, replicas: 0 }, ifRevision }));
   try {
     for (const [path, body] of archives) await api.call('services.fill-host-path', { name, node, path }, { body });
   } catch (error) {

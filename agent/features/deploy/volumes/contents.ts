@@ -68,6 +68,23 @@ export function isLiveLost(set: LocalSet): boolean {
   );
 }
 
+/** Needs no place in the disk queue. False while this node cannot tell yet. */
+export async function hasLostVolume(set: LocalSet): Promise<boolean> {
+  const { copy, record, parts } = set;
+  if (record.pendingImport?.epoch === record.epoch) return false;
+  if (copy.isLoaded && isLiveLost(set)) return true;
+  const hasLive = copy.isLoaded && copy.lives.includes(record.epoch);
+  for (const [name, kind] of Object.entries(record.volumes))
+    if ((kind === 'local' || hasLive) && !(await parts.pool.disk.hasVolume(pathOf(set, name, kind)))) return true;
+  return false;
+}
+
+/** Of the local volumes. Needs no place in the disk queue. */
+export async function fingerprintOf(set: LocalSet): Promise<string> {
+  const paths = volumesOfKind(set.record, 'local').map((name) => pathOf(set, name, 'local'));
+  return (await Array.fromAsync(paths, (path) => set.parts.pool.disk.fingerprint(path))).join();
+}
+
 /** Snapshots of this epoch show that its subvolume existed, and had more than the base. */
 function usableBase({ copy: { snapshots }, record: { base, epoch } }: LocalSet): string | null {
   return base !== null && snapshots.includes(base) && !snapshots.some((id) => Number.parseInt(id, 10) === epoch)

@@ -158,6 +158,10 @@ export type FoundVolumes = z.infer<typeof foundVolumes>;
 const sizes = z.record(volumeName, z.number().nullable());
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
+const archives = z
+  .array(z.object({ name: volumeName, isLocal: isLocal.default(false) }))
+  .min(1)
+  .max(100);
 const inventory = z.object({
   volumes: z.array(
     ofVolume.extend({
@@ -379,6 +383,33 @@ export const contract = {
       }),
       output: imported,
     },
+    'volumes.import-all': {
+      summary:
+        "Replace all of a service's volumes at once, on another node if their holder is gone. The body has a tar archive for each, in pieces that follow their 32-bit big-endian length; length 0 ends an archive.",
+      role: 'admin',
+      risk: 'write',
+      safeguard: 'undo',
+      timeline: 'import the volumes of {service}',
+      upload: true,
+      input: z.strictObject({
+        service: serviceName,
+        volumes: archives,
+        on: nodeReference.optional().describe('the preferred node, if no online node holds them'),
+        dryRun,
+      }),
+      output: ofService.extend({
+        node: z.string(),
+        isLost: z.boolean().describe('their holder was gone, or had lost them'),
+        undo: z.array(imported.shape.undo),
+      }),
+    },
+    'volumes.fingerprint': {
+      summary: "A value that changes with any file in a service's local volumes.",
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ volume: reference }),
+      output: z.string(),
+    },
     'volumes.export': {
       summary: 'A volume, or one file or folder of it, as a tar archive.',
       timeline: 'export the volume {volume}',
@@ -472,6 +503,18 @@ export const contract = {
       input: ofService,
       output: snapshotId,
     },
+    'volumes.fingerprint-here': {
+      summary: 'The fingerprint of local volumes that this node holds.',
+      access: 'work',
+      input: ofService,
+      output: z.string(),
+    },
+    'volumes.has-lost': {
+      summary: 'Whether this node is the holder of a volume that is not on its disk.',
+      access: 'read',
+      input: ofService,
+      output: z.boolean(),
+    },
     'volumes.edit-undo-points': {
       summary: "Have the holder keep the state before the caller's change, or end such undo points.",
       access: 'work',
@@ -532,6 +575,14 @@ export const contract = {
       input: ofVolume.extend({ isLocal }),
       upload: 'bytes',
       output: z.object({ undo: z.string().nullable() }),
+    },
+    'volumes.unpack-all': {
+      summary: 'Fill several volumes at once. Yields where their earlier contents are.',
+      access: 'work',
+      activity: 'services',
+      input: ofService.extend({ volumes: archives, takesOver: z.boolean() }),
+      upload: 'bytes',
+      output: z.array(imported.shape.undo),
     },
     'volumes.recover-here': {
       summary: "Copy volumes from an earlier installation's folder on this node.",

@@ -3,7 +3,7 @@ import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/cont
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { MINUTE } from '#core/time/time.ts';
+import { HOUR, MINUTE } from '#core/time/time.ts';
 import { nextForOrphaned, notFound, refused } from './public/errors.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -138,6 +138,12 @@ export class Requests {
       { service: found.service },
       { signal: this.#signal, timeoutMs: LIMITS.stallMsMax },
     );
+  }
+
+  async fingerprint({ volume }: Input<'volumes.fingerprint'>): Output<'volumes.fingerprint'> {
+    const found = find(this.#parts, volume);
+    const options = { signal: this.#signal, timeoutMs: HOUR };
+    return this.#peers.rpc.call(this.#holderOf(found), 'volumes.fingerprint-here', { service: found.service }, options);
   }
 
   async *export({ volume, snapshot: given, at, path, dryRun }: Input<'volumes.export'>): AsyncGenerator<Uint8Array> {

@@ -6,6 +6,9 @@ import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { canMove } from './holder.ts';
+import { PartReader } from '#agent/platform/codec/parts-stream.ts';
+import { fingerprintOf, hasLostVolume } from './contents.ts';
+import { importAll } from './import-request.ts';
 import { importVolumes } from './imports.ts';
 import { Integrity } from './integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -98,6 +101,8 @@ export function start(platform: Platform): Service<'volumes'> {
         if (!input.dryRun) await supersedeUndoPoints(parts, result.service, context.principal);
         return result;
       },
+      'volumes.import-all': (input, context) => importAll(parts, input, context),
+      'volumes.fingerprint': (input, context) => permitted('export', input.volume, context).fingerprint(input),
       'volumes.take-over-from': (input, { principal }) =>
         takeOverFrom(
           parts,
@@ -136,6 +141,11 @@ export function start(platform: Platform): Service<'volumes'> {
       'volumes.renew': (input, { from }) => local.get(input.service).standby.renew(from, input),
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
+      'volumes.fingerprint-here': ({ service }) => fingerprintOf(local.get(service).set),
+      'volumes.has-lost': ({ service }) => {
+        const sides = local.find(service);
+        return sides?.holder !== undefined && hasLostVolume(sides.set);
+      },
       'volumes.edit-undo-points': (input, { from }) => editOnHolder(local, input, from),
       'volumes.take-over': ({ service, epoch, isHolderOff }) => local.get(service).standby.takeOver(epoch, isHolderOff),
     },
@@ -158,6 +168,11 @@ export function start(platform: Platform): Service<'volumes'> {
       async *'volumes.unpack'({ service, name, isLocal }, { upload }) {
         const [undo = null] = await importVolumes(local, service, [{ name, isLocal, open: () => upload }], false);
         yield { undo };
+      },
+      async *'volumes.unpack-all'({ service, volumes, takesOver }, { upload }) {
+        const reader = new PartReader(upload);
+        const archives = volumes.map((volume) => ({ ...volume, open: () => reader.next() }));
+        yield await importVolumes(local, service, archives, takesOver);
       },
       async *'volumes.recover-here'({ service, dryRun }, { principal }) {
         yield* await recovery.recover(service, dryRun, principal);

@@ -2,7 +2,7 @@
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isProtected, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from './storage/errors.ts';
 import type { Registry } from './registry.ts';
@@ -30,27 +30,45 @@ export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by
   const source = newestBackup(parts, name);
   if (source === undefined) throw new Fault(errors['RN-BACKUP-004'], `no scheduled backup holds ${name}`, { next });
   const { runner, path, at } = source;
+  const isAtomic = await checkImport(acting, name, runner);
   if (dryRun) return { at };
 
   await (await platform.use('volumes')).keepUndoPoint(name, by);
   const run = (isCheck: boolean): Promise<unknown> =>
     Array.fromAsync(acting.streams.open(runner, 'backups.restore-here', { name, path, dryRun: isCheck }));
-  // It would otherwise start between the imports, on data from two times.
-  const mustStop = volumes.length > 1 && app?.spec.replicas !== 0;
-  if (mustStop) await deploy(acting, name, 'stop');
-  let isConsistent = true;
-  try {
-    await run(true);
-    isConsistent = false;
-    await run(false);
-    isConsistent = true;
-  } catch (error) {
-    if (isConsistent || !mustStop) throw error;
-    throw new Fault(errors['RN-BACKUP-010'], `${name} stays stopped: ${messageOf(error)}`, { cause: error });
-  } finally {
-    if (mustStop && isConsistent) await deploy(acting, name, 'start');
-  }
+  if (isAtomic || volumes.length === 1 || app?.spec.replicas === 0) await run(false);
+  else await restoreStopped(acting, name, run);
   return { at };
+}
+
+/** Throws unless the caller may make the import. False if the holder or the runner imports one volume at a time. */
+async function checkImport({ api, rpc }: Platform, service: string, runner: string): Promise<boolean> {
+  const volumes = (await api.call('volumes.inventory', {})).volumes.filter((each) => each.service === service);
+  try {
+    if (volumes.length > 0) await api.call('volumes.import-all', { service, volumes, dryRun: true });
+    await rpc.call(runner, 'volumes.has-lost', { service });
+    return true;
+  } catch (error) {
+    if (isFault(error, 'RN-AGENT-008')) return false;
+    throw error;
+  }
+}
+
+/** With an agent of version 0.3, the app would start between the imports. */
+async function restoreStopped(
+  acting: Platform,
+  name: string,
+  run: (isCheck: boolean) => Promise<unknown>,
+): Promise<void> {
+  await deploy(acting, name, 'stop');
+  await run(true).catch(async (error: unknown) => {
+    await deploy(acting, name, 'start');
+    throw error;
+  });
+  await run(false).catch((error: unknown) => {
+    throw new Fault(errors['RN-BACKUP-010'], `${name} stays stopped: ${messageOf(error)}`, { cause: error });
+  });
+  await deploy(acting, name, 'start');
 }
 
 function newestBackup(

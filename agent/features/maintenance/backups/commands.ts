@@ -184,12 +184,12 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
     },
     {
       flags: '--on <node>',
-      text: 'with --from: the node that gets new volumes and apps (default: those of the same names)',
+      text: 'with --from: the node that gets new volumes and apps (default: those of the same names), and that has the folder if the mesh does not know it',
       complete: nodeNames,
     },
     {
       flags: '--app <name>',
-      text: 'with --from: only this app, with its secrets, images and data',
+      text: 'with --from: only this app, with its secrets, images and data, if it was removed or has lost its volumes',
       conflicts: ['missing', 'volume'],
     },
     { flags: '--as <name>', text: 'with --app: restore it under this name, beside the original' },

@@ -128,6 +128,11 @@ export type Destination = z.infer<typeof destination>;
 const dryRun = z.boolean().default(false);
 const withDrill = z.boolean().default(false).describe('then start each app from the backup');
 const blobReference = z.object({ kind: z.string().max(100), id: savedBlob.shape.id });
+const backupFile = z.object({
+  path,
+  folder: z.string().max(100).describe('inside the backup: empty, or ending with a slash'),
+  name: z.string().max(100).optional(),
+});
 const running = z.object({ isRunning: z.boolean() });
 const requested = z.custom<{ readonly request: string | null }>();
 
@@ -158,6 +163,12 @@ export const contract = {
       access: 'work',
       input: z.object({ name: serviceName, path, dryRun }),
       output: z.boolean(),
+    },
+    'backups.read-here': {
+      summary: "A file or listing of a backup on this node's disk. Only an admin may ask.",
+      access: 'work',
+      input: backupFile,
+      output: 'bytes',
     },
     'backups.blob-here': {
       summary: "Content of a feature's state on this node. Private content is sealed to the recovery key.",
@@ -195,6 +206,14 @@ export const contract = {
       role: 'admin',
       risk: 'read',
       input: z.strictObject({ ...blobReference.shape, on: savedBlob.shape.on }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
+    'backups.read': {
+      summary: "A sealed file of a backup on a node's disk, or without a name a folder's names and sizes as JSON.",
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, ...backupFile.shape }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
     },

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
-import { joinParts } from '#agent/features/deploy/services/public/parts-stream.ts';
+import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

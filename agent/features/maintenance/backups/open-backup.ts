@@ -1,17 +1,19 @@
 /** Opens a backup for reading, with this mesh's key or a recovery key. */
+import { posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { isInFuture } from '#agent/features/storage/objects/public/history.ts';
 import { readRecoveryFile, type RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Generation } from './generations.ts';
 import { recoveryFileOfMesh } from './recovery-key.ts';
-import { openTarget, type Target } from './target.ts';
+import { openOnNode, openTarget, type Target } from './target.ts';
 
 export interface OpenBackup {
   readonly folder: BackupFolder;
@@ -27,13 +29,54 @@ export async function withBackup<Result>(
   const keyFile = invocation.text('keyFile');
   const keys =
     keyFile === undefined ? await recoveryFileOfMesh(clientFor(invocation), context) : readRecoveryFile(keyFile);
-  const target = await openTarget(typed, keys, invocation, context).catch(rethrowLocal);
+  const target = await findTarget(typed, keys, invocation, context).catch(rethrowLocal);
   const { folder, toKeep } = target;
   try {
     requireBackup(target, typed, keyFile);
     return await work({ folder, keys: { ...keys, targets: { ...keys.targets, ...toKeep } } });
   } finally {
     await folder.storage.close();
+  }
+}
+
+/** A folder in which this computer has no backup may be on a node. */
+async function findTarget(
+  typed: string,
+  keys: RecoveryFile,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<Target> {
+  const here = openTarget(typed, keys, invocation, context);
+  const isHere = await here.then(
+    ({ found, isNested }) => found === 'ours' || (isNested && found !== 'other-files'),
+    () => false,
+  );
+  if (isHere || !typed.startsWith('/')) return here;
+  const path = posix.resolve(typed);
+  const node = await nodeWithDisk(path, invocation);
+  if (node === undefined) return here;
+  const there = await openOnNode(node, path, keys, clientFor(invocation), context);
+  if (there.found === 'empty' && !there.isNested) return here;
+  context.output.note(printable(`reading ${path} on ${node}`));
+  return there;
+}
+
+/** The node of `--on`, unless only other online nodes are known to back up to that path: then the one with the newest backup. */
+async function nodeWithDisk(path: string, invocation: Invocation): Promise<string | undefined> {
+  const client = clientFor(invocation);
+  const on = invocation.text('on');
+  try {
+    const { nodes } = await client.call('status', {});
+    const online = nodes.filter(({ self, liveness }) => self || liveness === 'up').map(({ name }) => name);
+    const hosts = (await client.call('backups.list', {}))
+      .filter((backup) => backup.path === path && online.includes(backup.host))
+      .sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0))
+      .map(({ host }) => host);
+    return hosts.find((host) => host === on) ?? hosts[0] ?? on;
+  } catch (error) {
+    // A backup can be listed without an agent.
+    if (isFault(error)) return undefined;
+    throw error;
   }
 }
 
@@ -48,7 +91,7 @@ function requireBackup({ found, isNested }: Target, typed: string, keyFile: stri
     );
   if (found !== 'ours')
     throw new Fault(errors['RN-OBJECT-008'], `${typed} holds no backup`, {
-      next: 'Check the path, and that its disk is mounted.',
+      next: 'Check the path, and that its disk is mounted. To restore from the disk of a node, add --on NODE.',
     });
 }
 

@@ -1,4 +1,4 @@
-/** Plans and applies the restore of the features' state. It creates what the mesh lacks, and replaces nothing. */
+/** Plans and applies the restore of the features' state. It creates what the mesh lacks, and replaces only an app that is lost. */
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -16,12 +16,16 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import { isTargetFault } from './storage/errors.ts';
 import type { VolumeRestore } from './volume-restore.ts';
 import { kindsOf } from './state/kinds.ts';
 import { keyOf, type SavedItem, SERVICE, titleOf, withNeeds } from './state/manifest.ts';
 import type { SavedState } from './saved-state.ts';
 import { omissionsOf, stateOfMesh } from './state-backup.ts';
+
+const START_MS_MAX = 10 * MINUTE;
 
 export interface Planned {
   readonly item: SavedItem;
@@ -59,8 +63,21 @@ export async function planRestore(
   const app = invocation.text('app');
   const needed = new Set(manifest.items.flatMap(({ needs }) => needs));
   const wanted = manifest.items.filter((item) => item.isOnDemand !== true || needed.has(keyOf(item)));
-  const items = app === undefined ? wanted : itemsOfApp(app, manifest.items, existing, invocation);
+  const items = app === undefined ? wanted : withNeeds(findApp(app, manifest.items), manifest.items);
   const restore = await restoreContext(sources, invocation, context);
+  if (app !== undefined) {
+    const scope = await scopeOfApp(app, sources.volumes, restore);
+    if (scope === 'volumes') {
+      const step = sources.volumes.planService(app, [], app, invocation.text('on'));
+      const verify = (): Promise<void> => awaitHealthy(app, restore.api);
+      return {
+        steps: [{ item: findApp(app, items), step: { ...step, verify }, isLast: false }],
+        failed: [],
+        notes: [],
+      };
+    }
+    existing.delete(keyOf({ kind: SERVICE, name: restore.copy?.to ?? app }));
+  }
   const omitted = omissionsOf({ items, omitted: app === undefined ? manifest.omitted : [] });
   omitted.push(...manifest.outdated.map((name) => `the latest changes of ${name}, which that run could not read`));
   const plan: RestorePlan = { steps: [], failed: [], notes: omitted.map((text) => `not in the backup: ${text}`) };
@@ -177,19 +194,32 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
   });
 }
 
-function itemsOfApp(
+/** An app that exists gets only its lost volumes back. If it is tied to nodes that are gone, it is also deployed again. */
+async function scopeOfApp(
   app: string,
-  items: readonly SavedItem[],
-  existing: ReadonlyMap<string, SavedItem>,
-  invocation: Invocation,
-): SavedItem[] {
-  const item = findApp(app, items);
-  const name = invocation.text('as') ?? app;
-  if (existing.has(keyOf({ kind: SERVICE, name })))
-    throw new Fault('RN-CLI-001', `${name} exists, and a restore does not replace it`, {
-      next: `Restore a copy with --as NAME, or replace only its data with --volume ${app}.`,
-    });
-  return withNeeds(item, items);
+  volumes: VolumeRestore,
+  { api, copy, nodes, nodeFor }: Omit<Restore, 'read' | 'readPrivate'>,
+): Promise<'all' | 'volumes'> {
+  const name = copy?.to ?? app;
+  const spec = (await api.call('services.definitions', {})).find((each) => each.name === name)?.spec;
+  const isLost = copy === undefined && (await volumes.findLoss(app, nodeFor('')));
+  if (spec === undefined) return 'all';
+  const hasNode =
+    spec.on.length === 0 || nodes.some((node) => spec.on.includes(node.aid) || spec.on.includes(node.name));
+  if (copy === undefined && spec.volumes !== undefined && !hasNode) return 'all';
+  if (isLost) return 'volumes';
+  throw new Fault('RN-CLI-001', `${name} exists, and a restore does not replace it`, {
+    next: `Restore a copy with --as NAME, or replace only its data with --volume ${app}.`,
+  });
+}
+
+async function awaitHealthy(name: string, api: ApiCaller): Promise<void> {
+  for (let waitedMs = 0; waitedMs < START_MS_MAX; waitedMs += SECOND) {
+    const [app] = await api.call('services.list', { name });
+    if (app?.spec.replicas === 0 || app?.replicas.some(({ state }) => state === 'healthy') === true) return;
+    await systemClock.sleep(SECOND);
+  }
+  throw new Error(`its data is back, but it is not healthy yet; see \`robonet service list ${name}\``);
 }
 
 async function restoreContext(

@@ -8,6 +8,7 @@ import { type AppBackup, lastRestore, type Place } from './contract.ts';
 import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
+import { readBackup } from './backup-disk.ts';
 import type { Bucket } from './generations.ts';
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
@@ -73,6 +74,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.apps': apps,
       'backups.state': ({ parts }) => listState(platform, parts),
       'backups.blob': (blob, context) => readBlob(platform, blob, context),
+      'backups.read': ({ node, ...file }, { principal, signal }) =>
+        platform.as(principal).streams.open(node, 'backups.read-here', file, { signal }),
       'backups.recovery-key': async (_, { principal }) => {
         const hasQuorum = await store.get(RECOVERY_KEY).then(
           () => true,
@@ -188,6 +191,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         await scheduler.restore(path, name, dryRun);
         yield true;
       },
+      'backups.read-here': (file, { principal }) => readBackup(platform, file, principal),
       'backups.blob-here': (blob, { principal }) => readBlobHere(platform, policy, blob, principal),
     },
     problems: () => [

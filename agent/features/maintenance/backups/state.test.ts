@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readRecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { drillLabel } from '#agent/features/deploy/services/public/drill-copy.ts';
-import { joinParts } from '#agent/features/deploy/services/public/parts-stream.ts';
+import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';

@@ -1,6 +1,6 @@
 /** Opens the folder or remote address that a command names. */
 import { hostname } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join, posix, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
@@ -13,6 +13,7 @@ import { type Address, addressOf } from './storage/address.ts';
 import { badCredentials, type Credentials, credentialsSchema } from './storage/credentials.ts';
 import { credentialsInEnvironment, credentialsInFile, personalSshKey } from './storage/find-credentials.ts';
 import { LocalStorage } from './storage/local-storage.ts';
+import { nodeStorage } from './storage/node-storage.ts';
 import { installRclone } from './storage/programs.ts';
 import type { Storage } from './storage/storage.ts';
 import type { Place } from './contract.ts';
@@ -45,23 +46,45 @@ export async function openTarget(
   if (address !== undefined && invocation.flag('scheduled')) await installRclone();
   const own = address && (await credentialsOf(address, keys, invocation, context));
   const toKeep = address === undefined || own === undefined ? {} : { [address.text]: JSON.stringify(own) };
-  const key = new StoreKey(Buffer.from(keys.storeKey, 'hex'));
-  const subfolder = `mesh-${key.id.slice(0, 8)}`;
-
-  const openStorage = async (isNested: boolean): Promise<Storage> => {
-    if (address === undefined) return new LocalStorage(isNested ? join(typed, subfolder) : typed);
+  return identify(keys, toKeep, async (subfolder) => {
+    if (address === undefined) return new LocalStorage(subfolder === undefined ? typed : join(typed, subfolder));
     const { RemoteStorage } = await import('./storage/remote-storage.ts');
     return RemoteStorage.open({
-      address: isNested ? { ...address, path: `${address.path}/${subfolder}` } : address,
+      address: subfolder === undefined ? address : { ...address, path: `${address.path}/${subfolder}` },
       credentials: own ?? (await personalSshKey(address, context.env)),
       bytesPerSecond: invocation.number('bandwidth'),
       limited,
       env: { PATH: process.env['PATH'], ...context.env },
       signal: context.signal,
     });
-  };
+  });
+}
+
+/** Read-only. */
+export function openOnNode(
+  node: string,
+  path: string,
+  keys: RecoveryFile,
+  client: AgentClient,
+  { signal }: VerbContext,
+): Promise<Target> {
+  return identify(keys, {}, (subfolder) => {
+    const prefix = subfolder === undefined ? '' : `${subfolder}/`;
+    return nodeStorage(posix.join(path, subfolder ?? ''), (folder, name) =>
+      client.stream('backups.read', { node, path, folder: prefix + folder, name }, { signal }),
+    );
+  });
+}
+
+async function identify(
+  keys: RecoveryFile,
+  toKeep: Target['toKeep'],
+  openStorage: (subfolder: string | undefined) => Promise<Storage> | Storage,
+): Promise<Target> {
+  const key = new StoreKey(Buffer.from(keys.storeKey, 'hex'));
+  const subfolder = `mesh-${key.id.slice(0, 8)}`;
   const open = async (isNested: boolean): Promise<Target> => {
-    const folder = new BackupFolder(await openStorage(isNested), key);
+    const folder = new BackupFolder(await openStorage(isNested ? subfolder : undefined), key);
     try {
       return { folder, found: await folder.identify(), isNested, toKeep };
     } catch (error) {

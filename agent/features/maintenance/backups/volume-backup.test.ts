@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { chunksOf } from './archive-chunks.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { chooseGeneration } from './open-backup.ts';
@@ -105,6 +106,62 @@ test('a restore fails for a volume whose holder has left, and leaves the other o
   const restore = new VolumeRestore(folder, invocation, context, failed);
   await restore.choose(undefined, undefined);
   await restore.restoreAbsent();
-  expect(failed).toEqual([{ name: 'volume db/data', error: expect.stringContaining('robonet volume remove db') }]);
+  expect(failed).toEqual([{ name: 'volume db/data', error: expect.stringContaining('--app db') }]);
   expect(context.output.note.mock.calls).toEqual([[expect.stringContaining('db/files exists')]]);
+});
+
+test.each([
+  [1, 'one+ two+', 0],
+  [Infinity, 'one two', 1],
+])('with %d writes between its volumes, a backup holds "%s"', async (writes, held, failures) => {
+  await run();
+  const volumes = Object.entries({ data: 'replicated', files: 'local' }).map(([name, kind]) => ({
+    service: 'db',
+    name,
+    kind,
+  }));
+  const busy = {
+    call: async (method) => (method === 'volumes.inventory' ? { volumes, removed } : contents.files),
+    async *stream(method, input) {
+      yield* client.stream(method, input);
+      if (writes > 0) contents = { data: `${contents.data}+`, files: `${contents.files}+` };
+      writes -= 1;
+    },
+  };
+  const { failed } = await new VolumeBackup(busy, { signal: new AbortController().signal }, folder).run({
+    keep: 2,
+    time: 0,
+  });
+  expect([await newest(), failed.length]).toEqual([held, failures]);
+});
+
+/** A restore through an agent of version 0.3, which has these volumes. */
+async function restoreOnOldAgent(volumes) {
+  await run();
+  const imported = [];
+  const call = async (method, { volume }, { body }) => {
+    if (method === 'volumes.import-all') throw new Fault('RN-AGENT-008', 'no such method');
+    if (body !== undefined) imported.push(`${volume} ${await Array.fromAsync(body)}`);
+    return { volumes, undo: null };
+  };
+  const invocation = { client: { call }, flag: vi.fn(), text: vi.fn(), number: vi.fn() };
+  const context = { signal: new AbortController().signal, output: { note: vi.fn(), line: vi.fn() } };
+  return { imported, restore: new VolumeRestore(folder, invocation, context, []) };
+}
+
+test('an older agent gets one volume at a time, and only while the service is stopped', async () => {
+  const volume = { service: 'db', name: 'data', isInUse: true };
+  const { restore, imported } = await restoreOnOldAgent([volume]);
+  await expect(restore.replace('db')).rejects.toThrow('would start between');
+  volume.isInUse = false;
+  await restore.replace('db');
+  expect(imported).toEqual(['db/data one', 'db/files two']);
+});
+
+test('a restore adds no volume to those of another time', async () => {
+  const { restore, imported } = await restoreOnOldAgent([{ service: 'db', name: 'data' }]);
+  await restore.choose(undefined, undefined);
+  expect(() => restore.planService('db', ['data', 'files'], 'db')).toThrow('another time');
+  await restore.restoreAbsent();
+  expect(imported).toEqual([]);
 });

@@ -18,6 +18,7 @@ import { type Entry, totalBytes } from './generations.ts';
 
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
+const ATTEMPTS_MAX = 3;
 
 export interface VolumeResult extends SeriesResult {
   readonly names: readonly string[];
@@ -59,14 +60,14 @@ export class VolumeBackup {
     for (const [service, own] of Map.groupBy(volumes, (volume) => volume.service)) {
       try {
         // All of a service's volumes are from one run, or its database would not match its files.
-        for (const [name, entries] of await this.#copyService(own, series)) next.set(name, entries);
+        for (const [name, entries] of await this.#copyService(service, own, series)) next.set(name, entries);
       } catch (cause) {
         this.#context.signal.throwIfAborted();
         if (isTargetFault(cause)) throw cause;
         const error = diskFault(cause, folder.path);
         const next = isFault(error, 'RN-BACKUP-002')
           ? error.next
-          : `Check \`robonet volume show ${service}\` and \`robonet status\`.${own.some(({ kind }) => kind === 'local') ? ' A local volume must not change while it is copied.' : ''}`;
+          : `Check \`robonet volume show ${service}\` and \`robonet status\`.${own.some(({ kind }) => kind === 'local') ? ' A local volume must not change while it is copied; give it copies, or stop the service for the backup.' : ''}`;
         failed.push({
           name: service,
           cause: `the volumes of ${service} could not be copied: ${messageOf(error)}`,
@@ -92,21 +93,40 @@ export class VolumeBackup {
     return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed };
   }
 
-  async #copyService(volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<Map<string, Entry[]>> {
+  /** Local volumes have no snapshot. They match the others if they stay unchanged from before the snapshot until they are read. */
+  async #copyService(
+    service: string,
+    volumes: MeshVolumes['volumes'],
+    series: ChunkSeries,
+  ): Promise<Map<string, Entry[]>> {
     const copied = new Map<string, Entry[]>();
-    let snapshot: string | undefined;
-    // The holder keeps the snapshot only while it is read, so those volumes come first.
-    for (const volume of volumes.toSorted((a, b) => Number(a.kind === 'local') - Number(b.kind === 'local'))) {
-      const name = referenceOf(volume);
-      let etag: string = LOCAL;
-      if (volume.kind !== 'local') {
-        snapshot ??= await this.#client.call('volumes.checkpoint', { volume: name }, patient(this.#context));
-        etag = snapshot;
+    const local = volumes.filter(({ kind }) => kind === 'local').map(referenceOf);
+    const replicated = volumes.filter(({ kind }) => kind !== 'local').map(referenceOf);
+    const mayDiffer = local.length > 0 && volumes.length > 1;
+    const checkpoint = (): Promise<string> =>
+      this.#client.call('volumes.checkpoint', { volume: service }, patient(this.#context));
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
+      const before = mayDiffer ? await this.#fingerprint(service) : undefined;
+      // The holder keeps the snapshot only while it is read, so those volumes come first.
+      let snapshot: string | undefined;
+      for (const name of replicated) {
+        snapshot ??= await checkpoint();
+        copied.set(
+          name,
+          series.unchanged(name, snapshot) ?? (await series.copy(name, snapshot, this.#export(name, snapshot))),
+        );
       }
-      const unchanged = etag === LOCAL ? undefined : series.unchanged(name, etag);
-      copied.set(name, unchanged ?? (await series.copy(name, etag, this.#export(name, etag))));
+      for (const name of local) copied.set(name, await series.copy(name, LOCAL, this.#export(name, LOCAL)));
+      if (before === undefined || before === (await this.#fingerprint(service))) return copied;
     }
-    return copied;
+    throw new Error(`${local.join(' or ')} kept changing, so they would be from different times`);
+  }
+
+  /** Undefined if the holder's agent is too old to tell. */
+  #fingerprint(service: string): Promise<string | undefined> {
+    return this.#client
+      .call('volumes.fingerprint', { volume: service }, patient(this.#context))
+      .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
   }
 
   #export(name: string, etag: string): AsyncIterable<Uint8Array> {

@@ -9,8 +9,9 @@ import {
   type TransferReport,
 } from '#agent/features/storage/objects/public/transfer.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -25,6 +26,12 @@ import { contentOf, verifyContent } from './chunk-series.ts';
 import { isTargetFault } from './storage/errors.ts';
 
 type Failures = TransferReport['failed'];
+type Archive = readonly [volume: string, entries: readonly Entry[]];
+
+const serviceOf = (volume: string): string => volume.slice(0, volume.indexOf('/'));
+const isLocal = (entries: readonly Entry[]): boolean => entries[0]?.etag === LOCAL;
+const describeArchives = (archives: readonly Archive[]): { name: string; isLocal: boolean }[] =>
+  archives.map(([volume, entries]) => ({ name: volume.slice(volume.indexOf('/') + 1), isLocal: isLocal(entries) }));
 
 /** `store restore --from FOLDER --volume NAME`, which replaces the present contents. */
 export async function restoreNamedVolumes(invocation: Invocation, context: VerbContext): Promise<number> {
@@ -62,10 +69,13 @@ export class VolumeRestore {
   readonly #attempted = new Set<string>();
   /** By their name in the mesh, the archives that services will import. */
   readonly #planned = new Map<string, readonly Entry[]>();
+  #plannedOn: string | undefined;
   #archives = new Map<string, Entry[]>();
   #existing = new Set<string>();
   /** Those of them whose holder has left the mesh. */
   #orphaned = new Set<string>();
+  /** The service whose existing volumes are replaced, because they are lost. */
+  #lost: string | undefined;
 
   constructor(backup: BackupFolder, invocation: Invocation, context: VerbContext, failed: Failures) {
     this.#folder = backup.volumes();
@@ -96,26 +106,40 @@ export class VolumeRestore {
     return withProgress(contentOf(this.#folder, this.#archiveOf(volume)), this.#context, { bytes: 0 });
   }
 
-  /** The step throws if an import fails, so that the service never starts on empty data. */
-  planService(service: string, names: readonly string[], newName: string, node: string): RestoreStep {
+  /** Whether the holder of the service's volumes is gone or has lost them. `planService` then replaces them. */
+  async findLoss(service: string, node: string): Promise<boolean> {
+    const archives = this.#archivesOf(service);
+    if (archives.length === 0 || !this.#hasVolumes(service)) return false;
+    if ((await this.#check(service, archives, node))?.isLost === true) this.#lost = service;
+    return this.#lost === service;
+  }
+
+  /** The step throws if the import fails, so that the service never starts on empty data. */
+  planService(service: string, names: readonly string[], newName: string, node: string | undefined): RestoreStep {
     const kept = names.map((name) => `${newName}/${name}`).filter((volume) => this.#existing.has(volume));
     if (kept.length > 0 && newName !== service)
       throw new Error(`the volume ${kept.join(', ')} exists; choose another name`);
-    const absent = names
-      .filter((name) => !kept.includes(`${newName}/${name}`))
-      .map((name) => [`${newName}/${name}`, this.#archiveOf(`${service}/${name}`)] as const);
-    for (const [volume, entries] of absent) this.#planned.set(volume, entries);
+    const isLost = this.#lost === newName;
+    if (!isLost && kept.length === names.length) {
+      const notes = kept.map((volume) => `it uses the data that is in ${volume} now (--volume replaces that)`);
+      return { notes, apply: () => Promise.resolve() };
+    }
+    if (!isLost && kept.length > 0) throw new Error(onlySome(service));
+    const used = names.map((name): Archive => [`${newName}/${name}`, this.#archiveOf(`${service}/${name}`)]);
+    // Those that it no longer uses belong to it too, but not to a copy.
+    const all = newName === service ? this.#archivesOf(service) : used;
+    const archives = all.filter(([volume]) => isLost || !this.#existing.has(volume));
+    for (const [volume, entries] of archives) this.#planned.set(volume, entries);
+    this.#plannedOn = node;
     return {
-      notes: kept.map((volume) => `it uses the data that is in ${volume} now (--volume replaces that)`),
-      apply: async () => {
-        for (const [volume, entries] of absent) await this.#import(volume, entries, kept.length > 0 ? undefined : node);
-      },
+      notes: isLost ? ['its data returns to the backup, and any newer copy is kept as a snapshot'] : [],
+      apply: () => this.#import(newName, archives, node),
     };
   }
 
   /** For a dry run. */
   verifyPlanned(): Promise<void> {
-    return this.#importAll([...this.#planned]);
+    return this.#importAll([...this.#planned], this.#plannedOn);
   }
 
   /** For a dry run: reads the archives of the volumes that a restore would leave as they are. */
@@ -132,9 +156,12 @@ export class VolumeRestore {
         this.#context.output.note(
           printable(`volume ${name} exists and was not restored; to replace its contents, add --volume ${name}`),
         );
-    await this.#importAll(
-      [...this.#archives].filter(([name]) => !this.#existing.has(name) && !this.#attempted.has(name)),
-    );
+    const absent = [...this.#archives].filter(([name]) => !this.#existing.has(name) && !this.#attempted.has(name));
+    const hasSibling = ([name]: Archive): boolean =>
+      this.#archivesOf(serviceOf(name)).some(([other]) => this.#existing.has(other));
+    for (const [name] of absent.filter(hasSibling))
+      this.#failed.push({ name: `volume ${name}`, error: onlySome(serviceOf(name)) });
+    await this.#importAll(absent.filter((archive) => !hasSibling(archive)));
   }
 
   /** `wanted` is a volume or a service. */
@@ -149,12 +176,10 @@ export class VolumeRestore {
       const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
       throw new Fault(errors['RN-OBJECT-001'], printable(text), { next });
     }
-    const { volumes } = await volumesOfMesh(clientFor(this.#invocation), this.#context);
-    if (chosen.length > 1 && volumes.some(({ service, isInUse }) => service === wanted && isInUse))
-      throw new Fault('RN-CLI-001', `${wanted} would start between the restores of its volumes`, {
-        next: `Run \`robonet service update ${wanted} --replicas 0\` first.`,
-      });
-    await this.#importAll(chosen);
+    if (!wanted.includes('/')) return this.#importAll(chosen);
+    await this.#attempt(`volume ${wanted}`, () =>
+      this.#importSingly(serviceOf(wanted), chosen, this.#invocation.text('on')),
+    );
   }
 
   async #load(number: number | undefined, asOf: number | undefined): Promise<void> {
@@ -176,45 +201,105 @@ export class VolumeRestore {
     return entries;
   }
 
-  async #importAll(archives: readonly (readonly [string, readonly Entry[]])[]): Promise<void> {
-    for (const [volume, entries] of archives)
-      if (this.#orphaned.has(volume)) this.#failOrphaned(volume);
-      else await this.#attempt(`volume ${volume}`, () => this.#import(volume, entries, this.#invocation.text('on')));
+  #archivesOf(service: string): readonly Archive[] {
+    return [...this.#archives].filter(([volume]) => serviceOf(volume) === service);
+  }
+
+  #hasVolumes(service: string): boolean {
+    return [...this.#existing].some((volume) => serviceOf(volume) === service);
+  }
+
+  async #importAll(archives: readonly Archive[], on = this.#invocation.text('on')): Promise<void> {
+    for (const [service, own] of Map.groupBy(archives, ([volume]) => serviceOf(volume)))
+      await this.#attempt(
+        own.map(([volume]) => `volume ${volume}`),
+        () => this.#import(service, own, on),
+      );
   }
 
   #failOrphaned(volume: string): void {
-    const [service = ''] = volume.split('/');
-    const error = `its holder is no longer a member. ${nextForOrphaned(service)}`;
+    const error = `its holder is no longer a member. ${nextForOrphaned(serviceOf(volume))}`;
     this.#failed.push({ name: `volume ${volume}`, error });
   }
 
-  async #import(volume: string, entries: readonly Entry[], on: string | undefined): Promise<void> {
+  /** Undefined if an agent is too old to import several volumes at once. */
+  #check(
+    service: string,
+    archives: readonly Archive[],
+    on: string | undefined,
+  ): Promise<{ isLost: boolean } | undefined> {
+    return clientFor(this.#invocation)
+      .call(
+        'volumes.import-all',
+        { service, volumes: describeArchives(archives), on, dryRun: true },
+        patient(this.#context),
+      )
+      .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
+  }
+
+  async #import(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {
+    const context = this.#context;
+    for (const [volume] of archives) this.#attempted.add(volume);
+    const checked = await this.#check(service, archives, on);
+    if (checked === undefined) return this.#importSingly(service, archives, on);
+    await this.#verify(archives, this.#hasVolumes(service) && !checked.isLost);
+    if (this.#invocation.flag('dryRun')) return;
+    const parts = joinParts(archives.map(([, entries]) => contentOf(this.#folder, entries)));
+    const { node, undo } = await clientFor(this.#invocation).call(
+      'volumes.import-all',
+      { service, volumes: describeArchives(archives), on },
+      { ...patient(context), body: withProgress(parts, context, { bytes: 0 }) },
+    );
+    for (const [index, [volume]] of archives.entries()) this.#report(volume, node, undo[index] ?? null);
+  }
+
+  /** For one volume of several, and for agents of version 0.3. */
+  async #importSingly(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {
     const context = this.#context;
     const client = clientFor(this.#invocation);
-    const dryRun = this.#invocation.flag('dryRun');
-    const input = { volume, on, isLocal: entries[0]?.etag === LOCAL };
-    this.#attempted.add(volume);
-    await client.call('volumes.import', { ...input, dryRun: true }, patient(context));
-    // An import stops the service, so damage must show before it.
-    const hasService = [...this.#existing].some((other) => other.split('/')[0] === volume.split('/')[0]);
-    if (dryRun || hasService) await verifyContent(this.#folder, entries);
-    if (!dryRun) {
+    const { volumes } = await volumesOfMesh(client, context);
+    if (archives.length > 1 && volumes.some((volume) => volume.service === service && volume.isInUse))
+      throw new Fault('RN-CLI-001', `${service} would start between the restores of its volumes`, {
+        next: `Upgrade with \`robonet update\`, or run \`robonet service update ${service} --replicas 0\` first.`,
+      });
+    for (const [volume] of archives)
+      await client.call('volumes.import', { volume, on, dryRun: true }, patient(context));
+    await this.#verify(archives, this.#hasVolumes(service));
+    if (this.#invocation.flag('dryRun')) return;
+    for (const [volume, entries] of archives) {
       const body = withProgress(contentOf(this.#folder, entries), context, { bytes: 0 });
+      const input = { volume, on, isLocal: isLocal(entries) };
       const { node, undo } = await client.call('volumes.import', input, { ...patient(context), body });
-      const earlier =
-        undo === null ? '' : `; its earlier contents are in ${undo.startsWith('/') ? '' : 'snapshot '}${undo}`;
-      context.output.line(printable(`restored volume ${volume} on ${node}${earlier}`));
+      this.#report(volume, node, undo);
     }
+  }
+
+  /** An import stops the service, so damage must show before it. A dry run ends here. */
+  async #verify(archives: readonly Archive[], mayBeRunning: boolean): Promise<void> {
+    const isDryRun = this.#invocation.flag('dryRun');
+    if (isDryRun || mayBeRunning) for (const [, entries] of archives) await verifyContent(this.#folder, entries);
+    if (isDryRun) this.restored.push(...archives.map(([volume]) => volume));
+  }
+
+  #report(volume: string, node: string, undo: string | null): void {
+    const earlier =
+      undo === null ? '' : `; its earlier contents are in ${undo.startsWith('/') ? '' : 'snapshot '}${undo}`;
+    this.#context.output.line(printable(`restored volume ${volume} on ${node}${earlier}`));
     this.restored.push(volume);
   }
 
-  async #attempt(name: string, work: () => Promise<void>): Promise<void> {
+  async #attempt(names: string | readonly string[], work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
       this.#context.signal.throwIfAborted();
-      if (isTargetFault(error)) throw error;
-      this.#failed.push({ name, error: messageOf(localFault(error)) });
+      if (isTargetFault(error) || isFault(error, 'RN-CLI-001')) throw error;
+      const next = isFault(error, 'RN-VOLUME-002') ? `. ${error.next}` : '';
+      for (const name of [names].flat()) this.#failed.push({ name, error: messageOf(localFault(error)) + next });
     }
   }
+}
+
+function onlySome(service: string): string {
+  return `the mesh has only some volumes of ${service}, and the others would be from another time; replace them all with --volume ${service}`;
 }

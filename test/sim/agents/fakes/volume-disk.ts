@@ -357,6 +357,7 @@ export class FakeVolumeDisk {
         if (files === undefined) throw new Error('the volume is not there');
         yield new Uint8Array(await archiveOf(files));
       },
+      fingerprint: (path) => medium.read('fingerprint', 20, () => JSON.stringify([...select(path)])),
       size: (path) =>
         medium.read(
           'size',

@@ -114,6 +114,8 @@ export interface FolderCalls {
   /** False if the way to it has a link. */
   hasEntry: (path: string, entry: string) => Promise<boolean>;
   pack: (path: string, entry?: string) => AsyncIterable<Uint8Array>;
+  /** Changes with any file in the folder. It reads no contents. */
+  fingerprint: (path: string) => Promise<string>;
   /** Null if it could not be measured in time. */
   size: (path: string) => Promise<number | null>;
 }

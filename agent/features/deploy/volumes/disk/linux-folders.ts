@@ -16,6 +16,7 @@ export const linuxFolders: FolderCalls = {
   hasEntry: (path, entry) => ask(scripts.HAS_ENTRY, path, `./${entry}`),
   pack: (path, entry) =>
     streamAsRoot({ script: scripts.PACK, words: [path, entry === undefined ? '.' : `./${entry}`, ...TAR_OPTIONS] }),
+  fingerprint: async (path) => (await outputOf(scripts.FINGERPRINT, path)).trim(),
   size: async (path) => {
     const printed = await outputOf(scripts.SIZE, path);
     return /^\d/.test(printed) ? Number.parseInt(printed, 10) : null;

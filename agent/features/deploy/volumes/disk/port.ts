@@ -45,6 +45,7 @@ export const volumeDisk: Port<VolumeDisk> = {
     unpack: BULK_MS,
     hasEntry: LOOKUP_MS,
     pack: SYNC_MS,
+    fingerprint: WALK_MS,
     size: LOOKUP_MS,
   },
   linux: () => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { joinParts, PartReader } from '#agent/features/deploy/services/public/parts-stream.ts';
+import { joinParts, PartReader } from '#agent/platform/codec/parts-stream.ts';
 import { parseAddress } from './address.ts';
 import { parseCredentials, selectRemotes } from './credentials.ts';
 

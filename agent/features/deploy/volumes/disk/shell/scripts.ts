@@ -33,4 +33,5 @@ export const EMPTY_FOLDER = script('empty-folder.sh');
 export const UNPACK = script('unpack.sh');
 export const HAS_ENTRY = script('has-entry.sh');
 export const PACK = script('pack.sh');
+export const FINGERPRINT = script('fingerprint.sh');
 export const SIZE = script('size.sh');

@@ -1,0 +1,87 @@
+/** `volumes.import-all` on the node that is asked: checks the request, and chooses the node that gets the data. */
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { canReplicate, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
+import { demandFor } from './placement.ts';
+import { refused } from './public/errors.ts';
+import { isEmpty, type VolumeSet, volumesOfKind } from './records.ts';
+import type { Input, Output } from './requests.ts';
+import { checkRights, protectImport } from './rights.ts';
+import { requireOff } from './takeover.ts';
+import { keepUndoPoint, supersedeUndoPoints } from './undo-points.ts';
+
+type Request = Input<'volumes.import-all'>;
+
+export async function importAll(
+  parts: Parts,
+  request: Request,
+  { principal, signal, body }: ApiContext,
+): Output<'volumes.import-all'> {
+  const { service, volumes, on, dryRun } = request;
+  const { members, authority } = parts.platform;
+  checkRights(parts, `${service}/`, principal, 'replace');
+  const stored = (await parts.sets.get(service))?.value;
+  const record = stored === undefined || isEmpty(stored) ? undefined : stored;
+  const preferred = on === undefined ? undefined : members.find(on).aid;
+  const takesOver = record !== undefined && !isOnline(parts, record.holder);
+  if (takesOver) await checkTakeover(parts, record, principal);
+  const node = takesOver
+    ? chooseHolder(parts, service, record, preferred)
+    : (record?.holder ?? preferred ?? members.self().aid);
+  const { rpc, streams } = parts.platform.as(principal);
+  // An agent that cannot import them together fails here, before the upload is read.
+  const isLost = (await rpc.call(node, 'volumes.has-lost', { service }, { signal })) || takesOver;
+  if (record !== undefined) requireAll(parts, request, record, isLost);
+  const result = { service, node: nameOf(parts, node), isLost, undo: [] };
+  if (dryRun) return result;
+
+  await protectImport(parts, `${service}/`, principal);
+  await keepUndoPoint(parts, service, principal, 'data');
+  const [undo = []] = await Array.fromAsync(
+    streams.open(node, 'volumes.unpack-all', { service, volumes, takesOver }, { upload: body, signal }),
+  );
+  authority.record(principal, {
+    code: 'VOLUME_MOVED',
+    text: `the volumes of ${service} were imported on ${result.node}`,
+  });
+  await supersedeUndoPoints(parts, service, principal);
+  return { ...result, undo };
+}
+
+/** The rules of `node take-over`. The restore of a scheduled backup acts as the agent, after a dry run as its caller. */
+async function checkTakeover(parts: Parts, record: VolumeSet, by: ApiContext['principal']): Promise<void> {
+  const name = nameOf(parts, record.holder);
+  if (by.kind !== 'agent' && !parts.platform.authority.actsAsAdmin(by))
+    throw refused(`${name} is offline, and only an admin may replace its volumes on another node`, USE_ADMIN_KEY);
+  const holder = memberOf(parts, record.holder);
+  if (holder !== undefined) await requireOff(parts, holder);
+}
+
+function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferred: string | undefined): string {
+  const needsPool = volumesOfKind(record, 'replicated').length > 0;
+  const isAble = (node: string): boolean =>
+    isOnline(parts, node) &&
+    memberOf(parts, node)?.access?.rights.work !== false &&
+    (!needsPool || canReplicate(parts, node));
+  if (preferred !== undefined && isAble(preferred)) return preferred;
+  const chosen = demandFor(parts, service, record).candidates.find(isAble);
+  if (chosen !== undefined) return chosen;
+  throw refused(
+    `no online node can run ${service} and hold its volumes`,
+    `If it is tied to ${nameOf(parts, record.holder)}, restore it with --app ${service}. Otherwise run \`robonet node prepare NODE\`.`,
+  );
+}
+
+/** A volume that the service no longer uses may stay as it is, if it still exists. */
+function requireAll(parts: Parts, { service, volumes }: Request, record: VolumeSet, isLost: boolean): void {
+  const used = parts.demandOf?.(service)?.volumes ?? {};
+  const needed = Object.keys(record.volumes).filter((name) => isLost || Object.hasOwn(used, name));
+  const absent = needed.filter((name) => !volumes.some((volume) => volume.name === name));
+  if (absent.length === 0) return;
+  throw refused(
+    `${service} also has the volume ${absent.join(', ')}, which would ${isLost ? 'be missing' : 'be from another time'}`,
+    isLost
+      ? `To go on without it, run \`robonet service stop ${service}\` and \`robonet volume remove ${service}\`, which deletes all copies, and restore again.`
+      : `Choose a later backup, or name each volume, as in ${service}/${volumes[0]?.name ?? 'NAME'}.`,
+  );
+}

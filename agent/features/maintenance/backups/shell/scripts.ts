@@ -1,0 +1,3 @@
+import { shellScript } from '#agent/platform/machine/shell-script.ts';
+
+export const READ_BACKUP = shellScript(import.meta.url, 'read-backup.sh');
