@@ -1,12 +1,4 @@
-/**
- * `npm run bench`: everything measured beside its peers in one run. Prints tables, writes dist/bench.json.
- *
- *   npm run bench                       all suites
- *   npm run bench -- wire --rounds 7    one suite
- *   npm run bench -- membership --agents 5,10,30
- *   npm run bench -- use-cases --files leader-failure,queue
- *   npm run bench -- soak --minutes 30
- */
+/** `npm run bench`: everything measured beside its peers in one run. help.txt lists the suites and options. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
@@ -27,6 +19,8 @@ const { values, positionals } = parseArgs({
     nodes: { type: 'string' },
     files: { type: 'string' },
     'idle-seconds': { type: 'string' },
+    apps: { type: 'string' },
+    parts: { type: 'string' },
     minutes: { type: 'string' },
   },
 });
@@ -57,12 +51,15 @@ const options: SuiteOptions = {
   files: values.files?.split(',') ?? [],
   idleSeconds: values['idle-seconds'] === undefined ? undefined : Number(values['idle-seconds']),
   minutes: values.minutes === undefined ? undefined : Number(values.minutes),
+  apps: values.apps === undefined ? undefined : Number(values.apps),
+  parts: values.parts?.split(','),
   say,
 };
 
 // The suites measure the executables, so these must match the sources.
 if (process.env['ROBONET_DIST'] === undefined) {
   const flags = positionals.length === 0 || positionals.includes('colonize') ? ['--release'] : [];
+  if (positionals.join() === 'household') flags.push('--only', `agent-${process.arch},provision-${process.arch}`);
   execFileSync(process.execPath, ['scripts/build.ts', '--quiet', ...flags], { stdio: 'inherit' });
 }
 

@@ -21,6 +21,11 @@ const needs = JSON.parse(readFileSync(join(root, 'scripts', 'toolchain', 'debian
 // npm also runs `prepare` after `npm ci`, which needs no package.
 if (verb === 'prepare' && process.env.npm_command === 'ci') process.exit(0);
 
+if (verb === 'bench' && words.some((word) => word === '--help' || word === '-h')) {
+  process.stdout.write(readFileSync(join(root, 'bench', 'help.txt')));
+  process.exit(0);
+}
+
 const refusal = prepare();
 if (refusal) {
   say(refusal.text);

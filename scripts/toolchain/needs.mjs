@@ -63,12 +63,22 @@ export function staleModules({ lock, installed, architecture }) {
 }
 
 function wantedGroups({ needs, verb, words, architecture }) {
-  return needs.verbs[verb].groups.filter((group) => {
+  const { groups, suites = {} } = needs.verbs[verb];
+  const named = selectedSuites(words);
+  if (named.length > 0 && named.every((suite) => Object.hasOwn(suites, suite)))
+    return [...new Set(named.flatMap((suite) => suites[suite]))];
+  return groups.filter((group) => {
     if (group === 'arm64-on-x64')
       return architecture === 'x64' && (verb !== 'test' || selectedStages(words).includes('bin'));
     if ((group === 'lab' || group === 'unit') && verb === 'test') return selectedStages(words).includes('lan');
     return true;
   });
+}
+
+/** The words that are neither an option of the benchmarks nor its value. */
+function selectedSuites(words) {
+  const takesValue = (word = '') => word.startsWith('--') && !word.includes('=') && word !== '--brief';
+  return words.filter((word, index) => !word.startsWith('-') && !takesValue(words[index - 1]));
 }
 
 /** The stages named by `--only a,b`; all of them without it. */

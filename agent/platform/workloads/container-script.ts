@@ -195,6 +195,7 @@ function launchCommand(context: ServiceContext, name: string, spec: ContainerSpe
     'KillMode=mixed',
     'Delegate=yes',
     'CPUAccounting=yes',
+    'IOAccounting=yes',
     'TimeoutStartSec=10min',
     'OOMPolicy=continue',
     ...bindTo(unitOf(service.name)),

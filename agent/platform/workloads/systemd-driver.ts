@@ -70,6 +70,7 @@ export class SystemdDriver implements Driver {
       'StartLimitIntervalSec=0',
       `TimeoutStopSec=${String(spec.stopTimeoutMs)}ms`,
       'CPUAccounting=yes',
+      'IOAccounting=yes',
       `SyslogIdentifier=${name}`,
       `LogExtraFields=ROBONET_VERSION=${version}`,
       ...this.#volumeProperties(spec),

@@ -90,10 +90,12 @@ export function appsTree(extraPackages: readonly string[] = [], suite = labSuite
   );
 }
 
+export const dockerTree = (): Promise<string> => appsTree(['docker.io', 'docker-cli', 'docker-compose'], 'trixie');
+
 /** The trees for comparing container engines. Like `cloudInitTree`, they must first be built outside the lab. */
 export async function engineTrees(): Promise<Readonly<Record<'docker' | 'podman5' | 'podman4', string>>> {
   return {
-    docker: await appsTree(['docker.io', 'docker-cli', 'docker-compose'], 'trixie'),
+    docker: await dockerTree(),
     podman5: await appsTree([], 'trixie'),
     podman4: await appsTree([], 'bookworm'),
   };

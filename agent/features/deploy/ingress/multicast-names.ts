@@ -9,6 +9,8 @@ import { MDNS_PORT, Responder, TICK_MS } from './responder.ts';
 
 const GROUP = '224.0.0.251';
 const PROBE_MS_MAX = 4_000;
+/** A deployment checks its name for the plan, at its start and at its commit. The responder probes again before it answers. */
+const FREE_MS = 5_000;
 
 /** The host names, and whether this node answers for each on that LAN. */
 type Choice = (lan: Lan) => ReadonlyMap<string, boolean>;
@@ -17,6 +19,7 @@ export class MulticastNames {
   readonly #tag: () => string;
   readonly #links = new Map<string, { readonly lan: Lan; readonly socket: Socket; readonly responder: Responder }>();
   readonly #probed = new Set<{ readonly name: string }>();
+  #lastFree: { readonly name: string; readonly until: number } | undefined;
   #choice: Choice = () => new Map();
   #timer: NodeJS.Timeout | undefined;
 
@@ -50,6 +53,7 @@ export class MulticastNames {
   }
 
   async probe(lans: readonly Lan[], name: string): Promise<string | undefined> {
+    if (this.#lastFree?.name === name && systemClock.mono() < this.#lastFree.until) return this.holderOf(name);
     const probe = { name };
     this.#probed.add(probe);
     try {
@@ -58,7 +62,9 @@ export class MulticastNames {
         [...this.#links.values()].some(({ responder }) => responder.holderOf(name) === undefined);
       for (const deadline = systemClock.mono() + PROBE_MS_MAX; isOpen() && systemClock.mono() < deadline;)
         await systemClock.sleep(TICK_MS / 2);
-      return this.holderOf(name);
+      const holder = this.holderOf(name);
+      if (holder === undefined && !isOpen()) this.#lastFree = { name, until: systemClock.mono() + FREE_MS };
+      return holder;
     } finally {
       this.#probed.delete(probe);
     }

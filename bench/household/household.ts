@@ -1,0 +1,117 @@
+/** The hosts of one system and their apps. Each figure is printed when it is known. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { probe } from '#agent/platform/workloads/port-probe.ts';
+import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { composeFile, DATABASE, portOf, SQLITE_SWITCH } from './apps.ts';
+import { type Counters, countersOf, memoryMibOf, sum } from './counters.ts';
+import type { Figure, System } from './figures.ts';
+
+const WAIT_MS_MAX = 5 * MINUTE;
+
+export const figures: Figure[] = [];
+
+export const sh = (host: Host, script: string, stdin: Buffer | string = ''): Promise<string> =>
+  host.check(['sh', '-ec', script], { stdin, timeoutMs: WAIT_MS_MAX });
+
+interface Usage {
+  /** Of all hosts together. The other figures are those of the host with the most. */
+  readonly cpuPercent: number;
+  readonly memoryMib: number;
+  readonly dataGbPerDay: number;
+  readonly allGbPerDay: number;
+}
+
+export class Household {
+  system: System;
+  readonly hosts: readonly Host[];
+  /** Takes the commands. */
+  readonly client: Host;
+  #apps = 0;
+
+  constructor(system: System, hosts: readonly Host[], client: Host) {
+    this.system = system;
+    this.hosts = hosts;
+    this.client = client;
+  }
+
+  report(what: string, value: number): void {
+    figures.push({ system: this.system, what, value });
+    process.stderr.write(
+      `after ${(performance.now() / SECOND).toFixed(0)} s, ${this.system}: ${what}: ${value.toFixed(2)}\n`,
+    );
+  }
+
+  async time(what: string, work: () => Promise<unknown>): Promise<void> {
+    const startedAt = performance.now();
+    await work();
+    this.report(`${what}, s`, (performance.now() - startedAt) / SECOND);
+  }
+
+  /** One after another. `flags` are for `app up`. */
+  async deployUpTo(count: number, flags = ''): Promise<void> {
+    const up = this.system === 'Docker' ? 'docker compose up --detach' : `robonet app up --yes ${flags}`;
+    while (this.#apps < count) {
+      this.#apps += 1;
+      const folder = `/root/app${this.#apps}`;
+      await sh(this.client, `mkdir ${folder}; cd ${folder}; cat >compose.yaml; ${up}`, composeFile(this.#apps));
+    }
+  }
+
+  async untilAllAnswer(): Promise<void> {
+    const ports = Array.from({ length: this.#apps }, (_, index) => portOf(index + 1));
+    const answers = async (port: number): Promise<boolean> => {
+      const requests = this.hosts
+        .filter(({ isOn }) => isOn)
+        .map(({ address: host }) => probe({ host, port, http: { host, path: '/' }, timeoutMs: SECOND }));
+      return (await Promise.all(requests)).some(({ status }) => status === 200);
+    };
+    // It stops at the first silent app, so that the requests take little from the hosts' CPU.
+    await waitFor('all apps answer', { withinMs: WAIT_MS_MAX, everyMs: 500 }, async () => {
+      for (const port of ports.toReversed()) if (!(await answers(port))) throw new Error(`port ${port} is silent`);
+      return true;
+    });
+  }
+
+  async usage(seconds: number): Promise<Usage> {
+    await this.untilAllAnswer();
+    await Promise.all(this.hosts.map((host) => sh(host, 'sync -f /mnt/*')));
+    const before = await Promise.all(this.hosts.map(countersOf));
+    const startedAt = performance.now();
+    await sleep(seconds * SECOND);
+    // The kernel writes cached data after 30 s, which would otherwise fall outside the measurement.
+    await Promise.all(this.hosts.map((host) => sh(host, 'sync -f /mnt/*')));
+    const after = await Promise.all(this.hosts.map(countersOf));
+    const elapsedMs = performance.now() - startedAt;
+    const rates = (key: keyof Counters): number[] =>
+      after.map((each, index) => (each[key] - (before[index]?.[key] ?? 0)) / elapsedMs);
+    return {
+      cpuPercent: 100 * SECOND * sum(rates('cpuSeconds')),
+      memoryMib: Math.max(...(await Promise.all(this.hosts.map(memoryMibOf)))),
+      dataGbPerDay: (DAY * Math.max(...rates('dataBytes'))) / 1e9,
+      allGbPerDay: (DAY * Math.max(...rates('allBytes'))) / 1e9,
+    };
+  }
+
+  /** Resolves once every app that writes has done so in the new way. */
+  async useSqlite(isUsed: boolean): Promise<void> {
+    const engine = this.system === 'Docker' ? 'docker' : 'podman';
+    const inWriters = (command: string): Promise<unknown> => {
+      const names = `${engine} ps --format '{{.Names}}' | grep '[13579].db'`;
+      return Promise.all(
+        this.hosts.map((host) => sh(host, `for name in $(${names}); do ${engine} exec $name ${command}; done`)),
+      );
+    };
+    await inWriters(`${isUsed ? 'touch' : 'rm'} ${SQLITE_SWITCH}`);
+    await sleep(6 * SECOND);
+    if (isUsed) await inWriters(`test -s ${DATABASE}`);
+  }
+
+  /** The time counts from when the hosts have booted. */
+  async blackout(): Promise<void> {
+    await Promise.all(this.hosts.map((host) => host.powerCut()));
+    await Promise.all(this.hosts.map((host) => host.powerOn()));
+    await this.time('all answer after a blackout', () => this.untilAllAnswer());
+  }
+}
