@@ -59,7 +59,7 @@ export class ContainerChecks {
   }
 
   /**
-   * Podman takes five times as long as its OCI runtime, and writes each command to its database and the journal. So the
+   * Podman takes several times as long as its OCI runtime, and writes each command to its database and the journal. So the
    * runtime checks a healthy container, and Podman decides whenever that fails.
    */
   health(container: string, pid: string, timing: Timing): State {

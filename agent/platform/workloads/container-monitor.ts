@@ -14,7 +14,7 @@ import {
   type Unit,
 } from './container-units.ts';
 import type { ContainerStatus } from './containers.ts';
-import { listenersOf, whyUnreachable } from './listening.ts';
+import { listenersOf, socketCountsOf, whyUnreachable } from './listening.ts';
 import { DESCRIPTION_PREFIX, unitOf } from './systemd-driver.ts';
 import { PARTLY_STOPPED, type ProcessState } from './workloads.ts';
 import type { Exit } from './exit.ts';
@@ -26,6 +26,8 @@ const UPTIME_MS_MIN = 2 * SECOND;
 /** How long systemd's last response stands while nothing shows a change, and the same while the starter runs. */
 const SETTLED_MS = 5 * MINUTE;
 const STARTING_MS = 3 * SECOND;
+/** A new connection can hide a closed listener from the counts for this long. */
+const LISTENING_MS = 30 * SECOND;
 
 const NAME_PROBLEMS = {
   starting: 'its containers do not resolve each other yet',
@@ -45,6 +47,8 @@ export class ContainerMonitor {
   readonly #checks: ContainerChecks;
   readonly #onChange: () => void;
   #shown: { readonly signs: string; readonly until: number; readonly units: readonly Unit[] } | undefined;
+  /** By container: its process and socket counts when it was last seen listening. */
+  readonly #listening = new Map<string, { readonly signs: string; readonly until: number }>();
   #watcher: FSWatcher | undefined;
   #uptimeTimer: NodeJS.Timeout | undefined;
 
@@ -133,7 +137,7 @@ export class ContainerMonitor {
     };
   }
 
-  /** The service's unit, the starter and the containers. A question to systemd costs as much as fifty looks at its files. */
+  /** The service's unit, the starter and the containers. It asks systemd only if their files show a change. */
   async #unitsOf({ containers }: Plan): Promise<readonly Unit[]> {
     const service = this.#service;
     const folder = this.#folder;
@@ -188,11 +192,19 @@ export class ContainerMonitor {
   #unreachable(container: Observed): (Observed & { readonly why: string }) | undefined {
     const { name, state, published = [] } = container;
     if (published.length === 0) return undefined;
-    const why =
-      state === 'completed'
-        ? 'has exited, so its ports are closed'
-        : whyUnreachable(published, listenersOf(this.#pidOf(name)));
+    const why = state === 'completed' ? 'has exited, so its ports are closed' : this.#whyNotListening(container);
     return why === undefined ? undefined : { ...container, why: `container ${name} ${why}` };
+  }
+
+  #whyNotListening({ name, published = [] }: PlannedContainer): string | undefined {
+    const pid = this.#pidOf(name);
+    const signs = `${pid} ${socketCountsOf(pid)}`;
+    const known = this.#listening.get(name);
+    if (known?.signs === signs && systemClock.mono() < known.until) return undefined;
+    const why = whyUnreachable(published, listenersOf(pid));
+    if (why === undefined) this.#listening.set(name, { signs, until: systemClock.mono() + LISTENING_MS });
+    else this.#listening.delete(name);
+    return why;
   }
 
   /** Since the last start of the service, through which the container may have kept running. */

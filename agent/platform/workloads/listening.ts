@@ -1,6 +1,7 @@
 /** The ports on which the programs of a network namespace listen, from /proc. */
 import { readFileSync } from 'node:fs';
 import type { PublishedPort } from './container-spec.ts';
+import { readProc } from './processes.ts';
 
 type Protocol = 'tcp' | 'udp';
 
@@ -47,6 +48,12 @@ export function listenersOf(process: string): readonly Listener[] {
     }
   };
   return (['tcp', 'udp'] as const).flatMap((protocol) => listenersIn(read(protocol) + read(`${protocol}6`), protocol));
+}
+
+/** The numbers of its TCP and UDP sockets. They are cheap, while each list scans the kernel's table for all namespaces. */
+export function socketCountsOf(process: string): string {
+  const counts = readProc(`/proc/${process}/net/sockstat`) + readProc(`/proc/${process}/net/sockstat6`);
+  return counts.match(/(?:TCP|UDP)6?: inuse \d+/g)?.join() ?? '';
 }
 
 /** Whether the port cannot be bound. An IPv6 address is not compared. */

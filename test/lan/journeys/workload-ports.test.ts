@@ -22,7 +22,9 @@ test('Podman under systemd conforms', async () => {
   await sh('podman load', await tinyImage({ name: localImage(DIGEST), text: 'tiny' }));
   // The memory guard is bound to the agent's unit.
   await sh(`mkdir -p ${VOLUME} /run/robonet; systemd-run --unit=robonet sleep infinity`);
-  expect(await sh(`node /root/conformance.cjs ${lan.host('a').address}`)).toMatch(/passed\n$/);
+  expect(await sh(`systemd-run --quiet --pipe --wait node /root/conformance.cjs ${lan.host('a').address}`)).toMatch(
+    /passed\n$/,
+  );
 }, 400_000);
 
 test('a health check that bypasses Podman is confined in the same way', async () => {
