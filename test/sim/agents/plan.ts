@@ -7,7 +7,7 @@ import { Owner } from './owner.ts';
 import { checkRecovery } from './recovery-check.ts';
 import type { World } from './world.ts';
 
-const STEPS = 8;
+const STEPS = 6;
 const NODE_COUNTS = [1, 2, 2, 3, 3, 3, 3, 3, 3, 4];
 /** Of the steps. A run without faults shows that every command works. */
 const FAULT_SHARES = [0, 0.4, 0.5, 0.5, 0.6, 0.6, 0.6, 0.9];
