@@ -1,8 +1,7 @@
 /** `volumes.import-all` on the node that is asked: checks the request, and chooses the node that gets the data. */
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
-import { canReplicate, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
-import { demandFor } from './placement.ts';
+import { canReplicate, isOnline, memberOf, nameOf, type Parts, servicePlanOf } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { isEmpty, type VolumeSet, volumesOfKind } from './records.ts';
 import type { Input, Output } from './requests.ts';
@@ -64,7 +63,7 @@ function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferre
     memberOf(parts, node)?.access?.rights.work !== false &&
     (!needsPool || canReplicate(parts, node));
   if (preferred !== undefined && isAble(preferred)) return preferred;
-  const chosen = demandFor(parts, service, record).candidates.find(isAble);
+  const chosen = parts.plans.get(service)?.candidates.find(isAble);
   if (chosen !== undefined) return chosen;
   throw refused(
     `no online node can run ${service} and hold its volumes`,
@@ -74,7 +73,7 @@ function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferre
 
 /** A volume that the service no longer uses may stay as it is, if it still exists. */
 function requireAll(parts: Parts, { service, volumes }: Request, record: VolumeSet, isLost: boolean): void {
-  const used = parts.demandOf?.(service)?.volumes ?? {};
+  const used = servicePlanOf(parts, service)?.volumes ?? {};
   const needed = Object.keys(record.volumes).filter((name) => isLost || Object.hasOwn(used, name));
   const absent = needed.filter((name) => !volumes.some((volume) => volume.name === name));
   if (absent.length === 0) return;
