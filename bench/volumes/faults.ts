@@ -28,6 +28,8 @@ interface Database {
   /** The commits that it held after the last fault, and the times of the losses that were reported until then. */
   held: readonly Commit[];
   reported: readonly number[];
+  /** Before the present fault. */
+  epoch: number;
 }
 
 const [file = '', count, mode, ...services] = process.argv.slice(2);
@@ -38,6 +40,7 @@ await Stage.run(NODES, mode === 'timed' ? 'machine' : 'memory', async (stage) =>
     engine: service === 'pg' ? POSTGRES : SQLITE,
     held: [],
     reported: [],
+    epoch: 0,
   }));
   for (const node of NODES.slice(1)) await stage.host('a').check(['robonet', 'voters', 'add', node]);
   if (services.includes('pg')) await stage.pushPostgres();
@@ -139,6 +142,7 @@ async function suffer(
   const allCommit = (what: string, matches: (commit: Commit) => boolean): Promise<boolean> =>
     stage.until(what, () => runs.every(({ client }) => client.commits.some(matches)), 100);
   await allCommit('the databases answer', () => true);
+  for (const database of databases) database.epoch = epochOn(holder, database.service);
   await sleep(LIMITS.roundMs * ((isSoon ? 0.5 : 1.5) + Math.random()));
   const startedAt = Date.now();
   const heal = await inject(stage, kind, victim);
@@ -177,7 +181,8 @@ async function judge(
   const losses = allLosses.filter(({ since }) => !reported.includes(since));
   database.held = [...earlier, ...commits].filter(({ id }) => rows.has(id));
   database.reported = allLosses.map(({ since }) => since);
-  const violations = violationsOf({ earlier, commits, rows, isIntact, losses });
+  const lossless = Math.max(0, epochOn(await stage.holderOf(service), service) - database.epoch - losses.length);
+  const violations = violationsOf({ earlier, commits, rows, isIntact, losses, lossless });
   const lostRuns = runsOf(commits).map((run) => run.filter(({ id }) => !rows.has(id)));
   for (const last of lostRuns.flatMap((run) => run.slice(-1)))
     if (!(await isKept(service, last))) violations.push('loss not kept');
@@ -197,7 +202,7 @@ async function judge(
   const last = lost.at(-1);
   return {
     engine: engine.name,
-    failovers: losses.length,
+    failovers: losses.length + lossless,
     downMs: elsewhere === undefined ? null : elsewhere.acknowledgedAt - startedAt,
     pauseMs: Math.max(
       ...commits.map((commit, index) => commit.acknowledgedAt - (commits[index - 1] ?? commit).acknowledgedAt),
@@ -207,6 +212,11 @@ async function judge(
     statedMs: losses[0]?.maxMs ?? 0,
     violations,
   };
+}
+
+function epochOn(holder: Host, service: string): number {
+  const lives = globSync(`${service}.*/live-*`, { cwd: holder.path(POOL) });
+  return Math.max(...lives.map((path) => Number(path.split('-').at(-1))));
 }
 
 /** Whether a snapshot of unreplicated changes on its node has that commit. */

@@ -11,6 +11,8 @@ export interface Evidence {
   readonly isIntact: boolean;
   /** The failovers that `status` has reported since. An overloaded machine can add one to that of the fault. */
   readonly losses: readonly Loss[];
+  /** Further failovers, which lost nothing. */
+  readonly lossless?: number;
 }
 
 /** Splits the commits where another node begins to acknowledge them. */
@@ -24,7 +26,7 @@ export function runsOf(commits: readonly Commit[]): Commit[][] {
   return runs;
 }
 
-export function violationsOf({ earlier, commits, rows, isIntact, losses }: Evidence): Violation[] {
+export function violationsOf({ earlier, commits, rows, isIntact, losses, lossless = 0 }: Evidence): Violation[] {
   const runs = runsOf(commits);
   const isLost = ({ id }: Commit): boolean => !rows.has(id);
   const isStated = ({ host, sentAt, acknowledgedAt }: Commit): boolean =>
@@ -38,7 +40,7 @@ export function violationsOf({ earlier, commits, rows, isIntact, losses }: Evide
   );
   const found: Partial<Record<Violation, boolean>> = {
     corrupt: !isIntact || runs.some(hasGap) || !earlier.filter(isLost).every(isStated),
-    'two writers': unexplained.length > 0,
+    'two writers': unexplained.length > lossless,
     'empty start': !rows.has(0),
     'loss understated': !commits.filter(isLost).every(isStated),
   };

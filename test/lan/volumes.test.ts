@@ -122,16 +122,17 @@ test('after a power cut the standby starts from its snapshot, and the loss is st
   await expectFailover(holder, start);
 }, 400_000);
 
-test('the service of a frozen agent is killed before the standby starts', async () => {
+test('the service of a frozen agent is frozen before the standby starts, and then killed', async () => {
   const start = Date.now();
   const { holder } = await volume();
   await runsOn(holder);
   await replicated();
   await sh('systemctl kill --signal=STOP robonet', holder);
   await runsOn(other(holder));
-  await sh('! systemctl is-active robonet-service-db; systemctl kill --signal=CONT robonet', holder);
+  await sh('systemctl kill --signal=CONT robonet', holder);
+  await eventually('! systemctl is-active robonet-service-db', holder);
   await expectFailover(holder, start);
-  await eventually(`robonet events --limit 200 | grep 'service db was killed on ${holder}'`, holder);
+  await eventually(`robonet events --limit 200 | grep 'service db was paused on ${holder}'`, holder);
 }, 400_000);
 
 test('a restore can be undone', async () => {
@@ -146,11 +147,11 @@ test('a restore can be undone', async () => {
   expect((await exported()).isSupersetOf(before)).toBe(true);
 }, 200_000);
 
-test("a container's volume follows a drain, and the fence kills the container", async () => {
+test("a container's volume follows a drain, and the fence freezes and thaws the container", async () => {
   await sh('robonet service stop db; robonet node verify a; robonet node verify b', 'keeper');
   await lan.host('keeper').writeFile('/tmp/image.tar', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }));
   await sh('robonet image push - localhost/tiny:1 </tmp/image.tar', 'keeper');
-  const command = `sh -c 'echo start >>/data/starts; echo "starts: $(wc -l </data/starts)"; exec sleep 600'`;
+  const command = `sh -c 'echo start >>/data/starts; echo "starts: $(wc -l </data/starts)"; while sleep 0.2; do echo >>/data/ticks; done'`;
   await eventually(
     `robonet service run app --on a --on b --image localhost/tiny:1 --stop-timeout 1s --volume state:/data -- ${command}`,
   );
@@ -159,9 +160,11 @@ test("a container's volume follows a drain, and the fence kills the container", 
   await eventually(`robonet service logs app | grep '${other(holder)} .*starts: 2'`);
   const unit = 'robonet-container-app.main.service';
   await sh(`systemctl is-active ${unit}; systemctl kill --signal=STOP robonet`, other(holder));
-  await eventually(`! systemctl is-active ${unit} && ! pgrep -fx 'sleep 600'`, other(holder));
+  const ticks = '$(cat /run/robonet-volumes/pool/app.*/live-*/state/ticks | wc -l)';
+  await eventually(`before=${ticks}; sleep 3; test $before = ${ticks}`, other(holder));
   await sh('systemctl kill --signal=CONT robonet', other(holder));
-  await eventually(`robonet service logs app | grep '${other(holder)} .*starts: 3'`);
+  await eventually(`before=${ticks}; sleep 1; test $before != ${ticks}`, other(holder));
+  expect(await sh('robonet service logs app')).not.toContain('starts: 3');
 }, 400_000);
 
 test('without btrfs an imported volume is local and pins its service, until it is removed', async () => {

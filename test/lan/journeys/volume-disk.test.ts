@@ -1,4 +1,4 @@
-/** The real `volumeDisk` port passes the cases that its fake does. */
+/** The real volume disk and the real fence pass the cases that their fakes do. */
 import { resolve } from 'node:path';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
@@ -7,14 +7,16 @@ import { useLan } from '../stage/lan.ts';
 
 const lan = useLan(() => [{ name: 'a', kind: 'full', programs: { node: process.execPath } }]);
 
-test('btrfs under systemd conforms', async () => {
+test.each(['volume-disk', 'fences'])('%s under systemd conforms', async (port) => {
   const host = lan.host('a');
   await build({
-    entryPoints: [resolve(import.meta.dirname, '../../conformance/volume-disk-linux.ts')],
+    entryPoints: [resolve(import.meta.dirname, `../../conformance/${port}-linux.ts`)],
     outfile: host.path('/root/conformance.cjs'),
     bundle: true,
     platform: 'node',
     plugins: [embedShellScripts],
   });
-  expect(await host.check(['node', '/root/conformance.cjs', '/var/volumes'], { timeoutMs: 90_000 })).toMatch(/passed\n$/);
+  expect(await host.check(['node', '/root/conformance.cjs', '/var/volumes'], { timeoutMs: 90_000 })).toMatch(
+    /passed\n$/,
+  );
 });

@@ -80,7 +80,10 @@ export class SimMachine implements NetworkHost, FakeHost {
   /** Those that can write now. */
   programs(service?: string): AppProgram[] {
     const running = this.workloads.manager.processes().flatMap(({ program }) => program ?? []);
-    return running.filter(({ context }) => context.service === (service ?? context.service));
+    return running.filter(
+      ({ context }) =>
+        context.service === (service ?? context.service) && !this.workloads.fences.isFrozen(context.service),
+    );
   }
 
   spawn(): Process {

@@ -1,7 +1,6 @@
 /** Which standby takes over. Pure. */
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import type { VolumeSet } from './records.ts';
-import { compareSnapshots, type Snapshot } from './snapshots.ts';
+import type { Snapshot } from './snapshots.ts';
 
 export interface StandbyCopy {
   readonly node: string;
@@ -14,15 +13,6 @@ export interface StandbyCopy {
 /** Whether the copy may take over by itself. */
 export function isRecent({ ageMs, windowMs = LIMITS.roundMs }: Pick<StandbyCopy, 'ageMs' | 'windowMs'>): boolean {
   return ageMs !== null && ageMs <= LIMITS.takeoverAgeMsMax + windowMs - LIMITS.roundMs;
-}
-
-/** Undefined if the service must wait for its holder or for its owner's decision. `copies` are those that can run it. */
-export function chooseSuccessor(set: VolumeSet, copies: readonly StandbyCopy[]): string | undefined {
-  if (set.isPinned || set.isPaused) return undefined;
-  const recent = copies.flatMap(({ node, newest, ...age }) =>
-    newest !== undefined && isRecent(age) && set.standbys.includes(node) ? [{ node, newest }] : [],
-  );
-  return recent.sort((a, b) => compareSnapshots(b.newest, a.newest) || (a.node < b.node ? -1 : 1))[0]?.node;
 }
 
 /**

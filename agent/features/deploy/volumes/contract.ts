@@ -131,6 +131,7 @@ export type RenewalRequest = z.infer<typeof renewalRequest>;
 
 const renewal = z.object({
   isPromised: z.boolean(),
+  acceptsBatches: z.boolean().optional(),
   /** The standby knows of a later holder. */
   isSuperseded: z.boolean().optional(),
   ticket: z.object({ port: z.int().min(1).max(65_535), seed: z.string().max(64) }).optional(),
@@ -139,6 +140,13 @@ const renewal = z.object({
   wall: z.number().optional(),
 });
 export type Renewal = z.infer<typeof renewal>;
+
+/** `digest` is of the standby's snapshots as the holder knows them. */
+const batchedRequest = renewalRequest.extend({ digest: z.string().max(64) });
+export type BatchedRequest = z.infer<typeof batchedRequest>;
+/** `omitted` says why the response lists no snapshots. */
+const batchedRenewal = renewal.extend({ omitted: z.enum(['unchanged', 'too long']).optional() });
+export type BatchedRenewal = z.infer<typeof batchedRenewal>;
 
 export const takeover = z.object({
   moved: z.array(moved),
@@ -490,6 +498,18 @@ export const contract = {
       input: renewalRequest,
       output: renewal,
     },
+    'volumes.renew-all': {
+      summary: 'Renew the leases of several services. The response has null for one that the standby does not know.',
+      access: 'member',
+      input: z.object({ renewals: z.array(batchedRequest).max(LIMITS.renewalsPerCall) }),
+      output: z.array(batchedRenewal.nullable()),
+    },
+    'volumes.seal': {
+      summary: 'Have the former holder kill the service and take a last snapshot. Only its successor may ask.',
+      access: 'member',
+      input: ofService.extend({ epoch: z.int() }),
+      output: snapshotId,
+    },
     'volumes.swap': {
       summary:
         "Check and write a service's record for a member that may not write it. Returns the new revision, or null if the record has changed.",
@@ -608,7 +628,7 @@ export const contract = {
     VOLUME_CHANGES_LOST: 'a standby took over, and lacks the last changes of the former holder',
     VOLUME_CHANGES_KEPT: 'a former holder has kept its unreplicated changes as a snapshot',
     VOLUME_LEASE_ENDED:
-      'a service was killed, because its node was cut off or too slow to renew the lease of its volumes',
+      'a service was paused, because its node was cut off or too slow to renew the lease of its volumes',
     VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
     VOLUME_UNAVAILABLE: 'the disk of the holder is missing or has failed, or has lost data of a volume',
     VOLUME_DAMAGED: "files in a node's copy of a volume fail their checksums",

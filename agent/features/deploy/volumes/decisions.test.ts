@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { HOUR, MINUTE } from '#core/time/time.ts';
-import { chooseSuccessor } from './choices.ts';
 import { lossesOf } from './describe.ts';
 import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
@@ -46,16 +45,6 @@ test('the state just before a mistake outlasts the changes that follow it', () =
 
 test('the newest snapshot does not depend on clocks, and is never a set of unreplicated changes', () => {
   expect(newestOf(['1-99-5000', '2-9-30', '2-10-20', '2-11-40-unreplicated'])?.id).toBe('2-10-20');
-});
-
-test('the standby with the newest recent copy takes over, unless the holder is pinned or paused', () => {
-  const set = { standbys: ['b', 'c'], isPinned: false, isPaused: false };
-  const copy = (node, id, ageMs) => ({ node, newest: parseSnapshot(id), ageMs });
-  const copies = [copy('b', '1-4-0', 9_000), copy('c', '1-5-0', 7_000), copy('d', '1-6-0', 0)];
-  expect(chooseSuccessor(set, copies)).toBe('c');
-  expect(chooseSuccessor(set, [copy('b', '1-4-0', null), copy('c', '1-5-0', 61_000)])).toBeUndefined();
-  for (const flag of ['isPinned', 'isPaused'])
-    expect(chooseSuccessor({ ...set, [flag]: true }, copies)).toBeUndefined();
 });
 
 test('a restore by time skips a later snapshot that a wrong clock has dated too early', () => {

@@ -5,12 +5,16 @@ import { snapshotsByNode } from './parts.ts';
 import { newestOf } from './snapshots.ts';
 
 /** Does nothing if this node has it. Do not call on the disk queue. */
-export async function fetchSnapshot({ parts, copy, disk, service, record }: LocalSet, snapshot: string): Promise<void> {
+export async function fetchSnapshot(
+  { parts, copy, disk, service, record }: LocalSet,
+  snapshot: string,
+  signal = parts.platform.signal,
+): Promise<void> {
   await disk.run(() => copy.load());
   if (copy.snapshots.includes(snapshot)) return;
   const source = (await snapshotsByNode(parts, service, record)).find(({ ids }) => ids.includes(snapshot));
   if (source === undefined) throw notFound(`no reachable node has the snapshot ${snapshot}`);
-  const { streams, signal } = parts.platform;
+  const { streams } = parts.platform;
   const receive = async (parent: string | undefined): Promise<void> => {
     await copy.load();
     const stream = streams.open(source.node, 'volumes.send', { service, snapshot, parent }, { signal });

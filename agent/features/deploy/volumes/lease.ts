@@ -1,4 +1,5 @@
 /** When a node may write the volumes of a service. Pure; docs/internals/volumes.md gives the argument. Times are on the node's own clock. */
+import { assert } from '#core/errors/assert.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Loss, VolumeSet } from './records.ts';
 
@@ -74,7 +75,7 @@ export class Lease {
     return this.#isCurrent;
   }
 
-  /** When the service must be killed. */
+  /** When the service must be frozen. 0 once it must be killed, because its epoch has ended. */
   get deadline(): number | undefined {
     return this.#isPinned ? Infinity : this.#until;
   }
@@ -90,6 +91,7 @@ export class Lease {
 
   /** Call with the record that a takeover replaces, before sending it. Returns how much of the wait has already passed. */
   beforeTakeover(set: VolumeSet, now: number): number {
+    assert(set.standbys.includes(this.#self), 'only a standby takes over');
     this.#takenEpoch = isRenewedByReads(set) || set.waitMs > 0 ? undefined : set.epoch + 1;
     return this.#takenEpoch === undefined ? 0 : this.silenceMs(now);
   }
@@ -99,9 +101,9 @@ export class Lease {
     return now - (this.#contact?.at ?? now);
   }
 
-  /** Whether every earlier holder has been fenced. Until then the holder must not write the record. */
-  hasWaited(set: VolumeSet, now: number): boolean {
-    return this.#seen?.epoch === set.epoch && now - this.#seen.at >= set.waitMs;
+  /** Until every earlier holder has been fenced. The holder must not write the record before. */
+  waitLeftMs(set: VolumeSet, now: number): number {
+    return this.#seen?.epoch === set.epoch ? Math.max(0, this.#seen.at + set.waitMs - now) : Infinity;
   }
 
   mayStart(set: VolumeSet, now: number): boolean {
@@ -139,6 +141,10 @@ export class Lease {
 
   /** Call before the holder sends a write, which may take effect even if it seems to fail. Then apply `deadline` and save `isPinned`. */
   beforeWrite(set: VolumeSet, next: VolumeSet, now: number): void {
+    assert(set.holder === this.#self && this.waitLeftMs(set, now) === 0, 'only the holder writes, after its wait');
+    assert(next.epoch >= set.epoch, 'the epoch never falls');
+    assert(next.holder === set.holder || next.epoch > set.epoch, 'an epoch has one holder');
+    assert(!next.standbys.includes(next.holder), 'the holder is not its own standby');
     if (next.epoch !== set.epoch) return this.#release();
     if (!next.isPaused && this.deadline !== undefined) this.#until = Math.min(this.#until ?? 0, now + LIMITS.leaseMs);
     if (!next.isPinned) this.#isPinned = false;

@@ -8,7 +8,7 @@ export const VOLUME_LIMITS = {
   roundMs: 2 * SECOND,
   /** Time between snapshots of a volume that has no standby, and between full checks of an idle one. */
   quietCheckMs: MINUTE,
-  /** A service is killed this long after its node last confirmed that it holds the volumes. */
+  /** A service is frozen this long after its node last confirmed that it holds the volumes. */
   leaseMs: 10 * SECOND,
   /** The same after the agent has stopped in order, as for an upgrade. */
   pausedLeaseMs: MINUTE,
@@ -19,6 +19,17 @@ export const VOLUME_LIMITS = {
   latePromiseMsMax: 20 * SECOND,
   /** A standby takes over from a holder whose disk has been unavailable for this time. */
   diskFailureMs: 10 * SECOND,
+  /** The same for a disk that completes none of its requests. Linux resets a USB disk after 30 s, which may revive it. */
+  diskStallMs: 40 * SECOND,
+  /** A standby that was cut off itself gives the holder twice as long to reach it again, but at most this. */
+  reconnectMsMax: 15 * SECOND,
+  /** Standbys with equally new copies try to take over this long after one another. */
+  successorStepMs: 4 * SECOND,
+  /** A successor starts without the former holder's last changes if fetching them takes longer than this. */
+  lastChangesMsMax: 30 * SECOND,
+  /** Leases that one call renews, and the snapshots that its response lists. */
+  renewalsPerCall: 64,
+  listedSnapshotsMax: 2_000,
   /** After a restart, the holder waits this long for its standbys, in case they have newer data. */
   compareMs: 10 * SECOND,
   /** After a reboot, a pinned holder whose standbys were offline before waits this long for them. */
@@ -29,7 +40,7 @@ export const VOLUME_LIMITS = {
   forcedEpochStep: 1_000,
   /** A snapshot that a backup or an export has read is kept this much longer. */
   holdMs: MINUTE,
-  /** A new holder waits this much longer than the lease, for the kill and for clocks that differ in rate. */
+  /** A new holder waits this much longer than the lease, for the fence and for clocks that differ in rate. */
   fenceMarginMs: 2 * SECOND,
   /** Added to a stated loss, because the holder's report of a copy's age takes time to arrive. */
   transitMs: SECOND,

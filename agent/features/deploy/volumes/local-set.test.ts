@@ -41,7 +41,7 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
       {
         code: 'VOLUME_LEASE_ENDED',
         severity: 'warning',
-        text: expect.stringContaining('service db was killed on attic'),
+        text: expect.stringContaining('service db was paused on attic'),
       },
     ],
   ]);
@@ -63,7 +63,11 @@ test("the fence of a superseded holder closes despite its pin, and gets no stand
     value: { id: '1', holder: 'a', epoch: 1, waitMs: 0, isPinned: true, standbys: ['b', 'c'] },
     revision: 1,
   };
-  const set = new LocalSet({ platform, sets: { get: vi.fn(), local: new Map([['db', entry]]) } }, 'db', '1');
+  const set = new LocalSet(
+    { platform, leases: { read: vi.fn() }, sets: { local: new Map([['db', entry]]) } },
+    'db',
+    '1',
+  );
   set.lease.onWritten(entry, 0);
   set.applyLease();
   set.guard.onResponse(entry.value, 'b', true);
@@ -89,7 +93,7 @@ test('a pinned holder that was replaced keeps its subvolume until it has reporte
   };
   const value = { id: '1', holder: 'b', standbys: ['a'], epoch: 1_001, base: '1-5-100', waitMs: 12_000, loss: null };
   const set = new LocalSet(
-    { platform, sets: { get: vi.fn(), local: new Map([['db', { value, revision: 2 }]]) } },
+    { platform, leases: { read: vi.fn() }, sets: { local: new Map([['db', { value, revision: 2 }]]) } },
     'db',
     '1',
   );
@@ -133,8 +137,8 @@ test.each([
     workloads: { services: { hasSystemd: () => true } },
   };
   const value = { id: '1', holder: 'a', standbys: ['b'], epoch: 1, waitMs: 0 };
-  const sets = { get: vi.fn(), local: new Map([['db', { value, revision: 1 }]]) };
-  const set = new LocalSet({ platform, sets }, 'db', '1');
+  const sets = { local: new Map([['db', { value, revision: 1 }]]) };
+  const set = new LocalSet({ platform, sets, leases: { read: vi.fn() } }, 'db', '1');
   Object.assign(set, { delegate: vi.fn(), applyLease: vi.fn(), swap: () => Promise.reject(new Error('no response')) });
   await expect(set.write((record) => ({ ...record, ...change }))).rejects.toThrow('no response');
   expect(set.delegate.mock.calls).toEqual(calls);

@@ -5,6 +5,8 @@ import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { UNDO_KEPT_MS } from '#agent/platform/definitions/undo-points.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { fenceOf, type ServiceFence, sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { POOL } from './disk/calls.ts';
 import { Copy } from './copy.ts';
 import { describeDamage } from './describe.ts';
 import { refused } from './public/errors.ts';
@@ -12,10 +14,17 @@ import { Lease, termsOf, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
-import { keptSnapshots, KEYS, retention, type VolumeSet, withFork } from './records.ts';
+import { keptSnapshots, KEYS, retention, type VolumeSet } from './records.ts';
 import { DEFAULT_RETENTION, type Label, newestOf, type Retention } from './snapshots.ts';
 import { type Ticket, tokensOf } from './promise-server.ts';
-import { divergenceOf, withDivergence } from './split-brain.ts';
+import {
+  afterWait,
+  divergenceOf,
+  lossOfEpoch,
+  type Succession,
+  withCorrection,
+  withDivergence,
+} from './split-brain.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 
 export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
@@ -46,8 +55,13 @@ export class LocalSet {
   isClosed = false;
   /** Files of this node's copy that cannot be read. */
   damage: readonly string[] = [];
+  /** This agent's last automatic takeover. */
+  succession: Succession | undefined;
+  /** The last snapshot that was added to the copy, and a time on this node's wall clock by which it was complete. */
+  #lastSnapshot: { readonly id: string | undefined; readonly by: number } | undefined;
+  #isFenceAdopted = false;
   readonly #checks = new Semaphore(1);
-  #isRetiring = false;
+  #isRevoking = false;
   #roomMadeAt = -Infinity;
   /** The deadline that the fence was last given, unless that had already passed. */
   #fencedAt = Infinity;
@@ -124,7 +138,7 @@ export class LocalSet {
   /** With a quorum. */
   async read(): Promise<Versioned> {
     const askedAt = sinceBoot();
-    await this.parts.sets.get(this.service);
+    await this.parts.leases.read(this.service);
     const { entry } = this;
     this.lease.onRead(entry.value, askedAt);
     this.applyLease();
@@ -135,12 +149,12 @@ export class LocalSet {
   write(change: (record: VolumeSet) => VolumeSet): Promise<void> {
     return this.#writes.run(async () => {
       const { value, revision } = await this.read();
-      if (value.holder !== this.self || !this.lease.hasWaited(value, sinceBoot()))
+      if (value.holder !== this.self || this.lease.waitLeftMs(value, sinceBoot()) > 0)
         throw refused(`this node does not hold the volumes of ${this.service}`);
       // After a quorum repair its own quorum would let it begin an epoch, or hand over to a second writer.
       if (this.guard.supersededBy(value) !== undefined) throw refused(`the volumes of ${this.service} were taken over`);
       const followsTakeover = value.waitMs > 0;
-      const next = { ...change(followsTakeover ? withFork(value) : value), waitMs: 0 };
+      const next = { ...change(followsTakeover ? afterWait(value, this.succession) : value), waitMs: 0 };
       const askedAt = sinceBoot();
       if (termsOf(next) !== termsOf(value)) this.delegate(new Map());
       this.lease.beforeWrite(value, next, askedAt);
@@ -173,6 +187,32 @@ export class LocalSet {
     this.#delegated = text;
   }
 
+  async adoptFence(): Promise<void> {
+    if (!this.#isFenceAdopted && this.hasSystemd) await this.fence.adopt(POOL);
+    this.#isFenceAdopted = true;
+  }
+
+  /** Kills the service. */
+  async revoke(): Promise<void> {
+    // During a shutdown, `applyLease` would otherwise keep extending the deadline.
+    this.#isRevoking = true;
+    await this.fence.revoke().finally(() => {
+      this.#isRevoking = false;
+    });
+  }
+
+  /** The holder calls this in every round. A snapshot's own date is from before it was taken, and so bounds no loss. */
+  noteSnapshots(): void {
+    const id = this.copy.snapshots.at(-1);
+    if (id !== this.#lastSnapshot?.id) this.#lastSnapshot = { id, by: this.parts.platform.clock.now().wall };
+  }
+
+  /** A snapshot with the contents of a past epoch's subvolume. Undefined if one of the volumes is missing. Call on `disk`. */
+  snapshotOfPast(epoch: number, volumes: readonly string[]): Promise<string | undefined> {
+    const { wall } = this.parts.platform.clock.now();
+    return this.copy.snapshot({ epoch, wall, volumes, needed: this.copy.snapshots, label: undefined });
+  }
+
   applyLease(): void {
     const { isPinned } = this.lease;
     const deadline = this.#fenceDeadline();
@@ -186,13 +226,12 @@ export class LocalSet {
   /** Keeps what the subvolumes of past epochs have not passed on. `passedOn` names snapshots that need no second copy. Call on `disk`. */
   async retireLives(passedOn: readonly string[] = [], label: Label = 'unreplicated'): Promise<void> {
     const { platform } = this.parts;
-    const { epoch, base } = this.record;
+    const { epoch, base, waitMs } = this.record;
     for (const past of this.copy.lives.filter((each) => each < epoch)) {
-      // During a shutdown, `applyLease` would otherwise keep extending the deadline.
-      this.#isRetiring = true;
-      await this.fence.revoke().finally(() => {
-        this.#isRetiring = false;
-      });
+      // The successor may still fetch these changes.
+      if (waitMs > 0 && past === epoch - 1) continue;
+      await this.revoke();
+      await this.#correctLoss(past);
       await this.#reportDivergence(past);
       const kept = await this.copy.retire(past, [base, ...passedOn], platform.clock.now().wall, label);
       const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
@@ -225,6 +264,28 @@ export class LocalSet {
     this.guard.forget();
   }
 
+  /** The successor had to assume that the service wrote until its lease ended. */
+  async #correctLoss(epoch: number): Promise<void> {
+    const { parts, copy, service } = this;
+    const stated = lossOfEpoch(this.record, this.self, epoch);
+    if (stated === undefined) return;
+    const earlier = copy.snapshots;
+    const last = await this.snapshotOfPast(epoch, []);
+    if (last === undefined) return;
+    // Nothing tells when the changes after the last snapshot ended. `retire` keeps them.
+    if (!earlier.includes(last)) return copy.drop([last]);
+    const endedBy = this.#lastSnapshot?.id === last ? this.#lastSnapshot.by : Infinity;
+    const isShorter = endedBy > stated.since && endedBy < stated.since + stated.maxMs;
+    if (last !== stated.snapshot && !isShorter) return;
+    const { value, revision } = await this.read();
+    const corrected = withCorrection(value, stated, last === stated.snapshot ? 0 : endedBy - stated.since);
+    const written = await swapRecord(parts, service, { revision, value: corrected }).catch((error: unknown) => {
+      // A leader of release 0.3 refuses this from an invited member. The stated loss then stays.
+      if (!isFault(error, 'RN-VOLUME-002')) throw error;
+    });
+    if (written === null) await this.#correctLoss(epoch);
+  }
+
   /** Must succeed before the subvolume of that epoch is retired, which ends the retries. */
   async #reportDivergence(epoch: number): Promise<void> {
     const loss = divergenceOf(this.record, this.self, epoch, this.copy.snapshots);
@@ -238,12 +299,12 @@ export class LocalSet {
     const record = this.parts.sets.local.get(this.service)?.value;
     if (record !== undefined && this.guard.supersededBy(record) !== undefined) return 0;
     if (deadline === undefined) return undefined;
-    if (this.isClosed || this.#isRetiring) return 0;
+    if (this.isClosed || this.#isRevoking) return 0;
     // A fence that is stopping has no service left. It only holds up the shutdown, until the holder closes it.
     return this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline;
   }
 
-  /** The service's own log shows only a SIGKILL, so the timeline gives the reason. */
+  /** The service's own log shows only a gap, so the timeline gives the reason. */
   #setDeadline(deadline: number): void {
     const { parts, service } = this;
     const now = sinceBoot();
@@ -255,7 +316,7 @@ export class LocalSet {
     }
     this.#fencedAt = deadline > now ? deadline : Infinity;
     if (now < earlier || parts.plans.get(service)?.use !== 'running') return;
-    const text = `service ${service} was killed on ${nameOf(parts, this.self)}, which could not confirm in time that it still holds the volumes`;
+    const text = `service ${service} was paused on ${nameOf(parts, this.self)}, which could not confirm in time that it still holds the volumes`;
     parts.platform.node.record({ code: 'VOLUME_LEASE_ENDED', severity: 'warning', text });
   }
 }

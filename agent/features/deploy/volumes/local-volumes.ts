@@ -10,7 +10,7 @@ import { notFound, refused } from './public/errors.ts';
 import { canMove, Holder } from './holder.ts';
 import type { Versioned } from './lease.ts';
 import { folderNameOf, localFolderOf, LocalSet } from './local-set.ts';
-import { nameOf, type Parts } from './parts.ts';
+import { isDiskHung, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
 import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
 import { Standby } from './standby.ts';
@@ -76,11 +76,13 @@ export class LocalVolumes {
   /** Starts each step that is not still running. A step that waits for a quorum or a disk thus delays no other. */
   round(): void {
     if (this.#parts.platform.signal.aborted) return;
+    this.#parts.leases.watchLinks();
     for (const { set, standby, holder } of this.all()) {
       const activities = activitiesOf(set.service);
-      this.#start(set, activities.lease, () => holder?.renewal.askStandbys() ?? standby.watch());
+      this.#start(set, activities.lease, async () => holder?.renewal.askStandbys() ?? standby.watch());
       this.#start(set, activities.record, async () => holder?.renewal.step());
-      this.#start(set, activities.copy, () => holder?.replicate() ?? standby.round());
+      this.#start(set, activities.takeover, () => (holder === undefined ? standby.step() : set.adoptFence()));
+      this.#start(set, activities.copy, () => holder?.replicate() ?? standby.receiver.round());
       this.#start(set, activities.move, async () => holder?.follow());
     }
   }
@@ -105,6 +107,7 @@ export class LocalVolumes {
       activity: holder?.activity ?? null,
       failure: holder?.failure?.text ?? null,
       standbyAges: Object.fromEntries(ages),
+      ...(isDiskHung(this.#parts) && { ageMs: null, failure: 'the disk that holds volumes does not respond' }),
     };
   }
 
@@ -193,11 +196,12 @@ function stateOf(sides: Sides): VolumeState {
   return { epoch, holder, standbys, policy, kinds, canMove: canMove(record), formerHolder, copies };
 }
 
-function activitiesOf(service: string): Readonly<Record<'copy' | 'lease' | 'move' | 'record', string>> {
+function activitiesOf(service: string): Readonly<Record<'copy' | 'lease' | 'move' | 'record' | 'takeover', string>> {
   const volumes = `the volumes of ${service}`;
   return {
     lease: `renewing the lease of ${volumes}`,
     record: `updating the record of ${volumes}`,
+    takeover: `taking over ${volumes}`,
     copy: `replicating ${volumes}`,
     move: `moving ${volumes}`,
   };

@@ -5,6 +5,7 @@ import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { VolumePlan, Report } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { NodeLeases } from './node-leases.ts';
 import type { Pool } from './pool.ts';
 import type { VolumeSet } from './records.ts';
 import { REPLICATION_SKILL } from './public/support.ts';
@@ -15,6 +16,7 @@ export interface Parts {
   readonly sets: FeatureStore<VolumeSet>;
   readonly pool: Pool;
   readonly promises: PromiseServer;
+  readonly leases: NodeLeases;
   /** By service. Empty until the services feature has started. */
   plans: ReadonlyMap<string, VolumePlan>;
 }
@@ -37,6 +39,8 @@ export const isOnline = ({ platform }: Parts, node: string): boolean =>
 
 export const canReplicate = (parts: Parts, node: string): boolean =>
   memberOf(parts, node)?.capabilities?.skills.includes(REPLICATION_SKILL) === true;
+
+export const isDiskHung = ({ pool }: Parts): boolean => pool.stalledMs >= LIMITS.diskStallMs;
 
 /** Undefined if the node does not respond. */
 export async function reportOf(parts: Parts, node: string, service: string): Promise<Report | undefined> {

@@ -1,43 +1,25 @@
-import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Fence, FENCE_SCRIPT } from '#agent/platform/workloads/fence.ts';
+import { stagedFence } from '#test/kit/staged-fence.ts';
 import { PromiseServer, tokensOf } from './promise-server.ts';
 
 /** Runs one round of the real fence, with a staged /proc, at 100 s after boot. Returns the deadline that it obtained. */
 async function renewal({ state = 'D', promises = [true, true], forge = (pair) => pair, deadline = 105_000 }) {
-  const folder = mkdtempSync(join(tmpdir(), 'fence-'));
+  const { fences, run } = stagedFence(state);
   const stopping = new AbortController();
-  onTestFinished(() => {
-    stopping.abort();
-    rmSync(folder, { recursive: true });
-  });
+  onTestFinished(() => stopping.abort());
   const server = new PromiseServer({ node: { port: 0 }, signal: stopping.signal });
   await vi.waitUntil(() => server.issue('', 1, vi.fn()));
   const tickets = promises.map((answer, index) => server.issue(String(index), 1, () => answer));
-  const fence = new Fence(folder, 'db');
-  fence.setDeadline(deadline);
-  fence.setPromisers(
+  fences.setDeadline('db', deadline);
+  fences.setPromisers(
+    'db',
     tickets.map(({ port, seed }) => ({ host: '127.0.0.1', port, tokens: tokensOf(seed).map(forge) })),
     10_000,
   );
-  mkdirSync(join(folder, String(process.pid)));
-  writeFileSync(join(folder, String(process.pid), 'stat'), `1 (robonet) ${state} 0\n`);
-  writeFileSync(join(folder, 'uptime'), '100.00 0\n');
-  const script = FENCE_SCRIPT.replaceAll('/proc', folder).replace('read -r -t 0.25 -u 3', 'exit 0');
-  await promisify(execFile)('bash', [
-    '-c',
-    `systemctl() { :; }; ${script}`,
-    'fence',
-    join(folder, `${fence.unit}.lease`),
-    'db',
-  ]);
-  return fence.renewedUntil;
+  await run();
+  return fences.renewedUntil('db');
 }
 
 test.each(['D', 'S'])('the fence renews the lease of a late agent in state %s', async (state) => {

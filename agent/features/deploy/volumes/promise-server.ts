@@ -5,7 +5,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Platform } from '#agent/platform/feature.ts';
-import { TOKEN_CHARACTERS, TOKEN_PAIRS, type TokenPair } from '#agent/platform/workloads/fence.ts';
+import { TOKEN_CHARACTERS, TOKEN_PAIRS, type TokenPair } from '#agent/platform/workloads/fence-calls.ts';
 
 export interface Ticket {
   readonly port: number;

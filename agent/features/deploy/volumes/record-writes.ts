@@ -7,7 +7,8 @@ import { takenOver, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts, reportOf, servicePlanOf } from './parts.ts';
 import { isEmpty, type VolumeSet } from './records.ts';
-import { withDivergence } from './split-brain.ts';
+import { lossesOf } from './describe.ts';
+import { withCorrection, withDivergence } from './split-brain.ts';
 
 /** Replaces the record that has this revision, or creates one for 0. Returns the new revision, or null if there is another record. */
 export async function swapRecord(parts: Parts, service: string, replacement: Versioned): Promise<number | null> {
@@ -60,11 +61,20 @@ export function changeBy(
       : undefined;
   }
   if (before === undefined || isEmpty(before)) return after.holder === node && isEmpty(after) ? 'creation' : undefined;
-  const isOwnLoss = after.loss?.node === node && isDeepStrictEqual(after, withDivergence(before, after.loss));
-  if (isOwnLoss && before.standbys.includes(node)) return 'loss';
-  const isTakeover =
-    after.loss !== null && isDeepStrictEqual(after, withLoss(takenOver(before, node, after.base), after.loss));
-  return isTakeover && before.standbys.includes(node) ? 'takeover' : undefined;
+  if (!before.standbys.includes(node)) return undefined;
+  if (isOwnLoss(node, before, after)) return 'loss';
+  const taken = takenOver(before, node, after.base);
+  if (before.trial?.snapshot === after.base && isDeepStrictEqual(after, taken)) return 'takeover';
+  return after.loss !== null && isDeepStrictEqual(after, withLoss(taken, after.loss)) ? 'takeover' : undefined;
+}
+
+/** Whether the node reports, shortens or withdraws a loss of its own changes, and changes nothing else. */
+function isOwnLoss(node: string, before: VolumeSet, after: VolumeSet): boolean {
+  if (after.loss?.node === node && isDeepStrictEqual(after, withDivergence(before, after.loss))) return true;
+  return lossesOf(before).some((stated) => {
+    const maxMs = lossesOf(after).find(({ since }) => since === stated.since)?.maxMs ?? 0;
+    return stated.node === node && isDeepStrictEqual(after, withCorrection(before, stated, maxMs));
+  });
 }
 
 async function swapHere({ sets }: Parts, key: string, { revision, value }: Versioned): Promise<number | null> {

@@ -34,6 +34,7 @@ export const loss = z.object({
   node: z.string(),
   since: z.number(),
   maxMs: z.number(),
+  snapshot: snapshotId.optional().describe('the snapshot from which the service went on'),
   until: z
     .number()
     .nullable()

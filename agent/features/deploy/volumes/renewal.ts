@@ -1,13 +1,20 @@
 /** How the holder of one epoch keeps its lease. */
 import { isDeepStrictEqual } from 'node:util';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { fetchLastChanges } from './last-changes.ts';
+import { decideRenewal, type RenewalFacts, type RenewalStep } from './lease-steps.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { isOnline } from './parts.ts';
+import { isDiskHung, isOnline, nameOf } from './parts.ts';
 import type { Ticket } from './promise-server.ts';
 import type { VolumeSet } from './records.ts';
 import type { Replicator } from './replicator.ts';
+
+/** No record has this revision, so a standby responds without a promise. */
+const NO_REVISION = -1;
 
 export class LeaseRenewal {
   readonly #set: LocalSet;
@@ -19,6 +26,9 @@ export class LeaseRenewal {
   /** When all standbys last promised, and when that was last overdue. */
   #promisedAt = sinceBoot();
   #overdueAt = -Infinity;
+  /** The revision for which promises last renewed the lease. */
+  #renewedRevision: number | undefined;
+  readonly #steps = new Semaphore(1);
   /** When a standby was last offline. */
   #offlineAt = -Infinity;
 
@@ -30,18 +40,17 @@ export class LeaseRenewal {
   }
 
   get hasDiskFailed(): boolean {
-    return this.#replicator.brokenSince !== undefined;
+    return this.#replicator.brokenSince !== undefined || isDiskHung(this.#set.parts);
   }
 
   /** Returns whether the standby has promised. Throws if it does not respond. */
   async ask(node: string, revision = this.#set.entry.revision): Promise<boolean> {
     const { parts, service, guard } = this.#set;
     const { fields, onResponse } = this.#replicator.announce(node);
-    const isBroken = sinceBoot() - (this.#replicator.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
+    const isBroken =
+      isDiskHung(parts) || sinceBoot() - (this.#replicator.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
     const request = { ...fields, service, revision, epoch: this.#epoch, isBroken };
-    const response = await parts.platform.rpc.call(node, 'volumes.renew', request, {
-      timeoutMs: LIMITS.latePromiseMsMax,
-    });
+    const response = await parts.leases.renew(node, request);
     const { record } = this.#set;
     if (record.epoch === this.#epoch) guard.onResponse(record, node, response.isSuperseded === true);
     this.#tickets.set(node, response.ticket);
@@ -51,10 +60,13 @@ export class LeaseRenewal {
 
   /** Renews the lease through the standbys, which needs no quorum. Late promises count, but delay no further round. */
   async askStandbys(): Promise<void> {
-    const { lease, guard } = this.#set;
+    const { lease, guard, entry, parts } = this.#set;
+    this.#set.noteSnapshots();
+    // A change of any service's record starts a round for all.
+    if (this.#renewedRevision === entry.revision && sinceBoot() - this.#promisedAt < LIMITS.roundMs / 4) return;
     const overdue = Promise.withResolvers<boolean>();
     const timer = systemClock.after(LIMITS.responseMsMax, () => overdue.resolve(false));
-    const race = Promise.race([this.#collectPromises(), overdue.promise]);
+    const race = Promise.race([isDiskHung(parts) ? this.#reportHungDisk() : this.#collectPromises(), overdue.promise]);
     const isRenewed = await race.finally(() => clearTimeout(timer));
     if (!isRenewed) this.#set.applyLease();
     if (this.#set.record.epoch === this.#epoch) guard.review(this.#set.record, lease.isCurrent);
@@ -68,23 +80,68 @@ export class LeaseRenewal {
     if (!(await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) return false;
     lease.onPromised(entry, askedAt);
     this.#promisedAt = Math.max(this.#promisedAt, askedAt);
-    if (lease.hasWritten(entry.revision))
+    if (lease.hasWritten(entry.revision)) {
+      this.#renewedRevision = entry.revision;
       this.#set.delegate(new Map(entry.value.standbys.map((node) => [node, this.#tickets.get(node)])));
+    }
     this.#set.applyLease();
     return true;
   }
 
-  /** Keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
-  async step(): Promise<void> {
-    const { entry, lease, fence } = this.#set;
-    if (!lease.hasWaited(entry.value, sinceBoot()) || this.#set.guard.supersededBy(entry.value) !== undefined) return;
-    const isConfirmed = lease.hasWritten(entry.revision) && lease.isPinned === entry.value.isPinned;
-    // The standbys answer the fence, so it is this agent that is slow. Its view of the others may be wrong.
-    const isRenewedByFence = sinceBoot() < fence.renewedUntil - LIMITS.leaseMs + LIMITS.promiseMsMax;
-    if (isConfirmed && isRenewedByFence && !entry.value.isDegraded) return;
-    if (!isConfirmed || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))
-      await this.#set.write((record) => this.#wanted(record));
-    else if (entry.value.isDegraded && !lease.isPinned) await this.#set.read();
+  /** Lets the lease run out, and tells the standbys why. */
+  async #reportHungDisk(): Promise<false> {
+    const { record, parts } = this.#set;
+    this.#set.delegate(new Map());
+    // No promise is overdue, because none is asked for.
+    this.#promisedAt = sinceBoot();
+    const reachable = record.standbys.filter((node) => isOnline(parts, node));
+    await Promise.allSettled(reachable.map((node) => this.ask(node, NO_REVISION)));
+    return false;
+  }
+
+  /** Ends a takeover's wait, keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
+  step(): Promise<void> {
+    return this.#steps.run(async () => {
+      while (this.#set.record.epoch === this.#epoch) {
+        const step = decideRenewal(this.#observe());
+        await this.#perform(step);
+        if (step.kind !== 'wait' && step.kind !== 'fetch') return;
+      }
+    });
+  }
+
+  #observe(): RenewalFacts {
+    const { entry, lease, fence, guard, parts, succession } = this.#set;
+    const { value: record, revision } = entry;
+    const now = sinceBoot();
+    const mayFetch = succession?.epoch === this.#epoch && succession.lastChanges === undefined;
+    return {
+      record,
+      waitLeftMs: lease.waitLeftMs(record, now),
+      isSuperseded: guard.supersededBy(record) !== undefined,
+      isConfirmed: lease.hasWritten(revision) && lease.isPinned === record.isPinned,
+      isOutdated: !isDeepStrictEqual(this.#wanted(record), record),
+      isRenewedByFence: now < fence.renewedUntil - LIMITS.leaseMs + LIMITS.promiseMsMax,
+      isDiskHung: isDiskHung(parts),
+      formerHolder: mayFetch && isOnline(parts, succession.loss.node) ? succession.loss.node : undefined,
+    };
+  }
+
+  async #perform(step: RenewalStep): Promise<void> {
+    if (step.kind === 'wait') await systemClock.sleep(Math.ceil(step.ms));
+    else if (step.kind === 'fetch') await this.#fetch(step.from);
+    else if (step.kind === 'write') await this.#set.write(this.#wanted);
+    else if (step.kind === 'read') await this.#set.read();
+  }
+
+  async #fetch(from: string): Promise<void> {
+    const { parts, service, succession } = this.#set;
+    if (succession === undefined) return;
+    succession.lastChanges = await fetchLastChanges(this.#set, from).catch((error: unknown) => {
+      const text = `the last changes to the volumes of ${service} were not fetched from ${nameOf(parts, from)}`;
+      parts.platform.log('warning', `${text}: ${messageOf(error)}`);
+      return null;
+    });
   }
 
   /** A standby that was slow must promise steadily again. One that was offline counts from its first promise. */

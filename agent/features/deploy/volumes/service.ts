@@ -15,6 +15,8 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { retentionOf } from './local-set.ts';
 import { ignoreLostQuorum, LocalVolumes } from './local-volumes.ts';
 import { nameOf, type Parts } from './parts.ts';
+import { sealLastChanges } from './last-changes.ts';
+import { NodeLeases, renewAll } from './node-leases.ts';
 import { Pool } from './pool.ts';
 import { holdingsOn, Problems } from './problems.ts';
 import { swapFor } from './record-writes.ts';
@@ -34,9 +36,11 @@ import { Wait } from './public/wait.ts';
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
   const pool = new Pool(platform);
+  const sets = store.at(KEYS.sets, volumeSet).cached();
   const parts: Parts = {
     platform,
-    sets: store.at(KEYS.sets, volumeSet).cached(),
+    sets,
+    leases: new NodeLeases(platform, sets),
     pool,
     plans: new Map(),
     promises: new PromiseServer(platform),
@@ -138,7 +142,13 @@ export function start(platform: Platform): Service<'volumes'> {
         const { set } = local.get(service);
         return set.copy.usage(set.currentPath, timeoutMs);
       },
-      'volumes.renew': (input, { from }) => local.get(input.service).standby.renew(from, input),
+      'volumes.renew': (input, { from }) => ({
+        ...local.get(input.service).standby.renew(from, input),
+        acceptsBatches: true,
+      }),
+      'volumes.renew-all': ({ renewals }, { from }) =>
+        renewAll(renewals, (request) => local.find(request.service)?.standby.renew(from, request)),
+      'volumes.seal': ({ service, epoch }, { from }) => sealLastChanges(local.get(service).set, from, epoch),
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
       'volumes.fingerprint-here': ({ service }) => fingerprintOf(local.get(service).set),

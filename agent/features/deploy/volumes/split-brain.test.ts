@@ -3,7 +3,7 @@ import { describeLoss, lossesOf } from './describe.ts';
 import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
 import { withFork } from './records.ts';
-import { divergenceOf, pastUndoneTakeover, withDivergence } from './split-brain.ts';
+import { divergenceOf, lossOfEpoch, pastUndoneTakeover, withCorrection, withDivergence } from './split-brain.ts';
 
 const pinned = {
   id: '1',
@@ -51,4 +51,16 @@ test('an invited standby may report its own loss, and change nothing else with i
   expect(changeBy('a', taken, { ...reported, holder: 'a' })).toBeUndefined();
   for (const node of ['a', 'c'])
     expect(changeBy(node, taken, withDivergence(taken, { ...actual, node: 'c' }))).toBeUndefined();
+});
+
+test('a former holder corrects only its own loss, of the epoch that it retires', () => {
+  const own = { node: 'a', since: 1, maxMs: 15_000, snapshot: '1-5-100' };
+  const other = { node: 'c', since: 2, maxMs: 15_000, snapshot: '3-1-200' };
+  const record = { ...taken, earlierLosses: [own], loss: other };
+  expect([1, 3].map((epoch) => lossOfEpoch(record, 'a', epoch))).toEqual([own, undefined]);
+  expect(lossesOf(withCorrection(record, own, 0))).toEqual([other]);
+  for (const maxMs of [0, 2_000]) {
+    expect(changeBy('a', record, withCorrection(record, own, maxMs))).toBe('loss');
+    expect(changeBy('a', record, withCorrection(record, other, maxMs))).toBeUndefined();
+  }
 });

@@ -1,5 +1,5 @@
 /**
- * What follows a takeover from a pinned holder. No lease has stopped that holder, so both nodes may have run the
+ * The changes that a takeover leaves behind. No lease stops a pinned holder, so both nodes may then have run the
  * service, and after a quorum repair either may adopt the other's log. Pure.
  */
 import { SECOND } from '#core/time/time.ts';
@@ -34,7 +34,41 @@ export function divergenceOf(
 export function withDivergence(record: VolumeSet, loss: Loss): VolumeSet {
   const isReplaced = ({ node, until }: Loss): boolean => node === loss.node && (until === null || until === loss.until);
   const others = lossesOf(record).filter((each) => !isReplaced(each));
-  return withLoss({ ...record, loss: others.at(-1) ?? null, earlierLosses: others.slice(0, -1) }, loss);
+  return withLoss(withLosses(record, others), loss);
+}
+
+function withLosses(record: VolumeSet, losses: readonly Loss[]): VolumeSet {
+  return { ...record, loss: losses.at(-1) ?? null, earlierLosses: losses.slice(0, -1) };
+}
+
+/** What was stated when `node` was replaced as the holder of `epoch`, unless that was dismissed. */
+export function lossOfEpoch(record: VolumeSet, node: string, epoch: number): Loss | undefined {
+  return lossesOf(record).find(
+    (loss) => loss.node === node && loss.snapshot !== undefined && parseSnapshot(loss.snapshot).epoch === epoch,
+  );
+}
+
+/** Shortens a stated loss to `maxMs`, and withdraws it for 0. */
+export function withCorrection(record: VolumeSet, stated: Loss, maxMs: number): VolumeSet {
+  const correct = (loss: Loss): readonly Loss[] => {
+    if (loss.node !== stated.node || loss.since !== stated.since) return [loss];
+    return maxMs === 0 ? [] : [{ ...loss, maxMs: Math.min(loss.maxMs, maxMs) }];
+  };
+  return withLosses(record, lossesOf(record).flatMap(correct));
+}
+
+/** A takeover that a standby has decided by itself. */
+export interface Succession {
+  readonly epoch: number;
+  readonly loss: Loss;
+  /** The former holder's last snapshot, once the successor has it. Null if it could not be fetched. */
+  lastChanges?: string | null;
+}
+
+/** The record with which a successor ends its wait. */
+export function afterWait(record: VolumeSet, succession: Succession | undefined): VolumeSet {
+  if (succession?.epoch !== record.epoch || typeof succession.lastChanges !== 'string') return withFork(record);
+  return withFork({ ...withCorrection(record, succession.loss, 0), base: succession.lastChanges });
 }
 
 /** Begins an epoch after those of a takeover that was undone, whose snapshots would otherwise count as the newest. */

@@ -28,7 +28,7 @@ function standbyOf(
     confirm();
     snapshots.push(snapshot);
   };
-  const standby = new Standby({
+  const set = {
     service: 'db',
     self: 'b',
     damage: [],
@@ -55,8 +55,8 @@ function standbyOf(
     },
     copy: { snapshots, load: vi.fn(), receive },
     disk: { run: (work) => work() },
-  });
-  return { standby, record, snapshots, swap, entry, issue };
+  };
+  return { standby: new Standby(set), set, record, snapshots, swap, entry, issue };
 }
 
 async function* upload(whileSending = () => undefined) {
@@ -119,8 +119,23 @@ test.each([
   expect(swap).not.toHaveBeenCalled();
 });
 
-test('an automatic takeover ends if the holder has written the record since the decision', async () => {
-  await expect(standbyOf().standby.takeOver(2, false, 6)).rejects.toThrow('has renewed its lease');
+test.each([
+  ['nothing changes', () => undefined, 1],
+  ['the holder writes the record', ({ entry }) => Object.assign(entry, { revision: 8 }), 0],
+  ['its disk recovers', ({ standby }) => standby.renew('a', { epoch: 2, revision: 7, isBroken: false }), 0],
+  ['the copy turns out to be damaged', ({ set }) => set.damage.push('./file'), 0],
+])('an automatic takeover is decided again after loading the copy, while %s', async (_, change, swaps) => {
+  const staged = standbyOf({ standbys: ['b'] });
+  const { standby, set, swap } = staged;
+  const nodes = ['a', 'b'].map((aid) => ({ aid, name: aid }));
+  Object.assign(set.parts.platform.members, { list: () => nodes, online: () => nodes });
+  Object.assign(set.parts.platform, { signal: {}, rpc: { call: async () => standby.receiver.report() } });
+  Object.assign(set.parts, { leases: {}, plans: new Map([['db', { use: 'running', layout: { successors: ['b'] } }]]) });
+  Object.assign(set.lease, { isCurrent: true, silenceMs: () => 0 });
+  set.copy.load.mockImplementation(() => change(staged));
+  standby.renew('a', { epoch: 2, revision: 7, newest: '2-1-10', ageMs: 0, isBroken: true });
+  await standby.step();
+  expect(swap).toHaveBeenCalledTimes(swaps);
 });
 
 test('a standby takes over a pinned volume once its holder is no member', async () => {

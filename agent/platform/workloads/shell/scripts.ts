@@ -14,3 +14,4 @@ export const DATA_FOLDERS_SCRIPT = shellScript(import.meta.url, 'data-folders.sh
 export const OWNER_SCRIPT = shellScript(import.meta.url, 'volume-owner.sh');
 export const GUARD_FUNCTIONS = shellScript(import.meta.url, 'memory-guard.sh');
 export const GUARD_LOOP = shellScript(import.meta.url, 'memory-guard-loop.sh');
+export const FENCE = shellScript(import.meta.url, 'fence.sh');

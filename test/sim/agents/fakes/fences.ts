@@ -1,25 +1,27 @@
 /** The fences of one machine. They read `sinceBoot`, so the host's timers must run on that machine's clock. */
-import {
-  type Fences,
-  OVERDUE_CENTISECONDS,
-  type Promiser,
-  sinceBoot,
-  STALL_CENTISECONDS_MAX,
-} from '#agent/platform/workloads/fence.ts';
+import { type Fences, OVERDUE_MS, type Promiser, STALL_MS_MAX } from '#agent/platform/workloads/fence-calls.ts';
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import type { FakeHost } from './host.ts';
 
-/** The real fence looks this often, so it kills up to this late. */
+/** The real fence looks this often, so it freezes up to this late. */
 const LOOK_MS = 250;
 const RENEWAL_MS = 1_000;
-const RENEWAL_SPARE_MS = 3_000;
 const STOP_TIMEOUT_MS = 60_000;
 
 /** Sends a token to a standby over UDP. Undefined if none returns, or if this machine's agent is dead or stopped. */
 export type AskPromiser = (promiser: Promiser, request: string) => string | undefined;
 
+interface Services {
+  isRunning(service: string): boolean;
+  kill(service: string): void;
+}
+
 class FenceState {
   isActive = false;
   isStopping = false;
+  isRevoked = false;
+  /** Infinity while it is frozen. */
+  frozenUntil = -Infinity;
   deadline = 0;
   renewedUntil = 0;
   promisers: readonly Promiser[] = [];
@@ -29,20 +31,20 @@ class FenceState {
   onEnd: (() => void) | undefined;
 
   get end(): number {
-    return this.deadline > 0 ? Math.max(this.deadline, this.renewedUntil) : 0;
+    return this.deadline > 0 && !this.isRevoked ? Math.max(this.deadline, this.renewedUntil) : 0;
   }
 }
 
 export class FakeFences implements Fences {
   readonly #host: FakeHost;
-  readonly #kill: (service: string) => void;
+  readonly #services: Services;
   readonly #ask: AskPromiser;
   readonly #fences = new Map<string, FenceState>();
   #isSystemStopping = false;
 
-  constructor(host: FakeHost, kill: (service: string) => void, ask: AskPromiser = () => undefined) {
+  constructor(host: FakeHost, services: Services, ask: AskPromiser = () => undefined) {
     this.#host = host;
-    this.#kill = kill;
+    this.#services = services;
     this.#ask = ask;
   }
 
@@ -62,11 +64,26 @@ export class FakeFences implements Fences {
     return this.#of(service).isActive;
   }
 
+  isFrozen(service: string): boolean {
+    return this.wasFrozenSince(service, Infinity);
+  }
+
+  wasFrozenSince(service: string, sinceBootMs: number): boolean {
+    return this.#of(service).frozenUntil >= sinceBootMs;
+  }
+
+  /** No earlier release runs in the simulator. */
+  adopt(): Promise<void> {
+    return Promise.resolve();
+  }
+
   setDeadline(service: string, sinceBootMs: number): void {
     const fence = this.#of(service);
     const isEarlier = sinceBootMs < fence.deadline;
+    const mayThaw = sinceBootMs > fence.deadline && this.isFrozen(service);
     fence.deadline = sinceBootMs;
-    if (isEarlier) this.#lookAfter(service, LOOK_MS);
+    fence.isRevoked ||= sinceBootMs === 0;
+    if (isEarlier || mayThaw) this.#lookAfter(service, LOOK_MS);
   }
 
   renewedUntil(service: string): number {
@@ -79,9 +96,10 @@ export class FakeFences implements Fences {
 
   start(service: string): Promise<void> {
     return this.#host.call('fences.start', 50, () => {
+      if (this.#of(service).isRevoked) this.#end(service);
       if (this.isActiveNow(service)) return;
       if (this.#isSystemStopping) throw new Error('the fence did not start: the system is shutting down');
-      Object.assign(this.#of(service), { isActive: true, isStopping: false, renewedUntil: 0 });
+      Object.assign(this.#of(service), { isActive: true, isStopping: false, isRevoked: false, renewedUntil: 0 });
       this.#look(service);
     });
   }
@@ -116,9 +134,14 @@ export class FakeFences implements Fences {
   #look(service: string): void {
     const fence = this.#of(service);
     const now = sinceBoot();
-    if (now >= fence.end) return this.#end(service);
-    const overdueAt = fence.deadline - 10 * OVERDUE_CENTISECONDS;
-    const mayRenew = now < fence.deadline + 10 * STALL_CENTISECONDS_MAX && now < fence.end - RENEWAL_SPARE_MS;
+    if (now >= fence.end) {
+      if (fence.end === 0 || !this.#services.isRunning(service)) return this.#end(service);
+      fence.frozenUntil = Infinity;
+      return this.#lookAfter(service, RENEWAL_MS);
+    }
+    fence.frozenUntil = Math.min(fence.frozenUntil, now);
+    const overdueAt = fence.deadline - OVERDUE_MS;
+    const mayRenew = now < fence.deadline + STALL_MS_MAX;
     if (now > overdueAt && mayRenew && this.#isPromised(fence)) fence.renewedUntil = now + fence.leaseMs;
     const nextAt = Math.min(fence.end + LOOK_MS, Math.max(overdueAt + LOOK_MS, now + RENEWAL_MS));
     this.#lookAfter(service, nextAt - now);
@@ -144,7 +167,8 @@ export class FakeFences implements Fences {
     if (!fence.isActive) return;
     fence.isActive = false;
     fence.cancelLook?.();
-    this.#kill(service);
+    this.#services.kill(service);
+    fence.frozenUntil = Math.min(fence.frozenUntil, sinceBoot());
     fence.onEnd?.();
   }
 

@@ -14,6 +14,7 @@ const HOMES = '/var/lib/robonet-services';
 interface Surroundings<Running extends Program> {
   readonly createProgram: ProgramFactory<Running>;
   isFenceActive(service: string): boolean;
+  isFrozen(service: string): boolean;
   /** The volume or other folder at a path of `AttachedVolumes`. */
   folderAt(path: string): VolumeFiles | undefined;
 }
@@ -138,7 +139,7 @@ export class FakeServiceManager<Running extends Program> {
     const service = this.services.get(name);
     if (service === undefined) return;
     this.services.delete(name);
-    service.stop(service.processes, how);
+    service.stop(service.processes, this.#surroundings.isFrozen(name) ? 'killed' : how);
     this.#notify(name);
   }
 
@@ -163,6 +164,7 @@ export class FakeServiceManager<Running extends Program> {
 
   #inspect(name: string): ProcessState | undefined {
     const service = this.services.get(name);
+    if (service !== undefined && this.#surroundings.isFrozen(name)) return { ...service.inspect(), isFrozen: true };
     if (service?.failure === undefined) return service?.inspect();
     const error = new Error(service.failure);
     service.failure = undefined;
@@ -187,7 +189,8 @@ export class FakeServiceManager<Running extends Program> {
 
   #probe({ host, port, http }: ProbeRequest): ProbeResult {
     const inside = [...this.services.values()].find(({ address }) => address === host)?.processes.at(-1);
-    const program = (inside ?? this.listenerOn(port))?.program;
+    const { program, workload } = inside ?? this.listenerOn(port) ?? {};
+    if (workload !== undefined && this.#surroundings.isFrozen(workload.name)) return { failure: 'timed out' };
     if (program === undefined) return { failure: 'connection refused' };
     return { failure: null, ...(http && { status: program.isHealthy() ? 200 : 500 }) };
   }

@@ -23,10 +23,18 @@ export class FakeWorkloads<Running extends Program = Program> {
 
   constructor(host: FakeHost, createProgram: ProgramFactory<Running>, askPromiser?: AskPromiser) {
     this.#host = host;
-    this.fences = new FakeFences(host, (service) => this.manager.end(service, 'killed'), askPromiser);
+    this.fences = new FakeFences(
+      host,
+      {
+        isRunning: (service) => this.manager.services.has(service),
+        kill: (service) => this.manager.end(service, 'killed'),
+      },
+      askPromiser,
+    );
     this.manager = new FakeServiceManager(host, {
       createProgram,
       isFenceActive: (service) => this.fences.isActiveNow(service),
+      isFrozen: (service) => this.fences.isFrozen(service),
       // The copy in a drill starts on empty volumes.
       folderAt: (path) => (this.hostFolders.has(path) ? memoryFiles() : host.volumeAt(path)),
     });
@@ -48,7 +56,7 @@ export class FakeWorkloads<Running extends Program = Program> {
   /** The program that a client's new TCP connection to this port of the machine reaches. */
   reach(port: number): Running | undefined {
     const process = this.manager.listenerOn(port);
-    if (process === undefined) return undefined;
+    if (process === undefined || this.fences.isFrozen(process.workload.name)) return undefined;
     const isHeld = [...this.#holds].some(
       ([service, hold]) =>
         hold !== null &&

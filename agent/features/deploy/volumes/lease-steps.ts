@@ -1,0 +1,108 @@
+/** The next step of a holder that keeps its lease, and of a standby that may take over. Pure. */
+import { isRecent, type StandbyCopy } from './choices.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { VolumeSet } from './records.ts';
+import { newestOf } from './snapshots.ts';
+
+export interface RenewalFacts {
+  readonly record: Pick<VolumeSet, 'isDegraded' | 'isPinned' | 'waitMs'>;
+  /** Until every earlier holder has been fenced. */
+  readonly waitLeftMs: number;
+  /** A standby knows of a later holder. */
+  readonly isSuperseded: boolean;
+  /** This agent wrote the present revision, so promises count. */
+  readonly isConfirmed: boolean;
+  /** The record differs from the one that the holder wants. */
+  readonly isOutdated: boolean;
+  readonly isRenewedByFence: boolean;
+  readonly isDiskHung: boolean;
+  /** The node from which this one took over, if it is reachable and was not asked for its last changes yet. */
+  readonly formerHolder: string | undefined;
+}
+
+export type RenewalStep =
+  | { readonly kind: 'none' | 'read' | 'write' }
+  | { readonly kind: 'fetch'; readonly from: string }
+  | { readonly kind: 'wait'; readonly ms: number };
+
+export function decideRenewal(facts: RenewalFacts): RenewalStep {
+  const { record, formerHolder, waitLeftMs } = facts;
+  if (facts.isSuperseded) return { kind: 'none' };
+  if (record.waitMs > 0 && formerHolder !== undefined) return { kind: 'fetch', from: formerHolder };
+  if (waitLeftMs > LIMITS.roundMs) return { kind: 'none' };
+  if (waitLeftMs > 0) return { kind: 'wait', ms: waitLeftMs };
+  if (!facts.isConfirmed) return { kind: 'write' };
+  // The standbys answer the fence, so it is this agent that is slow. Its view of the others may be wrong.
+  if (facts.isRenewedByFence && !record.isDegraded) return { kind: 'none' };
+  if (facts.isOutdated) return { kind: 'write' };
+  return { kind: record.isDegraded && !record.isPinned && !facts.isDiskHung ? 'read' : 'none' };
+}
+
+/** What the other nodes have said, after a read with a quorum. */
+export interface Survey {
+  readonly revision: number;
+  readonly at: number;
+  readonly holderResponds: boolean;
+  readonly isMissedByOther: boolean;
+  /** On the standbys that can run the service, the preferred first. */
+  readonly copies: readonly StandbyCopy[];
+}
+
+export interface StandbyFacts {
+  readonly self: string;
+  readonly now: number;
+  readonly record: Pick<VolumeSet, 'isDegraded' | 'isPaused' | 'isPinned' | 'standbys'>;
+  readonly revision: number;
+  /** This agent has read the record with a quorum, so it can promise. */
+  readonly isCurrent: boolean;
+  /** The service is meant to run. */
+  readonly isWanted: boolean;
+  /** `failed`: it has left the mesh, or says that its disk has failed. Otherwise as the failure detector finds it. */
+  readonly holder: 'up' | 'down' | 'failed';
+  /** Since this node last promised, or first saw this revision. */
+  readonly silenceMs: number;
+  /** This node was cut off itself, and its links may not all be back. */
+  readonly isReconnecting: boolean;
+  readonly survey: Survey | undefined;
+}
+
+export type StandbyStep =
+  | { readonly kind: 'none' | 'read' | 'survey' }
+  | { readonly kind: 'prepare'; readonly ms: number }
+  | { readonly kind: 'take-over'; readonly ifRevision: number };
+
+export function decideStandby(facts: StandbyFacts): StandbyStep {
+  const { self, record, revision, survey } = facts;
+  if (!record.standbys.includes(self)) return { kind: 'none' };
+  if (!facts.isCurrent) return { kind: 'read' };
+  if (record.isPinned || record.isPaused || !facts.isWanted) return { kind: 'none' };
+  // The fence of a holder whose agent waits for its disk still renews the lease, whatever the failure detector says.
+  const isSilent = facts.silenceMs >= LIMITS.silenceMsMin && !facts.isReconnecting;
+  if (facts.holder !== 'failed' && !isSilent) return { kind: 'none' };
+  if (survey?.revision !== revision) return { kind: 'survey' };
+  const rank = successorsAmong(survey.copies).indexOf(self);
+  const dueAt = lostAt(facts, survey);
+  if (rank < 0 || dueAt === undefined) return { kind: 'none' };
+  // Standbys can disagree about the order, so the others follow the preferred one after a while.
+  const ms = dueAt + rank * LIMITS.successorStepMs - facts.now;
+  return ms > 0 ? { kind: 'prepare', ms } : { kind: 'take-over', ifRevision: revision };
+}
+
+/** When the holder counts as lost, unless it renews. Undefined if it may be working. */
+function lostAt({ record, holder, silenceMs, now }: StandbyFacts, survey: Survey): number | undefined {
+  if (holder === 'failed') return survey.at;
+  // A holder with a quorum would mark the record as degraded. The wait counts from the last promise, so an earlier
+  // takeover would start nothing sooner, and would kill a service that may yet go on.
+  if (!record.isDegraded)
+    return survey.holderResponds ? undefined : Math.max(survey.at, now - silenceMs + LIMITS.leaseMs);
+  if (survey.isMissedByOther) return survey.at;
+  // A working holder leaves a degraded record unchanged, so the failure detector gets some time to find it again.
+  return holder === 'down' ? survey.at + LIMITS.responseMsMax : undefined;
+}
+
+/** The nodes that have the newest of the recent copies, in the given order. */
+function successorsAmong(copies: readonly StandbyCopy[]): readonly string[] {
+  const recent = copies.filter(isRecent);
+  const best = newestOf(recent.flatMap(({ newest }) => newest?.id ?? []));
+  return recent.flatMap(({ node, newest }) => (newest !== undefined && newest.id === best?.id ? [node] : []));
+}

@@ -1,0 +1,79 @@
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { stagedFence } from '#test/kit/staged-fence.ts';
+import { LinuxFences } from './linux-fences.ts';
+
+const GROUP = 'system.slice/robonet-container-db.main.service';
+const FREEZER = `${GROUP}/cgroup.freeze`;
+const RENEW = `sed -i 's/^db .*/db 11000/' fence/leases`;
+
+function withService(deadline) {
+  const staged = stagedFence();
+  const child = spawn('sleep', ['600']);
+  onTestFinished(() => child.kill('SIGKILL'));
+  staged.write(`${GROUP}/payload/cgroup.procs`, `${child.pid}\n`);
+  staged.fences.setDeadline('db', deadline);
+  const state = () => child.signalCode ?? readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(' ')[2];
+  return { ...staged, state };
+}
+
+test("the fence freezes only that service's control groups at its deadline, and thaws them after a renewal", async () => {
+  const { fences, read, write, run } = withService(100_000);
+  const other = 'system.slice/robonet-container-db-2.main.service/cgroup.freeze';
+  for (const path of [FREEZER, other]) write(path, '0');
+  await run();
+  expect([read(FREEZER), read(other), fences.wasFrozenSince('db', 200_000)]).toEqual(['1', '0', true]);
+  await run(`round; ${RENEW}; round`);
+  expect([read(FREEZER), read('systemctl')]).toEqual(['0', '']);
+  expect([99_000, 101_000].map((time) => fences.wasFrozenSince('db', time))).toEqual([true, false]);
+});
+
+test('under cgroup v1 it uses signals', async () => {
+  const { run, state } = withService(100_000);
+  await run();
+  await expect.poll(state).toBe('T');
+  await run(`round; ${RENEW}; round`);
+  await expect.poll(state).toBe('S');
+});
+
+test('a revoked service is killed, even if another lease follows at once', async () => {
+  const { fences, read, run, state } = withService(100_000);
+  fences.setDeadline('db', 0);
+  fences.setDeadline('db', 110_000);
+  await run();
+  await expect.poll(state).toBe('SIGKILL');
+  expect(read('systemctl')).toContain('stop robonet-fence-db.service');
+});
+
+test('a service whose control groups are not found is killed at its deadline', async () => {
+  const { fences, read, run } = stagedFence();
+  fences.setDeadline('db', 100_000);
+  await run();
+  expect(read('systemctl')).toContain('kill --signal=KILL robonet-service-db.service robonet-container-db.*');
+});
+
+test('a frozen service that systemd stops is killed', async () => {
+  const { run, state } = withService(100_000);
+  await run(`round; pause 3<<<'robonet-container-db.main.service loaded deactivating'`);
+  await expect.poll(state).toBe('SIGKILL');
+});
+
+test('a new agent keeps the deadlines of the last one', async () => {
+  const { folder, read, run } = withService(160_000);
+  await run();
+  new LinuxFences(folder).setDeadline('other', 110_000);
+  await run();
+  expect([read('fence/leases'), read('systemctl')]).toEqual([`${process.pid}\ndb 16000\nother 11000`, '']);
+});
+
+test.each([
+  [90_000, 11_000, '0'],
+  [Infinity, 9_000, '1'],
+])('after a downgrade, the deadline of that agent replaces %s', async (deadline, ticks, frozen) => {
+  const { read, write, run } = withService(deadline);
+  write(FREEZER, '0');
+  write('robonet-fence-db.service.lease', `${ticks}\n`);
+  await run();
+  expect(read(FREEZER)).toBe(frozen);
+});

@@ -1,0 +1,204 @@
+/** The agent's side of shell/fence.sh, which describes the files. */
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { KeyedLock } from '../control/concurrency.ts';
+import { outputOf } from '../sandbox/execution.ts';
+import { listUnits, systemdRun, type TransientUnit } from '../sandbox/systemd-run.ts';
+import { systemClock } from '../time/clock.ts';
+import type { Fences, Promiser } from './fence-calls.ts';
+import { readProc } from './processes.ts';
+import { FENCE } from './shell/scripts.ts';
+
+const UNIT = 'robonet-fence.service';
+const POLL_MS = 100;
+const POLLS_MAX = 300;
+const TICK_MS = 10;
+/** Later than any deadline that an agent writes. */
+const NEVER = '999999999999999999';
+
+export class LinuxFences implements Fences {
+  readonly #runDirectory: string;
+  readonly #folder: string;
+  /** In ticks, as in the table. A service without a lease has no entry. */
+  readonly #deadlines: Map<string, number>;
+  readonly #lock = new KeyedLock();
+  #flush: NodeJS.Immediate | undefined;
+  #starting: Promise<void> | undefined;
+
+  constructor(runDirectory: string) {
+    this.#runDirectory = runDirectory;
+    this.#folder = join(runDirectory, 'fence');
+    const rows = readProc(join(this.#folder, 'leases')).matchAll(/^(\S+) (\d+)$/gm);
+    this.#deadlines = new Map(rows.map(([, service = '', ticks]) => [service, Number(ticks)]));
+  }
+
+  unitOf(service: string): string {
+    return `robonet-fence-${service}.service`;
+  }
+
+  isStopping(service: string): boolean {
+    return existsSync(`${this.#leaseOf(service)}.stopping`) && readProc(this.#markerOf(service)) === '';
+  }
+
+  async isActive(service: string): Promise<boolean> {
+    return (await listUnits(this.unitOf(service))).length > 0;
+  }
+
+  wasFrozenSince(service: string, sinceBootMs: number): boolean {
+    const path = join(this.#folder, `${service}.frozen`);
+    // It is empty while the fence writes it.
+    return existsSync(path) && TICK_MS * Number(readProc(path) || NEVER) >= sinceBootMs;
+  }
+
+  setDeadline(service: string, sinceBootMs: number): void {
+    const ticks = Math.floor(Math.min(sinceBootMs, Number.MAX_SAFE_INTEGER) / TICK_MS);
+    const earlier = this.#deadlines.get(service) ?? 0;
+    if (this.#hasOwnFile(service)) replaceFile(this.#leaseOf(service), String(ticks));
+    if (ticks === earlier) return;
+    if (ticks === 0) {
+      this.#deadlines.delete(service);
+      if (existsSync(this.#markerOf(service))) writeFileSync(this.#markerOf(service), 'revoked');
+    } else this.#deadlines.set(service, ticks);
+    if (ticks < earlier) this.#writeTable();
+    else this.#flush ??= setImmediate(() => this.#writeTable());
+  }
+
+  renewedUntil(service: string): number {
+    const path = `${this.#leaseOf(service)}.renewed`;
+    return existsSync(path) ? TICK_MS * Number(readProc(path)) : 0;
+  }
+
+  setPromisers(service: string, promisers: readonly Promiser[], leaseMs: number): void {
+    const path = `${this.#leaseOf(service)}.standbys`;
+    if (promisers.length === 0) return rmSync(path, { force: true });
+    const lines = promisers.map(({ host, port, tokens }) => `${host}/${String(port)} ${tokens.flat().join(' ')}`);
+    replaceFile(path, `${String(process.pid)} ${String(leaseMs / TICK_MS)}`, ...lines);
+  }
+
+  adopt(service: string, mount: string): Promise<void> {
+    return this.#lock.run(service, () => this.#adopt(service, mount));
+  }
+
+  start(service: string, mount: string): Promise<void> {
+    return this.#lock.run(service, async () => {
+      const marker = this.#markerOf(service);
+      const lease = this.#leaseOf(service);
+      await this.#adopt(service, mount);
+      await this.#startProcess(mount);
+      if (existsSync(marker)) {
+        if (readProc(marker) === '' && (await this.isActive(service))) return;
+        await this.#end(service);
+      }
+      for (const path of [lease, `${lease}.stopping`]) rmSync(path, { force: true });
+      await startUnit({
+        name: this.unitOf(service),
+        description: `roboNet fence of ${service}`,
+        properties: [
+          'Type=oneshot',
+          'RemainAfterExit=yes',
+          `BindsTo=${UNIT}`,
+          `After=${UNIT}`,
+          `ExecStop=/bin/touch ${lease}.stopping`,
+        ],
+        command: ['/bin/touch', marker],
+      });
+    });
+  }
+
+  revoke(service: string): Promise<void> {
+    this.setDeadline(service, 0);
+    return this.#lock.run(service, () => this.#end(service));
+  }
+
+  /** The process of the earlier fence must stay, because the service is bound to it. It gets a deadline that never comes. */
+  async #adopt(service: string, mount: string): Promise<void> {
+    if (!this.#hasOwnFile(service)) return;
+    if (!(await this.isActive(service))) return rmSync(this.#leaseOf(service), { force: true });
+    await this.#startProcess(mount);
+    const ticks = Number(readProc(this.#leaseOf(service)));
+    this.setDeadline(service, TICK_MS * ticks);
+    this.#writeTable();
+    writeFileSync(this.#markerOf(service), '', { flag: 'a' });
+    if (ticks > 0) replaceFile(this.#leaseOf(service), NEVER);
+  }
+
+  async #end(service: string): Promise<void> {
+    const marker = this.#markerOf(service);
+    if (existsSync(marker)) writeFileSync(marker, 'revoked');
+    if (existsSync(marker) && (await listUnits(UNIT)).length > 0) await awaitEnd(service, () => !existsSync(marker));
+    for (const pattern of [
+      this.unitOf(service),
+      `robonet-service-${service}.service`,
+      `robonet-container-${service}.*`,
+    ])
+      await awaitEnd(pattern, async () => (await listUnits(pattern)).length === 0);
+    for (const path of [marker, this.#leaseOf(service), `${this.#leaseOf(service)}.stopping`])
+      rmSync(path, { force: true });
+  }
+
+  #startProcess(mount: string): Promise<void> {
+    const start = async (): Promise<void> => {
+      if ((await listUnits(UNIT)).length > 0) return;
+      const script = join(this.#folder, 'fence.sh');
+      replaceFile(script, FENCE);
+      await startUnit({
+        name: UNIT,
+        description: 'roboNet fence',
+        properties: [
+          'After=robonet.service dbus.service',
+          `RequiresMountsFor=${mount}`,
+          `ExecStopPost=/bin/bash ${script} end-all ${this.#runDirectory}`,
+          'KillMode=mixed',
+          'TimeoutStopSec=60s',
+          'OOMScoreAdjust=-1000',
+          'Slice=-.slice',
+          'MemoryMin=8M',
+          'CPUWeight=1000',
+        ],
+        command: ['/bin/bash', script, 'watch', this.#runDirectory],
+      });
+    };
+    this.#writeTable();
+    this.#starting ??= start().finally(() => {
+      this.#starting = undefined;
+    });
+    return this.#starting;
+  }
+
+  #writeTable(): void {
+    clearImmediate(this.#flush);
+    this.#flush = undefined;
+    mkdirSync(this.#folder, { recursive: true });
+    replaceFile(join(this.#folder, 'leases'), String(process.pid), ...[...this.#deadlines].map((row) => row.join(' ')));
+  }
+
+  /** Up to 0.3, each service had a fence process of its own, which read this file. */
+  #hasOwnFile(service: string): boolean {
+    return existsSync(this.#leaseOf(service)) && readProc(this.#leaseOf(service)).trim() !== NEVER;
+  }
+
+  #leaseOf(service: string): string {
+    return join(this.#runDirectory, `${this.unitOf(service)}.lease`);
+  }
+
+  #markerOf(service: string): string {
+    return join(this.#folder, `${service}.guarded`);
+  }
+}
+
+function replaceFile(path: string, ...lines: readonly string[]): void {
+  writeFileSync(`${path}.new`, `${lines.join('\n')}\n`, { mode: 0o600 });
+  renameSync(`${path}.new`, path);
+}
+
+async function startUnit(unit: Omit<TransientUnit, 'mode'>): Promise<void> {
+  const { code, stderr } = await outputOf(systemdRun({ ...unit, mode: 'supervised' }));
+  if (code !== 0) throw new Error(`the fence did not start: ${stderr.trim()}`);
+}
+
+async function awaitEnd(name: string, hasEnded: () => Promise<boolean> | boolean): Promise<void> {
+  for (let polls = 0; !(await hasEnded()); polls += 1) {
+    if (polls === POLLS_MAX) throw new Error(`${name} does not stop`);
+    await systemClock.sleep(POLL_MS);
+  }
+}
