@@ -27,13 +27,16 @@ test('every folder is in the list, after the features it requires', () => {
     ).toEqual([]);
 });
 
-test('a feature uses only required features, through their contracts and public folders', () => {
+test('a feature uses only required features, through their contracts, public folders and store keys', () => {
   const problems = new Set();
   for (const [path, text] of sources) {
     const { name, requires } = features[names.indexOf(path.split('/')[3])];
     const used = [...text.matchAll(/\.(?:call|stream)\(\s*(?:[\w.]+, )?'([\w.-]+)'|\buse\('(\w+)'/g)].map(
       ([, method, feature]) => feature ?? owners.get(method),
     );
+    const storeKeys = /['`](\w+)\/(?:trusted|approved|voters|nodes)\//g;
+    const anyKeys = /\bstore\.raw\b|\bnode\.store\b|\bnode: \{ store\b/.test(text) ? /['`](\w+)\//g : storeKeys;
+    used.push(...Array.from(text.matchAll(anyKeys), ([, owner]) => owner).filter((owner) => names.includes(owner)));
     for (const { target = '' } of importsOf(path, text)) {
       const [, other = name, module] = /^agent\/features\/[^/]+\/([^/]+)\/(.+)/.exec(target) ?? [];
       used.push(other);

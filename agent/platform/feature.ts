@@ -24,6 +24,8 @@ import type {
 import type { StartLoop } from './control/loops.ts';
 import type { DataDisk } from './state/data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health/health.ts';
+import type { Obligation } from './health/obligation.ts';
+import type { Advice } from './health/remedy.ts';
 import type { InstrumentedIo } from './host/instrumented-io.ts';
 import type { Leader } from './store/leader.ts';
 import type { Machine } from './machine/machine.ts';
@@ -101,6 +103,8 @@ export interface Feature {
   readonly backup?: string | { readonly omits: string } | (() => Promise<{ readonly kinds: readonly StateKind[] }>);
   /** The secrets that a node needs to take over its work. `node prepare` shares them with a new node. */
   readonly failoverSecrets?: (platform: Platform) => readonly string[];
+  /** Whether an admin has approved that this node regularly exports the mesh's data, which is then no anomaly. */
+  readonly approvesExports?: (platform: Platform, node: string) => boolean;
   readonly undoable?: readonly UndoableKeys[];
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
@@ -133,7 +137,7 @@ export interface OverviewItem {
   readonly name: string;
   readonly value: number;
   readonly text: string;
-  /** Printed below the other figures, instead of `text`. */
+  /** With these, `text` gets a line of its own, and `--verbose` prints them in its place. */
   readonly lines?: readonly string[];
 }
 
@@ -164,6 +168,10 @@ interface ServiceHooks {
   ready?(): Promise<void> | void;
   /** Problems that follow from current state. It is called every few seconds, so it must be cheap. */
   problems?(): readonly Problem[];
+  /** What must be true, from the wanted state of the whole mesh. Called as often as `problems`. */
+  obligations?(): readonly Obligation[];
+  /** How to restore a service's data from outside the mesh, if this feature can. A clause, such as "restore … with COMMAND". */
+  restoreAdvice?(service: string, state: 'lost' | 'damaged'): Advice | undefined;
   metrics?(): readonly Sample[];
   /** Must answer within a fraction of a second, also while nodes are down. */
   overview?(): Promise<readonly OverviewItem[]> | readonly OverviewItem[];
@@ -263,6 +271,8 @@ export interface Platform extends AgentEnvironment {
   announce(part: Announcement): void;
   /** Of this node, from the platform and all features. Asking all is expensive, so frequent callers name the `only` feature that they need. */
   problems(only?: string): readonly Problem[];
+  obligations(): readonly Obligation[];
+  restoreAdvice(service: string, state: 'lost' | 'damaged'): Advice | undefined;
   metrics(): readonly Sample[];
   overview(): Promise<readonly OverviewItem[]>;
   availability(): Promise<readonly Availability[]>;

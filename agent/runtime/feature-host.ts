@@ -16,6 +16,7 @@ import type {
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { DataDisk } from '#agent/platform/state/data-disk.ts';
 import { nextStepFor, type Problem } from '#agent/platform/health/health.ts';
+import type { Obligation } from '#agent/platform/health/obligation.ts';
 import { createLoops } from '#agent/platform/control/loops.ts';
 import { createLeader } from '#agent/platform/store/leader.ts';
 import { Members } from '#agent/platform/peers/members.ts';
@@ -178,6 +179,9 @@ export class FeatureHost {
       use: (name) => this.#use(name),
       announce: (part) => this.#announcer.set(feature.name, part),
       problems: (only) => this.#problems(only),
+      obligations: () => this.#obligations(),
+      restoreAdvice: (name, state) =>
+        [...this.#running.values()].flatMap((service) => service.restoreAdvice?.(name, state) ?? [])[0],
       featuresInUse: () =>
         this.#environment.features
           .filter(
@@ -255,15 +259,7 @@ export class FeatureHost {
       try {
         return (only ?? name) === name ? (service.problems?.() ?? []) : [];
       } catch (error) {
-        return [
-          {
-            code: 'CHECK_FAILED',
-            severity: 'warning',
-            subject: name,
-            text: `the health of ${name} is unknown: ${messageOf(error)}`,
-            next: nextStepFor(error),
-          },
-        ];
+        return [checkFailure(name, error)];
       }
     });
     return [
@@ -271,6 +267,19 @@ export class FeatureHost {
       ...this.#environment.stateRegistry.losses().map((loss) => lossProblem(loss, this.#environment.settings.name)),
       ...hooked,
     ];
+  }
+
+  #obligations(): readonly Obligation[] {
+    const health = this.#environment.healthRegistry.for('obligations');
+    return [...this.#running].flatMap(([{ name }, service]) => {
+      try {
+        health.clear(name);
+        return service.obligations?.() ?? [];
+      } catch (error) {
+        health.raise(name, checkFailure(name, error));
+        return [];
+      }
+    });
   }
 
   #watch(feature: Feature): void {
@@ -337,4 +346,9 @@ export class FeatureHost {
     this.#announcer.set(feature.name, {});
     this.#failures.record(feature.name, error, () => void this.#wake(feature));
   }
+}
+
+function checkFailure(feature: string, error: unknown): Problem {
+  const text = `the health of ${feature} is unknown: ${messageOf(error)}`;
+  return { code: 'CHECK_FAILED', severity: 'warning', subject: feature, text, next: nextStepFor(error) };
 }

@@ -106,6 +106,7 @@ export const UNDONE: readonly Call[] = [
   ['plugins.remove', { name: 'greet' }],
   ['alerts.unsilence', (known) => ({ id: known['alerts.silence']!['id'] })],
   ['alerts.silence', { forMs: 7_200_000 }],
+  ['status.accept', { code: 'BACKUP_MISSING' }],
   ['alerts.adopt', {}],
   ['alerts.restore', {}],
   ['alerts.apply', rules('theirs')],

@@ -210,6 +210,7 @@ export interface Notice<Button = Action> {
   readonly tone: Tone;
   readonly text: string;
   readonly next: string;
+  readonly consequences?: readonly { readonly text: string; readonly next: string }[];
   readonly link?: LabelledLink | undefined;
   readonly actions?: readonly Button[];
 }

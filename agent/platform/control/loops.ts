@@ -47,16 +47,12 @@ export function createLoops(host: LoopHost): StartLoop {
     let failures = 0;
 
     const runRound = async (): Promise<Millis> => {
-      try {
+      const hasSucceeded = await outcome.run(async () => {
         if (spec.leaderOnly !== true || host.isLeader()) await round();
-        outcome.succeeded();
-        failures = 0;
-        return spec.every;
-      } catch (error) {
-        outcome.failed(error);
-        failures += 1;
-        return Math.min(spec.every, RETRY_MS_MIN * 2 ** (failures - 1));
-      }
+        return true;
+      });
+      failures = hasSucceeded === true ? 0 : failures + 1;
+      return failures === 0 ? spec.every : Math.min(spec.every, RETRY_MS_MIN * 2 ** (failures - 1));
     };
     const step = async (): Promise<Millis> => {
       const delayMs = isDue ? await runRound() : spec.every;

@@ -2,25 +2,37 @@
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { Millis } from '#core/time/time.ts';
-import type { Clock } from '../time/clock.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { DAY, type Millis, MINUTE } from '#core/time/time.ts';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { fact } from './obligation.ts';
+import type { Advice } from './remedy.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 
 /** Something a person should act on. A critical problem sends an alert. */
-export interface Problem {
+export interface Problem extends Advice {
   /** Stable, and explained under `events` in the feature's contract. */
   readonly code: string;
   readonly severity: 'notice' | 'warning' | 'critical';
   /** The cause. The mesh-wide list adds the node's name. */
   readonly text: string;
-  readonly next: string;
   /** `mesh`: it concerns the whole mesh, so it is listed once and without a node, however many nodes report it. */
   readonly scope?: 'mesh' | undefined;
   /** It follows from this node's wall clock, as an overdue backup does. The list leaves it out if that clock is wrong. */
   readonly trustsClock?: boolean | undefined;
   /** Tells apart problems with one code on one node, such as a service's name. A new subject is sent as news of the alert. */
   readonly subject?: string | undefined;
+  /** The service that it concerns. */
+  readonly service?: string | undefined;
+  /** Services with the same code and summary share a line: their names, a colon and this. */
+  readonly summary?: string | undefined;
+  /** The facts that it shows to be false. */
+  readonly explains?: readonly string[] | undefined;
+  /** It is listed as a consequence of the problem that explains the first of these facts. */
+  readonly dependsOn?: readonly string[] | undefined;
+  /** What `robonet status accept CODE` records. The feature leaves out the risks that are accepted. */
+  readonly risks?: readonly string[] | undefined;
 }
 
 export interface LoopOptions {
@@ -30,7 +42,13 @@ export interface LoopOptions {
   readonly next?: string;
   /** How long failures must last to be a problem. Default: 30 s. With 0 the first failure is one. */
   readonly graceMs?: Millis;
+  /** A round that takes longer is a problem until it ends. Default: 5 minutes. */
+  readonly roundMsMax?: Millis;
+  readonly dependsOn?: Problem['dependsOn'];
 }
+
+/** For rounds whose time grows with the amount of data. */
+export const LONG_ROUNDS = { roundMsMax: 3 * DAY } as const satisfies LoopOptions;
 
 /** Background work that repeats. It is a problem from when it has failed for the grace period until it succeeds. */
 export interface Loop {
@@ -52,6 +70,10 @@ export interface Health {
 
 const GRACE_MS = 30_000;
 const RETRY_MS = 10_000;
+const ROUND_MS_MAX = 5 * MINUTE;
+/** Work that pauses between its retries has successful rounds. After this many relapses, only a quiet period clears it. */
+const RELAPSES_MAX = 5;
+const QUIET_MS = 90_000;
 const NO_MESH = 'RN-MESH-005';
 const FAILED_SKILL = 'failed-feature=';
 
@@ -69,9 +91,24 @@ interface Entry {
   readonly from: Millis;
 }
 
+interface Relapses extends Entry {
+  /** Failures that followed a success, each within `QUIET_MS` of the failure before. */
+  readonly count: number;
+  readonly failedAt: Millis;
+}
+
+interface Round {
+  readonly activity: string;
+  readonly options: LoopOptions;
+  /** By the system's clock, because tests do not speed up the work itself. */
+  readonly startedAt: Millis;
+}
+
 /** Holds what all features and platform parts have raised, in memory only. */
 export class HealthRegistry {
   readonly #entries = new Map<string, Entry>();
+  readonly #relapses = new Map<string, Relapses>();
+  readonly #rounds = new Set<Round>();
   readonly #retries = new Map<string, NodeJS.Timeout>();
   readonly #clock: Clock;
   readonly #log: Log;
@@ -83,7 +120,14 @@ export class HealthRegistry {
 
   list(): readonly Problem[] {
     const { mono } = this.#clock.now();
-    return [...this.#entries.values()].filter(({ from }) => from <= mono).map(({ problem }) => problem);
+    const entries = new Map(this.#entries);
+    for (const [key, relapses] of this.#relapses) {
+      if (mono - relapses.failedAt > QUIET_MS) this.#relapses.delete(key);
+      else if (relapses.count >= RELAPSES_MAX) entries.set(key, relapses);
+    }
+    const raised = [...entries.values()].filter(({ from }) => from <= mono).map(({ problem }) => problem);
+    const stuck = new Map([...this.#rounds].filter(isStuck).map((round) => [round.activity, stuckProblem(round)]));
+    return [...raised, ...stuck.values()];
   }
 
   /** The interface for one feature or platform part. Its loops end when `signal` aborts. */
@@ -98,12 +142,8 @@ export class HealthRegistry {
     };
   }
 
-  #loop(
-    key: string,
-    activity: string,
-    { severity = 'warning', next, graceMs = GRACE_MS }: LoopOptions,
-    signal?: AbortSignal,
-  ): Loop {
+  #loop(key: string, activity: string, options: LoopOptions, signal?: AbortSignal): Loop {
+    const { severity = 'warning', next, graceMs = GRACE_MS, dependsOn } = options;
     const succeeded = (): void => {
       this.#entries.delete(key);
       clearTimeout(this.#retries.get(key));
@@ -123,13 +163,17 @@ export class HealthRegistry {
         text: lacksQuorum
           ? `too few nodes answer, so ${activity} has to wait`
           : `${activity} keeps failing: ${messageOf(error)}`,
+        next: next ?? nextStepFor(error),
+        dependsOn: lacksQuorum ? [fact('quorum')] : dependsOn,
       };
-      this.#entries.set(key, {
-        problem: { ...problem, next: next ?? nextStepFor(error) },
-        from: earlier?.from ?? this.#clock.now().mono + graceMs,
-      });
+      const { mono } = this.#clock.now();
+      this.#entries.set(key, { problem, from: earlier?.from ?? mono + graceMs });
+      const { count = 0, from = mono + Math.max(graceMs, GRACE_MS) } = this.#relapses.get(key) ?? {};
+      this.#relapses.set(key, { problem, from, count: count + Number(earlier === undefined), failedAt: mono });
     };
     const run: Loop['run'] = async (round) => {
+      const running = { activity, options, startedAt: systemClock.mono() };
+      this.#rounds.add(running);
       try {
         const result = await round();
         succeeded();
@@ -137,6 +181,8 @@ export class HealthRegistry {
       } catch (error) {
         failed(error);
         return undefined;
+      } finally {
+        this.#rounds.delete(running);
       }
     };
     const runUntilDone = (round: () => unknown): void =>
@@ -150,6 +196,24 @@ export class HealthRegistry {
       });
     return { succeeded, failed, run, runUntilDone };
   }
+}
+
+function isStuck({ startedAt, options: { roundMsMax = ROUND_MS_MAX } }: Round): boolean {
+  return systemClock.mono() - startedAt > roundMsMax;
+}
+
+function stuckProblem({
+  activity,
+  options: { severity = 'warning', roundMsMax = ROUND_MS_MAX, dependsOn },
+}: Round): Problem {
+  return {
+    code: 'BACKGROUND_STUCK',
+    severity,
+    subject: activity,
+    text: `${activity} has not finished within ${formatDuration(roundMsMax)}`,
+    next: 'Check its disks with `robonet doctor`. If they work, reboot it.',
+    dependsOn,
+  };
 }
 
 /** The next step for an error that no person's command caused. */

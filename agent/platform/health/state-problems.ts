@@ -1,4 +1,5 @@
 /** The problems that `robonet status` shows for lost files. */
+import { advise, remedy } from './remedy.ts';
 import type { Problem } from './health.ts';
 import type { Loss } from '../state/state.ts';
 
@@ -35,10 +36,13 @@ export function lossProblem({ feature, name, kind, isRebuilding }: Loss, nodeNam
     };
   const advice = name.includes('endpoint') ? ENDPOINT_ADVICE : (ADVICE[common.subject] ?? ADVICE[feature]);
   const [lost, next] = advice ?? ['what only that file held', 'Check the disk if this recurs.'];
+  const dismiss = remedy('dismisses', `state dismiss --on ${nodeName}`, ['state.dismiss', { node: nodeName }], {
+    role: 'admin-key',
+  });
   return {
     ...common,
     code: 'STATE_LOST',
     text: `${found}; ${feature} works, but has lost ${lost}`,
-    next: `${next} Then run \`robonet state dismiss --on ${nodeName}\`.`,
+    ...advise`${next} Then run ${dismiss}.`,
   };
 }

@@ -37,3 +37,8 @@ export function holdingsOf(workloads: readonly WorkloadIdentity[], added: readon
   );
   return [...undescribed.map(({ kind, name }) => ({ kind, name, ...DEFAULTS[kind](name) })), ...added];
 }
+
+/** A holder's volumes count even with standbys, which may lack the latest writes. So does a check that has failed. */
+export function mayBeOnlyCopy({ kind, folder }: Pick<Holding, 'kind' | 'folder'>): boolean {
+  return ['volume', 'objects', 'unknown'].includes(kind) || folder !== undefined;
+}

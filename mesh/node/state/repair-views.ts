@@ -48,7 +48,7 @@ export interface FollowPlan {
 export interface RepairAdvice {
   /** `stalled`: no leader can be elected. `offered`: others follow a repair that this node lacks. `unfollowed`: the reverse. `forked`: C-59. `behind`: C-81. */
   readonly kind: 'stalled' | 'offered' | 'unfollowed' | 'forked' | 'behind';
-  /** The other nodes concerned. */
+  /** The other nodes concerned. If this node should follow one, it is the first. */
   readonly nodes: readonly string[];
   readonly text: string;
   readonly next: string;

@@ -224,7 +224,7 @@ export class QuorumRepair {
 function offered(repair: string, heir: string, nodes: readonly string[]): RepairAdvice {
   return {
     kind: 'offered',
-    nodes,
+    nodes: nodes.toSorted((a, b) => Number(b === heir) - Number(a === heir)),
     text: `according to ${nodes.join(', ')}, the quorum was repaired at ${heir} (${repair}); this node still follows the previous voters, whose changes do not apply there`,
     next: `If you ran the repair: \`robonet voters follow ${nodes.includes(heir) ? heir : (nodes[0] ?? heir)}\`. If not, the reporting node is compromised: ban it with \`robonet node bar\`.`,
   };

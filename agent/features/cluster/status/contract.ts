@@ -10,7 +10,7 @@ import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { MaxAge } from './health-checks.ts';
 import { type HealthReport, healthReport } from './public/report.ts';
-import type { Check, Located } from './public/verdict.ts';
+import type { Check, ListedObligation, Located } from './public/verdict.ts';
 
 /** The mesh-wide list of problems, for other features. */
 export interface HealthInterface {
@@ -19,6 +19,8 @@ export interface HealthInterface {
   refresh(maxAge: MaxAge): Promise<void>;
   /** From the last answers; `checks` is by identity. */
   current(): { readonly checks: ReadonlyMap<string, Check>; readonly problems: readonly Located[] };
+  /** As in the last `status`, if that was recent. Waits for the members for at most half a second. */
+  obligations(): Promise<readonly ListedObligation[]>;
   /** The wall time by the majority's clocks, for a date that other nodes will judge. Asks the members. */
   agreedWall(): Promise<number>;
 }
@@ -28,7 +30,11 @@ export const contract = {
     'status.report': {
       summary: "This node's problems and clock.",
       access: 'read',
-      input: z.object({ bytesMax: z.int().min(0), meshUptimeMs: z.number() }),
+      input: z.object({
+        bytesMax: z.int().min(0),
+        meshUptimeMs: z.number(),
+        knownCodes: z.array(z.string()).optional(),
+      }),
       output: healthReport,
     },
   },
@@ -46,6 +52,19 @@ export const contract = {
       risk: 'read',
       input: nothing,
       output: z.custom<StatusAnswer>(),
+    },
+    'status.accept': {
+      summary: 'Stop reporting the risks that the problems with this code name now, or report them again.',
+      role: 'admin',
+      risk: 'write',
+      safeguard: 'undo',
+      timeline: 'change whether the risk {code} is accepted',
+      input: z.strictObject({
+        code: z.string().regex(/^[\w-]{1,64}$/, { error: 'expected a code such as BACKUP_MISSING' }),
+        undo: z.boolean().default(false),
+        dryRun: z.boolean().default(false),
+      }),
+      output: z.object({ code: z.string(), texts: z.array(z.string()).describe('of the accepted problems') }),
     },
     'status.features': {
       summary: 'The features that run on this node or have data in the replicated store.',
@@ -93,7 +112,11 @@ export const contract = {
   events: {
     FEATURE_FAILED:
       'a feature did not start on a node; it is retried, and the node takes no work of that kind meanwhile',
-    BACKGROUND_FAILING: 'background work on a node keeps failing; the problem clears when it next succeeds',
+    BACKGROUND_FAILING: 'background work on a node keeps failing; the problem clears when it works again',
+    BACKGROUND_STUCK: 'a round of background work on a node has not returned; the problem clears when it does',
+    OBLIGATION_PENDING: 'something that you asked for, such as a running app, is not true yet and still has time',
+    OBLIGATION_OVERDUE: 'something that you asked for has not become true by its deadline',
+    OBLIGATION_UNKNOWN: 'the responsible node has not recently confirmed something that you asked for',
     METHOD_CALLED: 'somebody asked for a change or an export; the request may have failed',
     CHECK_FAILED: 'a feature could not check its own health',
     HEALTH_UNKNOWN:
@@ -115,7 +138,8 @@ export const contract = {
     NODE_NOT_REACHED: 'a member is online, but this node cannot connect to it; `robonet doctor` shows what is blocked',
     NODE_SUSPECT: 'a member has stopped responding and is being probed',
     LOG_BEHIND: 'voters left while a node was offline, so it receives no changes until you run `robonet voters follow`',
-    ISOLATED: 'no other member is reachable from this node',
+    ISOLATED:
+      'no other member is reachable from this node; only if they are lost for good, run `robonet node take-over NODE` for one that ran apps, or else `robonet voters repair`',
     UNJOINED: 'this node belongs to no mesh',
     WAITING_FOR_APPROVAL: 'this node is waiting for approval to join a mesh',
     REQUESTS_WAITING: 'machines are waiting for you to compare their fingerprints and approve them',

@@ -11,5 +11,6 @@ export const status: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
   background: true,
-  backup: 'it stores nothing',
+  undoable: [{ prefix: 'trusted/accepted/', what: 'accepted risks' }],
+  backup: 'a restored mesh reports accepted risks again',
 };

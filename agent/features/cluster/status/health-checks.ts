@@ -22,16 +22,16 @@ interface Answer {
 export type MaxAge = (node: NodeView, last: Check) => Millis;
 
 export class HealthChecks {
+  /** The codes of the mesh-wide problems that this node reports itself. */
+  knownCodes: string[] = [];
   readonly #platform: Platform;
-  readonly #ownReport: () => HealthReport;
   readonly #answers = new Map<string, Answer>();
   readonly #requests = new Map<string, Promise<void>>();
   /** Monotonic. */
   #meshStartedAt: Millis;
 
-  constructor(platform: Platform, ownReport: () => HealthReport) {
+  constructor(platform: Platform) {
     this.#platform = platform;
-    this.#ownReport = ownReport;
     this.#meshStartedAt = platform.clock.now().mono;
   }
 
@@ -62,15 +62,16 @@ export class HealthChecks {
   }
 
   /** This node's report, and the answers of the last `maxAgeMs`, advanced to the present. */
-  current(maxAgeMs = Infinity): ReadonlyMap<string, Check> {
+  current(own: HealthReport, maxAgeMs = Infinity): ReadonlyMap<string, Check> {
     const now = this.#platform.clock.now();
-    const checks = new Map<string, Check>([[this.#platform.members.self().aid, { report: this.#ownReport() }]]);
+    const checks = new Map<string, Check>([[this.#platform.members.self().aid, { report: own }]]);
     for (const [aid, { check, at }] of this.#answers) {
       const ageMs = now.mono - at.mono;
       if (ageMs > maxAgeMs || hasJumped(at, now)) continue;
       if ('failure' in check) checks.set(aid, check);
       else
         checks.set(aid, {
+          ageMs,
           report: {
             ...check.report,
             uptimeMs: check.report.uptimeMs + ageMs,
@@ -102,7 +103,7 @@ export class HealthChecks {
       const report = await rpc.call(
         aid,
         'status.report',
-        { bytesMax, meshUptimeMs: this.meshUptimeMs },
+        { bytesMax, meshUptimeMs: this.meshUptimeMs, knownCodes: this.knownCodes },
         { timeoutMs: TIMEOUT_MS },
       );
       this.noteMeshUptime(node, report.meshUptimeMs);

@@ -12,15 +12,29 @@ import { HealthChecks } from './health-checks.ts';
 import { agreedWall } from './public/clocks.ts';
 import { ownProblems } from './health/problems.ts';
 import { fitted, type HealthReport } from './public/report.ts';
-import { OfflinePorts } from './offline-ports.ts';
+import { Absences } from './absences.ts';
+import { acceptRisks } from './accept.ts';
+import { type Assessed, factOf, ObligationTracker, unexplained } from './health/obligations.ts';
+import { forReader } from './health/rights.ts';
+import type { HealthInterface } from './contract.ts';
+import type { Verdict } from './public/verdict.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { recordRun } from './run-record.ts';
 import { raftOf, SANDBOX } from './self-report.ts';
-import { locateProblems, type Ports, verdictOf } from './health/verdict.ts';
+import { type Findings, locateProblems, verdictOf } from './health/verdict.ts';
 
 /** Answers this recent serve several views at once. */
 const FRESH_MS = SECOND;
 /** Without a new check, older answers are left out. */
 const VALID_MS = 10 * SECOND;
+const FIGURES_WAIT_MS = 500;
+
+function addressedTo({ authority }: Platform, principal: Principal, status: StatusAnswer): StatusAnswer {
+  const voters = status.nodes.filter(({ voter }) => voter);
+  const onlyVoter = voters.length === 1 ? voters[0]?.name : undefined;
+  const reader = { role: principal.role, actsAsAdmin: authority.actsAsAdmin(principal), onlyVoter };
+  return { ...status, problems: status.problems.map((problem) => forReader(problem, reader)) };
+}
 
 async function withExplainedRequests(platform: Platform, status: StatusView): Promise<StatusView> {
   if (status.approvals.length === 0) return status;
@@ -45,15 +59,27 @@ export function start(platform: Platform): Service<'status'> {
     return discovery?.presence.discovery.verdicts().map(({ name, used, text }) => ({ name, used, text }));
   };
   interfaces();
-  const ownReport = (): HealthReport => {
+  const checks = new HealthChecks(platform);
+  const tracker = new ObligationTracker();
+  const examine = (): { readonly report: HealthReport; readonly obligations: readonly Assessed[] } => {
     const { wall, mono } = clock.now();
     const nodes = platform.members.list();
+    const self = platform.members.self().aid;
+    // Tests do not speed up the work that meets obligations.
+    const obligations = tracker.assess(
+      platform.members.isRefused() ? [] : platform.obligations(),
+      self,
+      systemClock.mono(),
+    );
+    const witnessed = obligations.filter(({ witness }) => witness === self);
     const problems = [
       ...ownProblems({ ...node.ownStatus(), nodes }, interfaces()?.filter(({ used }) => used).length ?? null),
       ...platform.problems(),
     ];
-    return {
-      problems,
+    checks.knownCodes = [...new Set(problems.filter(({ scope }) => scope === 'mesh').map(({ code }) => code))];
+    const report = {
+      problems: [...problems, ...unexplained(obligations, problems)],
+      witnessed: Object.fromEntries(witnessed.map((each) => [factOf(each), each.state ?? 'unknown'])),
       omitted: 0,
       wall: clock.rate === 1 ? wall : null,
       uptimeMs: mono - startedAt,
@@ -61,10 +87,20 @@ export function start(platform: Platform): Service<'status'> {
       previousRun: run.previous,
       unreached: unreachedOf(nodes),
     };
+    return { report, obligations };
   };
-  const checks: HealthChecks = new HealthChecks(platform, ownReport);
-  const offlinePorts = new OfflinePorts(platform);
-  const answer = async (maxAgeMs: number, ports?: Ports): Promise<StatusAnswer> => {
+  const ownReport = (): HealthReport => examine().report;
+  const verdict = (status: StatusView, maxAgeMs: number, absences?: Findings['absences']): Verdict => {
+    const { report, obligations } = examine();
+    return verdictOf(status, checks.current(report, maxAgeMs), systemClock.wall(), { absences, obligations });
+  };
+  const current: HealthInterface['current'] = () => {
+    const { report, obligations } = examine();
+    const answers = checks.current(report);
+    return { checks: answers, problems: locateProblems(node.status(), answers, systemClock.wall(), { obligations }) };
+  };
+  const offline = new Absences(platform);
+  const answer = async (maxAgeMs: number, absences?: Findings['absences']): Promise<StatusAnswer> => {
     const status = await withExplainedRequests(platform, node.status());
     return {
       ...status,
@@ -83,7 +119,7 @@ export function start(platform: Platform): Service<'status'> {
         rssBytes: process.memoryUsage.rss(),
       },
       pending: status.state === 'member' ? (discovery?.pendingBoards(status.requests) ?? []) : [],
-      ...verdictOf(status, checks.current(maxAgeMs), systemClock.wall(), ports),
+      ...verdict(status, maxAgeMs, absences),
     };
   };
   let checkedIndex: number | undefined;
@@ -92,22 +128,23 @@ export function start(platform: Platform): Service<'status'> {
     const index = node.ownStatus().mesh?.commitIndex;
     const maxAgeMs = index === checkedIndex ? FRESH_MS : 0;
     checkedIndex = index;
-    const [ports] = await Promise.all([offlinePorts.read(), checks.refresh(() => maxAgeMs)]);
-    return answer(Infinity, ports);
+    const [absences] = await Promise.all([offline.read(), checks.refresh(() => maxAgeMs)]);
+    return answer(Infinity, absences);
   };
   return {
     provides: {
       ownReport,
       refresh: (maxAge) => checks.refresh(maxAge),
-      current: () => {
-        const current = checks.current();
-        return { checks: current, problems: locateProblems(node.status(), current, systemClock.wall()) };
+      current,
+      obligations: async () => {
+        await Promise.race([checks.refresh(() => VALID_MS / 2), systemClock.sleep(FIGURES_WAIT_MS, { ref: false })]);
+        return verdict(node.status(), VALID_MS).obligations ?? [];
       },
       agreedWall: async () => {
         await checks.refresh(() => VALID_MS);
-        const current = checks.current();
+        const answers = checks.current(ownReport());
         const readings = platform.members.list().flatMap((member) => {
-          const check = current.get(member.aid);
+          const check = answers.get(member.aid);
           return !member.self && check !== undefined && 'report' in check && check.report.wall !== null
             ? [{ node: member, wall: check.report.wall }]
             : [];
@@ -116,14 +153,23 @@ export function start(platform: Platform): Service<'status'> {
       },
     },
     rpc: {
-      'status.report': ({ bytesMax, meshUptimeMs }, { from }) => {
+      'status.report': ({ bytesMax, meshUptimeMs, knownCodes }, { from }) => {
         checks.noteMeshUptime(platform.members.find(from), meshUptimeMs);
-        return fitted(ownReport(), bytesMax);
+        return fitted(ownReport(), bytesMax, knownCodes);
       },
     },
     api: {
-      status: () => answer(VALID_MS),
-      'status.checked': checkedAnswer,
+      status: async (_, { principal }) => addressedTo(platform, principal, await answer(VALID_MS, offline.known)),
+      'status.checked': async (_, { principal }) => addressedTo(platform, principal, await checkedAnswer()),
+      'status.accept': async (input, { principal }) => {
+        await checks.refresh(() => 0);
+        return acceptRisks(
+          platform,
+          current().problems.map(({ problem }) => problem),
+          input,
+          principal,
+        );
+      },
       'status.features': () => platform.featuresInUse(),
       'status.availability': () => platform.availability(),
       'status.overview': () => platform.overview(),
@@ -149,7 +195,10 @@ export function start(platform: Platform): Service<'status'> {
         });
         return {
           ...report,
-          findings: [...report.findings, ...pairFindings(platform.members.list(), checks.current(VALID_MS))],
+          findings: [
+            ...report.findings,
+            ...pairFindings(platform.members.list(), checks.current(ownReport(), VALID_MS)),
+          ],
         };
       },
     },

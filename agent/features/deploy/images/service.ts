@@ -1,4 +1,5 @@
 /** The images feature inside the running agent. */
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { missingSupport } from '#agent/features/deploy/volumes/public/support.ts';
 import { containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -21,13 +22,13 @@ export function start(platform: Platform): Service<'images'> {
   const local = new LocalImages(platform, library);
   const collector = new Collector(platform, library);
   const tags = new TagChecks(platform, library);
-  const unloading = health.loop('removing unused images from Podman', { graceMs: LIMITS.collectMs });
+  const unloading = health.loop('removing unused images from Podman', { graceMs: LIMITS.collectMs, ...LONG_ROUNDS });
   let unloaded: Promise<unknown> = Promise.resolve();
   const unload = (): void => {
     unloaded = unloaded.then(() => unloading.run(() => local.collect().catch(ignoreLostQuorum)));
   };
   const unsubscribe = store.onChange('trusted/images/', unload);
-  platform.loop('removing unused images', { every: LIMITS.collectMs, graceMs: LIMITS.collectMs }, () =>
+  platform.loop('removing unused images', { every: LIMITS.collectMs, graceMs: LIMITS.collectMs, ...LONG_ROUNDS }, () =>
     collector.round().then(unload, ignoreLostQuorum),
   );
   platform.loop('removing partly fetched layers', { every: LIMITS.collectMs }, () => library.downloads.collect());

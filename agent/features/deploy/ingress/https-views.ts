@@ -1,4 +1,5 @@
 /** The state of mesh-wide HTTPS, and its problems. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { TRUST_PATH } from './public/https.ts';
 import { HTTPS_PORT } from './public/publication.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
@@ -62,16 +63,17 @@ export function httpsProblems({ clock, members }: Platform, directory: Directory
   const problems = domainProblems(directory, gateway, clock.wall());
   const missing = [...keys.failures].find(([kind]) => keys.get(kind) === undefined)?.[1];
   const obstacle = gateway.portObstacle({ port: HTTPS_PORT, protocol: 'tcp' }) ?? missing;
+  const node = members.self().name;
+  const verify = remedy('repairs', `node verify ${node}`, ['access.verify', { node }], { role: 'admin-key' });
   if (obstacle !== undefined && directory.own !== undefined)
     problems.push({
       code: 'PROXY_LIMITED',
       severity: 'warning',
       subject: 'https',
       text: `it does not serve HTTPS: ${obstacle}`,
-      next:
-        obstacle === NOT_VERIFIED
-          ? `Ask an admin to run \`robonet node verify ${members.self().name}\`.`
-          : 'Remove the cause, or turn the setting ingress.proxy off on that node.',
+      ...(obstacle === NOT_VERIFIED
+        ? advise`Run ${verify}.`
+        : { next: 'Remove the cause, or turn the setting ingress.proxy off on that node.' }),
     });
   for (const kind of keyKind.options.filter((each) => keys.isExposed(each)))
     problems.push({

@@ -6,7 +6,7 @@ import { protectedServices, USE_ADMIN_KEY } from '#agent/platform/definitions/pr
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { SECOND } from '#core/time/time.ts';
+import { HOUR, SECOND } from '#core/time/time.ts';
 import { STORE_ERRORS, type Write } from '#mesh/store/types.ts';
 import { checkPublication, probeHere } from './conflicts.ts';
 import { Directory, HTTPS_KEYS, subjectOf } from './directory.ts';
@@ -19,7 +19,7 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { certificateSecret, hostsOf } from './public/publication.ts';
 import { DNS_SECRET } from './public/https.ts';
 import type { Renewal } from './renewal.ts';
-import { listNames, listProblems } from './views.ts';
+import { listNames, listObligations, listProblems } from './views.ts';
 
 export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const { members, health, store, config, authority, rpc } = platform;
@@ -40,7 +40,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
     gateway.keys.save();
   });
   let renewal: Renewal | undefined;
-  platform.loop("renewing the domain's certificate", { every: 2 * SECOND, wakeOn }, async () => {
+  platform.loop("renewing the domain's certificate", { every: 2 * SECOND, wakeOn, roundMsMax: 2 * HOUR }, async () => {
     if (!secrets.readers(DNS_SECRET).includes(members.self().aid)) return;
     renewal ??= new (await import('./renewal.ts')).Renewal(platform, directory, gateway.keys, secrets);
     await renewal.advance();
@@ -200,6 +200,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       'ingress.key': ({ kind, fingerprint }, { from }) => gateway.keys.share(kind, fingerprint, from),
       'ingress.authority': ({ name }) => gateway.certificates.authorityOf(name),
     },
+    obligations: () => listObligations(platform, gateway),
     problems: () => [...listProblems(platform, directory, gateway), ...httpsProblems(platform, directory, gateway)],
     stop: () => {
       for (const unsubscribe of subscriptions) unsubscribe();

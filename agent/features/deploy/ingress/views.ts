@@ -1,12 +1,14 @@
 /** The list of names, and their problems. */
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { DAY } from '#core/time/time.ts';
+import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
+import { DAY, MINUTE } from '#core/time/time.ts';
 import type { NameView } from './contract.ts';
 import type { Directory } from './directory.ts';
 import { DNS_PORT, type Gateway } from './gateway.ts';
 import { certificateSecret, chooseNode, hostsOf, type Publication } from './public/publication.ts';
 
 const EXPIRY_WARNING_MS = 21 * DAY;
+const UNREACHABLE_MS_MAX = MINUTE;
 
 export function listNames(directory: Directory, gateway: Gateway): NameView[] {
   return directory.publications().map((publication) => {
@@ -26,13 +28,39 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
   });
 }
 
+/** Each proxy judges the names that it serves. A stopped service has no backend. */
+export function listObligations({ clock }: Platform, gateway: Gateway): Obligation[] {
+  return gateway.served.flatMap(({ name, service, backends }): Obligation[] => {
+    const [first] = backends;
+    if (first === undefined) return [];
+    const common = { subject: name, service: service ?? undefined };
+    const hasBackend = backends.some(({ state }) => state === 'healthy');
+    const reachable: Obligation = {
+      ...common,
+      kind: 'reachable',
+      evidence: hasBackend
+        ? met()
+        : pending(`${gateway.networks.nameOf(first.node)}: ${first.detail}`, UNREACHABLE_MS_MAX),
+      dependsOn: needsOf({ service, backends }),
+    };
+    const expiresAt = gateway.certificates.expiryOf(name);
+    if (expiresAt === undefined) return [reachable];
+    return [reachable, { ...common, kind: 'certified', evidence: expiresAt > clock.wall() ? met() : undefined }];
+  });
+}
+
+function needsOf({ service, backends }: Pick<Publication, 'service' | 'backends'>): readonly string[] {
+  return [...(service === null ? [] : [fact('serving', service)]), ...backends.map(({ node }) => fact('online', node))];
+}
+
 export function listProblems({ clock }: Platform, directory: Directory, gateway: Gateway): Problem[] {
   const problems = gateway.served.flatMap(({ name }): Problem[] => {
     const leftMs = (gateway.certificates.expiryOf(name) ?? Infinity) - clock.now().wall;
     if (leftMs > EXPIRY_WARNING_MS) return [];
     const text = `the certificate of ${name} ${leftMs < 0 ? 'has expired' : `expires in ${String(Math.ceil(leftMs / DAY))} days`}`;
     const next = `Store a new one as the secret ${certificateSecret(name)}, or run \`robonet name certificate ${name} --renew\`.`;
-    return [{ code: 'CERTIFICATE_EXPIRING', severity: 'warning', scope: 'mesh', subject: name, text, next }];
+    const explains = leftMs < 0 ? [fact('certified', name)] : [];
+    return [{ code: 'CERTIFICATE_EXPIRING', severity: 'warning', scope: 'mesh', subject: name, text, next, explains }];
   });
   const noDns = gateway.servesDns ? gateway.listeners.failureOf(DNS_PORT, 'udp') : undefined;
   if (noDns !== undefined)
@@ -43,7 +71,7 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
       text: `its DNS server is off: ${noDns}`,
       next: 'Free port 53, or turn ingress.dns off.',
     });
-  for (const { name } of gateway.served) {
+  for (const { name, service } of gateway.served) {
     const why = Object.entries(directory.own?.obstacles ?? {}).find(([key]) => key === name)?.[1];
     const next = 'Remove the cause, or turn the setting ingress.proxy off on that node.';
     if (why !== undefined)
@@ -51,6 +79,8 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
         code: 'PROXY_LIMITED',
         severity: 'notice',
         subject: name,
+        service: service ?? undefined,
+        summary: `it does not answer for their names: ${why}`,
         text: `it does not answer for ${name}.local: ${why}`,
         next,
       });
@@ -69,10 +99,20 @@ function uncovered({ name }: Publication, gateway: Gateway): Problem[] {
   if (hosts.length === 0) return [];
   const text = `the certificate of ${name} is not valid for ${hosts.join(', ')}`;
   const next = `Store one that is as the secret ${certificateSecret(name)}, or add its host with --domain.`;
-  return [{ code: 'CERTIFICATE_MISMATCH', severity: 'warning', scope: 'mesh', subject: name, text, next }];
+  return [
+    {
+      code: 'CERTIFICATE_MISMATCH',
+      severity: 'warning',
+      scope: 'mesh',
+      subject: name,
+      text,
+      next,
+      explains: [fact('certified', name)],
+    },
+  ];
 }
 
-function unreachable({ name, service }: Publication, gateway: Gateway): Problem[] {
+function unreachable({ name, service, backends }: Publication, gateway: Gateway): Problem[] {
   const failure = gateway.reachability.failureOf(name);
   if (failure === undefined) return [];
   const next =
@@ -85,6 +125,8 @@ function unreachable({ name, service }: Publication, gateway: Gateway): Problem[
       severity: 'warning',
       subject: name,
       text: `its proxy cannot serve ${name}.local (${failure})`,
+      explains: [fact('reachable', name)],
+      dependsOn: needsOf({ service, backends }),
       next,
     },
   ];
@@ -93,8 +135,9 @@ function unreachable({ name, service }: Publication, gateway: Gateway): Problem[
 function problemsOf(publication: Publication, directory: Directory, gateway: Gateway): Problem[] {
   const { name, address, service, backends } = publication;
   const problems: Problem[] = [];
+  const links = { explains: [fact('reachable', name)], dependsOn: [...needsOf(publication), fact('quorum')] };
   const add = (code: string, text: string, next: string): void =>
-    void problems.push({ code, severity: 'warning', scope: 'mesh', subject: name, text, next });
+    void problems.push({ code, severity: 'warning', scope: 'mesh', subject: name, text, next, ...links });
   const reasons = (key: string): string =>
     directory
       .online()

@@ -1,28 +1,55 @@
 /** Which failures of a single node each service survives now, for `status`. */
+import { serviceState } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Availability } from '#agent/platform/feature.ts';
 import type { ServiceSpec } from './public/spec.ts';
+import { type Shortfall, shortfalls } from './capacity.ts';
 import { isSelected, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { hasVolumes } from './volume-link.ts';
 
 /** Nodes that are asked whether they would take a service. */
 const ASKED_MAX = 4;
+const LACKS: Readonly<Record<Shortfall['lacks'], string>> = {
+  node: 'no other node can run it together with the other apps',
+  memory: 'the other nodes lack the memory for all apps together',
+  disk: 'the other nodes lack the disk space to start it',
+};
+
+interface Wanted {
+  readonly service: string;
+  readonly spec: ServiceSpec;
+}
+
+const unhealthy = (service: string): Availability => ({
+  service,
+  survives: [],
+  text: 'is not healthy on any reachable node',
+});
 
 export async function availabilityOf(parts: Parts): Promise<readonly Availability[]> {
   const reports = parts.nodes.reports();
   const wanted = parts.records.all().filter(({ value }) => value.spec.replicas > 0);
-  return Promise.all(wanted.map(({ key, value }) => describe(parts, key, value.spec, reports)));
+  const obligations = await (await parts.platform.use('status')).obligations();
+  const lacking = shortfalls(parts.layouts.cluster());
+  return Promise.all(
+    wanted.map(async ({ key: service, value: { spec } }) =>
+      spec.replicas === 1 && serviceState(obligations, service) === 'failed'
+        ? unhealthy(service)
+        : describe(parts, { service, spec }, reports, lacking.get(service)),
+    ),
+  );
 }
 
-async function describe(parts: Parts, service: string, spec: ServiceSpec, reports: Reports): Promise<Availability> {
+async function describe(parts: Parts, { service, spec }: Wanted, reports: Reports, shortfall: Shortfall | undefined): Promise<Availability> {
   const { platform, records, nodes } = parts;
   const isHealthyOn = async ({ node }: { readonly node: string }): Promise<readonly string[]> => {
     const replicas = (await reports(node))?.replicas ?? [];
     return replicas.some(({ name, state }) => name === service && state === 'healthy') ? [node] : [];
   };
   const [host, second] = (await Promise.all(records.placementOf(service).replicas.map(isHealthyOn))).flat();
-  if (host === undefined) return { service, survives: [], text: 'is not healthy on any reachable node' };
-  const why = second === undefined ? await whyStopsWith(parts, host, { service, spec }, reports) : null;
+  if (host === undefined) return unhealthy(service);
+  const lack = shortfall?.node === host ? LACKS[shortfall.lacks] : null;
+  const why = second === undefined ? ((await whyStopsWith(parts, host, { service, spec }, reports)) ?? lack) : null;
   const survives = platform.members.online().flatMap(({ aid, name }) => (why === null || aid !== host ? [name] : []));
   if (why === null) return { service, survives, text: 'survives the failure of any one node' };
   const others =
@@ -35,7 +62,7 @@ async function describe(parts: Parts, service: string, spec: ServiceSpec, report
 async function whyStopsWith(
   { platform, records, nodes }: Parts,
   host: string,
-  { service, spec }: { readonly service: string; readonly spec: ServiceSpec },
+  { service, spec }: Wanted,
   reports: Reports,
 ): Promise<string | null> {
   const others = platform.members.online().filter(({ aid }) => aid !== host);

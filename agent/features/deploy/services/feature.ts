@@ -6,7 +6,7 @@ import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts
 
 export const services: Feature = {
   name: 'services',
-  requires: ['approvals', 'secrets', 'images', 'ingress', 'volumes', 'status', 'logs'],
+  requires: ['approvals', 'secrets', 'images', 'ingress', 'volumes', 'hardware', 'status', 'logs'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),

@@ -1,12 +1,21 @@
 import { expect, test } from 'vitest';
-import { healthText } from './overview.ts';
+import { overviewOf } from './overview.ts';
 
-const service = (state, replicas = 1) => ({ state, spec: { replicas } });
-
-test('the figure says what each service that is not healthy is doing', () => {
-  expect(healthText([service('healthy')], '1 service')).toBe('1 of 1 service healthy');
-  expect(healthText([service('starting')], '1 service')).toBe('0 of 1 service healthy, 1 starting');
-  expect(healthText([service('healthy'), service('degraded'), service('healthy', 0)], '3 services')).toBe(
-    '1 of 3 services healthy, 1 degraded, 1 stopped',
-  );
+test('a service counts as healthy only if it is confirmed to serve and to store data', async () => {
+  const obligations = [
+    ['good', 'serving', 'met'],
+    ['good', 'backed-up', 'failed'],
+    ['full', 'serving', 'met'],
+    ['full', 'storing', 'failed'],
+    ['slow', 'serving', 'pending'],
+  ].map(([service, kind, state]) => ({ service, kind, state }));
+  const entries = ['good', 'full', 'slow', 'silent', 'off'].map((key) => ({
+    key,
+    value: { spec: { replicas: Number(key !== 'off') } },
+  }));
+  const [{ text }] = await overviewOf({
+    platform: { use: () => ({ obligations: () => obligations }) },
+    records: { all: () => entries },
+  });
+  expect(text).toBe('1 of 5 services healthy, 1 degraded, 1 starting, 1 unknown, 1 stopped');
 });

@@ -3,7 +3,6 @@ import type { Action, Block, Cell, Panel, PanelRequest } from '#agent/platform/c
 import { describePrivileges, describeProgram } from './public/containers.ts';
 import { logBlock, stateCell, stopOrStartAction, toneCell } from './public/panel-parts.ts';
 import type { ServiceView } from './contract.ts';
-import { stateWord } from './public/state-words.ts';
 
 export const panels: readonly Panel[] = [
   {
@@ -11,12 +10,10 @@ export const panels: readonly Panel[] = [
     title: 'Services',
     async tile(api) {
       // Listing would start the feature on a mesh that does not use it.
-      if (!(await api.call('status.overview', {})).some(({ name }) => name === 'services')) return undefined;
-      const services = await api.call('services.list', {});
-      const unhealthy = services.filter((service) => stateWord(service) !== 'healthy');
-      const text = `${services.length - unhealthy.length} of ${services.length}`;
-      const note = unhealthy.map((service) => `${service.name} is ${stateWord(service)}`).join(', ') || 'All healthy';
-      return { label: 'Services', value: { text, link: { panel: 'services' } }, note };
+      const item = (await api.call('status.overview', {})).find(({ name }) => name === 'services');
+      return (
+        item && { label: 'Services', value: { text: String(item.value), link: { panel: 'services' } }, note: item.text }
+      );
     },
     async load(request) {
       const { api, item } = request;

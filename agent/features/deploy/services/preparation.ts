@@ -1,4 +1,5 @@
 /** What a node lacks to take over the existing services, and the approved operation that supplies it. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { certificateSecret } from '#agent/features/deploy/ingress/public/publication.ts';
 import { PRIVATE_VALUES } from './public/containers.ts';
@@ -93,6 +94,7 @@ export class Preparation {
     const names = isMeantToHost ? this.needsOf(self, true).secrets.map(({ name }) => name) : [];
     if (names.length === 0) return [];
     const text = `it cannot take over every app and backup, because it cannot read ${names.join(', ')}`;
-    return [{ code: 'NODE_UNPREPARED', severity: 'notice', text, next: `robonet node prepare ${self.name}` }];
+    const prepare = remedy('repairs', `node prepare ${self.name}`, null, { role: 'admin-key' });
+    return [{ code: 'NODE_UNPREPARED', severity: 'notice', text, ...advise`Run ${prepare}.` }];
   }
 }

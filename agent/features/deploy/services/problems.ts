@@ -1,5 +1,8 @@
 /** What services add to the mesh-wide list of problems. */
 import type { Problem } from '#agent/platform/health/health.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import type { Obligations } from './obligations.ts';
 import { unapprovedUlimits } from '#agent/platform/workloads/container-spec.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { NodeReport } from './contract.ts';
@@ -9,29 +12,51 @@ import type { Parts } from './parts.ts';
 import type { Definition } from './records.ts';
 import { isPrivileged, versionOf } from './public/versions.ts';
 
+const logsOf = (name: string): Remedy => remedy('reads', `service logs ${name}`, ['services.logs', { name }]);
+const detailsOf = (name: string): Remedy => remedy('reads', `service list ${name}`, ['services.list', { name }]);
+const adoption = (name: string): Remedy =>
+  remedy(
+    'repairs',
+    `service update ${name} --adopt`,
+    ['services.deploy', { name, adopt: true, target: { kind: 'start' } }],
+    { role: 'admin-key' },
+  );
+
+const roleFor = ({ permissions }: Parts, name: string): Remedy['role'] =>
+  permissions.isProtected(name) ? 'admin-key' : 'admin';
+
+/** After an update was undone, a rollback only ends the report. */
+const keeping = (parts: Parts, name: string): Remedy =>
+  remedy('dismisses', `app rollback ${name}`, ['services.deploy', { name, target: { kind: 'rollback' } }], {
+    role: roleFor(parts, name),
+  });
+
 /** Why a definition is not being rolled out, and what to do. */
 export function stallOf(
-  { records, permissions }: Parts,
+  parts: Parts,
   { key: name, value: { spec, author } }: Entry<Definition>,
-): { why: string; next: string } | null {
+): { why: string; advice: Advice } | null {
+  const { records, permissions } = parts;
   if (spec.replicas === 0) return null;
   const refusal = permissions.refusal(name, spec, author, spec.replicas);
-  if (refusal !== null) return { why: `it may not run: ${refusal}`, next: `robonet service update ${name} --adopt` };
+  if (refusal !== null) return { why: `it may not run: ${refusal}`, advice: advise`Run ${adoption(name)}.` };
   const { failed, proven } = records.placementOf(name);
   const version = versionOf(spec);
   if (!failed.includes(version)) return null;
   return {
     why: `version ${version.slice(0, 7)} kept failing, so the last healthy version ${proven[0]?.slice(0, 7) ?? ''} took its place`,
-    next: `Read \`robonet service logs ${name}\`. Then correct the service, or run \`robonet service update ${name} --rollback\`.`,
+    advice: advise`Read ${logsOf(name)}. Then correct the service, or run ${remedy('repairs', `service update ${name} --rollback`, ['services.rollback', { name }], { role: roleFor(parts, name) })}.`,
   };
 }
 
 export class Problems {
   readonly #parts: Parts;
+  readonly #obligations: Obligations;
   /** Since when each service has lacked replicas. */
   #shortSince = new Map<string, number>();
 
-  constructor(parts: Parts) {
+  constructor(parts: Parts, obligations: Obligations) {
+    this.#obligations = obligations;
     this.#parts = parts;
   }
 
@@ -39,16 +64,23 @@ export class Problems {
     const entries = this.#parts.records.all();
     const ofMesh = [
       ...this.#degraded(entries),
-      ...entries.flatMap((entry) => [
-        ...this.#ofDefinition(entry),
-        ...this.#ofRevokedDevice(entry),
-        ...this.#leftData(entry),
-        ...ulimits(entry),
-      ]),
+      ...entries.flatMap((entry) =>
+        [
+          ...this.#ofDefinition(entry),
+          ...this.#ofRevokedDevice(entry),
+          ...this.#leftData(entry),
+          ...ulimits(entry),
+        ].map((problem) => ({ ...problem, service: entry.key })),
+      ),
     ];
     const ofNode = replicas.flatMap((replica) => {
-      const problems = failing(replica);
-      return problems.length > 0 ? problems : this.#afterCrashLoop(replica);
+      const { name, state } = replica;
+      const ofPath = this.#obligations.pathProblem(name);
+      const problem = ofPath ?? failing(replica)[0] ?? this.#afterCrashLoop(replica)[0];
+      if (problem === undefined) return [];
+      const isDown = state === 'failing' || problem.severity === 'critical';
+      const links = isDown && { explains: [fact('serving', name)], dependsOn: [fact('storing', name)] };
+      return [{ ...problem, subject: name, service: name, ...links }];
     });
     return [...ofNode, ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
   }
@@ -61,20 +93,21 @@ export class Problems {
     if (tried === undefined || isStable === true) return [];
     const names = tried.map((node) => nodes.nameOf(node)).join(', ');
     const text = `service ${name} kept failing on ${names}, and is not stable here yet`;
-    return [
-      { code: 'SERVICE_FAILING', severity: 'warning', subject: name, text, next: `robonet service logs ${name}` },
-    ];
+    return [{ code: 'SERVICE_FAILING', severity: 'warning', subject: name, text, ...advise`Read ${logsOf(name)}.` }];
   }
 
   /** A replica that its node cannot update counts as missing. */
   #degraded(entries: readonly Entry<Definition>[]): readonly Problem[] {
-    const { platform, records, nodes } = this.#parts;
+    const { platform, nodes } = this.#parts;
     const now = platform.clock.now().mono;
     const earlier = this.#shortSince;
     this.#shortSince = new Map();
     return entries.flatMap(({ key: name, value: { spec } }): Problem[] => {
-      const placed = records.placementOf(name).replicas.filter(({ node }) => nodes.isOnline(node));
-      const next = `robonet service list ${name}`;
+      const replicas = nodes.replicasOf(name);
+      const placed = replicas.filter(({ node }) => nodes.isOnline(node));
+      const isSettled = placed.length >= spec.replicas && placed.every(({ version }) => version === versionOf(spec));
+      if (isSettled) return [];
+      const common = { service: name, ...advise`See ${detailsOf(name)}.` };
       if (placed.length >= spec.replicas) {
         const fitting = platform.members.online().filter((node) => nodes.obstacles(node, name, spec).length === 0);
         const updated = placed.filter(
@@ -82,14 +115,30 @@ export class Problems {
         );
         const text = `service ${name} is stalled: too few nodes can run its new version`;
         return fitting.length + updated.length < spec.replicas
-          ? [{ code: 'SERVICE_STALLED', severity: 'warning', subject: `${name} nodes`, text, next }]
+          ? [{ code: 'SERVICE_STALLED', severity: 'warning', subject: `${name} nodes`, text, ...common }]
           : [];
       }
       const since = earlier.get(name) ?? now;
       this.#shortSince.set(name, since);
       const severity = placed.length === 0 && now - since >= LIMITS.outageGraceMs ? 'critical' : 'warning';
-      const text = `service ${name} has ${String(placed.length)} of ${String(spec.replicas)} replicas on reachable nodes`;
-      return [{ code: 'SERVICE_DEGRADED', severity, subject: name, text, next }];
+      const summary = `${String(placed.length)} of ${String(spec.replicas)} replicas on reachable nodes`;
+      const possibleHosts = spec.on.length > 0 ? spec.on : platform.members.list().map(({ aid }) => aid);
+      const hosts = [...replicas.map(({ node }) => node), ...possibleHosts].filter((node) => !nodes.isOnline(node));
+      const links = {
+        explains: [fact('serving', name)],
+        dependsOn: [fact('storing', name), ...hosts.slice(0, 4).map((node) => fact('online', node))],
+      };
+      return [
+        {
+          code: 'SERVICE_DEGRADED',
+          severity,
+          subject: name,
+          text: `service ${name} has ${summary}`,
+          summary,
+          ...links,
+          ...common,
+        },
+      ];
     });
   }
 
@@ -103,7 +152,7 @@ export class Problems {
           severity: 'critical',
           subject: name,
           text: `service ${name} is stalled: ${stall.why}`,
-          next: stall.next,
+          ...stall.advice,
         },
       ];
     const undone = this.#parts.records.undoneTo(name, value.spec);
@@ -114,7 +163,7 @@ export class Problems {
           severity: 'warning',
           subject: name,
           text: `the update of ${name} to version ${undone.version.slice(0, 7)} was undone: ${undone.undo.reason}`,
-          next: `Read \`robonet app logs ${name}\`. Then correct the app, or keep the present version with \`robonet app rollback ${name}\`.`,
+          ...advise`Correct the app, or keep the present version with ${keeping(this.#parts, name)}.`,
         },
       ];
     if (value.author !== undefined || !isPrivileged(value.spec)) return [];
@@ -125,7 +174,7 @@ export class Problems {
         severity: 'notice',
         subject: name,
         text,
-        next: `robonet service update ${name} --adopt`,
+        ...advise`Run ${adoption(name)}.`,
       },
     ];
   }
@@ -135,16 +184,31 @@ export class Problems {
     const device = permissions.revokedAuthor(name, value);
     if (device === undefined || permissions.revocation(name, value.spec, value.author) !== null) return [];
     const text = `${name} was last changed from the device ${device.name}, which is revoked`;
-    const next = `Check \`robonet app history ${name}\`. If that change was yours, run \`robonet service update ${name} --adopt\`.`;
-    return [{ code: 'SERVICE_UNADOPTED', severity: 'warning', subject: name, text, next }];
+    const history = remedy('reads', `app history ${name}`, ['services.history', { name }]);
+    const advice = advise`Check ${history}. If that change was yours, run ${adoption(name)}.`;
+    return [{ code: 'SERVICE_UNADOPTED', severity: 'warning', subject: name, text, ...advice }];
   }
 
   #leftData({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
     return leftBehind(this.#parts, name).map(({ node: id, path }) => {
       const node = this.#parts.nodes.nameOf(id);
       const text = `service ${name} runs without the data that it left in ${path} on ${node}`;
-      const next = nextStepFor(name, node, spec.on.length > 0 && !spec.on.includes(id));
-      return { code: 'SERVICE_DATA_LEFT', severity: 'critical', subject: `${name} on ${node}`, text, next };
+      const isExcluded = spec.on.length > 0 && !spec.on.includes(id);
+      const next = nextStepFor(name, node, isExcluded);
+      const role = roleFor(this.#parts, name);
+      const remedies = [
+        ...(isExcluded ? [] : [remedy('repairs', `service update ${name} --on ${node}`, null, { role })]),
+        remedy('dismisses', `service dismiss ${name} --on ${node}`, ['services.dismiss', { name, node }], { role }),
+      ];
+      return {
+        code: 'SERVICE_DATA_LEFT',
+        severity: 'critical',
+        subject: `${name} on ${node}`,
+        text,
+        next,
+        remedies,
+        dependsOn: [fact('online', id)],
+      };
     });
   }
 }
@@ -164,18 +228,21 @@ function failing({
   failures = 0,
   recoveries = 0,
   isBlocked = false,
+  failedToStart = false,
 }: NodeReport['replicas'][number]): readonly Problem[] {
   const isLooping = failures >= LIMITS.crashLoopFailures;
   if (state !== 'failing' && !isLooping) {
     if (recoveries < LIMITS.recoveriesMax) return [];
-    const next = `Read \`robonet service logs ${name}\`. Once the cause is gone, \`robonet service update ${name} --restart\` resets the count.`;
+    const restart = remedy('dismisses', `service update ${name} --restart`, ['services.restart', { name }], {
+      role: 'admin-key',
+    });
     return [
       {
         code: 'SERVICE_FAILING',
         severity: 'warning',
         subject: name,
         text: `service ${name} failed ${String(recoveries)} times in 24 hours`,
-        next,
+        ...advise`Read ${logsOf(name)}. Once the cause is gone, ${restart} resets the count.`,
       },
     ];
   }
@@ -186,7 +253,11 @@ function failing({
       severity: isLooping || isBlocked ? 'critical' : 'warning',
       subject: name,
       text,
-      next: `robonet service logs ${name}`,
+      summary: isBlocked ? 'cannot start without the volumes' : undefined,
+      // A replica that has not started has written no log.
+...(isBlocked || failedToStart
+        ? advise`Remove that cause; ${detailsOf(name)} shows the next attempt.`
+        : advise`Read ${logsOf(name)}.`),
     },
   ];
 }

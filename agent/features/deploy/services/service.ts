@@ -19,6 +19,8 @@ import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
 import { Nodes } from './nodes.ts';
 import { checkExec } from './older-agents.ts';
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
+import { Obligations } from './obligations.ts';
 import { overviewOf } from './overview.ts';
 import type { Parts } from './parts.ts';
 import { Permissions } from './permissions.ts';
@@ -62,7 +64,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const jobs = new Jobs(parts);
   const changes = new Changes(parts);
   const scheduler = new Scheduler(parts, registry);
-  const problems = new Problems(parts);
+  const obligations = new Obligations(parts);
+  const problems = new Problems(parts, obligations);
   const local = new LocalReplicas(parts, secrets, supervisor);
   const handover = new Handover(parts);
   const folders = new LocalFolders(parts, supervisor);
@@ -91,7 +94,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   platform.loop('looking for data in service folders', { every: LIMITS.folderScanMsMin }, () =>
     folders.publish(local.report()).catch(ignoreLostQuorum),
   );
-  platform.loop('loading images for failover', { every: LIMITS.preloadMs }, () => preloadImages(parts));
+  platform.loop('loading images for failover', { every: LIMITS.preloadMs, ...LONG_ROUNDS }, () => preloadImages(parts));
+  platform.loop('checking the devices and host paths of services', { every: 2 * LIMITS.checkMs }, () =>
+    obligations.checkPaths(),
+  );
   const preparation = new Preparation(parts, secrets);
   const drills = new Drills(parts);
   health.loop('removing the copy of an interrupted drill').runUntilDone(() => drills.removeLeftovers());
@@ -227,6 +233,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       ...preparation.problems(),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
     ],
+    obligations: () => obligations.list(local.report()),
     metrics: () => samples(local.report()),
     operations: { 'services.prepare-node': (input) => preparation.perform(input) },
     availability: () => availabilityOf(parts),

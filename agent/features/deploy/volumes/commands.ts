@@ -163,7 +163,7 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'dismiss',
     summary: 'stop reporting the changes that failovers lost; deletes nothing',
-    arguments: [volume],
+    arguments: [volume, { form: '[more...]', text: 'further volumes' }],
     options: [dryRunOption],
     examples: [['robonet volume dismiss db', 'after checking the data']],
     exits: [unknown, agentSilent],

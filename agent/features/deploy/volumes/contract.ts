@@ -468,7 +468,11 @@ export const contract = {
       risk: 'write',
       safeguard: 'undo',
       timeline: 'dismiss the lost changes of {volume}',
-      input: z.strictObject({ volume: reference, dryRun }),
+      input: z.strictObject({
+        volume: reference,
+        more: z.array(reference).max(100).optional().describe('further volumes'),
+        dryRun,
+      }),
       output: ofService,
     },
   },

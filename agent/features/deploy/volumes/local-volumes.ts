@@ -1,4 +1,6 @@
 /** Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed ones. */
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { isFault } from '#core/errors/fault.ts';
@@ -177,7 +179,7 @@ export class LocalVolumes {
     const onFailure = (error: unknown): void =>
       this.#sides.get(set.service)?.set === set ? ignoreLostQuorum(error) : undefined;
     void this.#parts.platform.health
-      .loop(activity)
+      .loop(activity, { ...LONG_ROUNDS, dependsOn: [fact('disk', set.self), fact('storing', set.service)] })
       .run(() => step().catch(onFailure))
       .finally(() => this.#running.delete(activity));
   }

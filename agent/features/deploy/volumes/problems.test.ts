@@ -6,7 +6,7 @@ import { holdingsOn, Problems } from './problems.ts';
 function setUp(reportOfStandby) {
   const nodes = ['a', 'b'].map((aid) => ({ aid, name: aid, capabilities: { skills: [REPLICATION_SKILL] } }));
   const parts = {
-    platform: { members: { list: () => nodes, online: () => nodes }, rpc: { call: async () => reportOfStandby } },
+    platform: { store: { raw: { local: new Map() } }, restoreAdvice: () => ({ next: 'restore its backup' }), members: { list: () => nodes, online: () => nodes }, rpc: { call: async () => reportOfStandby } },
     sets: { local: { list: () => ({ entries: [] }) } },
     pool: {},
     plans: new Map([['db', { candidates: ['a', 'b'] }]]),
@@ -44,7 +44,7 @@ test.each([
 
 test.each([
   ['an intact', { snapshots: ['1-1-10'] }, 'robonet volume move db --to b'],
-  ['a damaged', { snapshots: ['1-1-10'], damage: '"data/x" cannot be read' }, 'Restore a backup'],
+  ['a damaged', { snapshots: ['1-1-10'], damage: '"data/x" cannot be read' }, 'restore its backup'],
 ])('damage is reported at once, and its cure waits for %s standby', async (_state, report, advice) => {
   const { set, problems } = setUp(report);
   await problems.compareCopies();

@@ -1,5 +1,8 @@
 /** What volumes add to the mesh-wide list of problems, and to a drain. */
-import { isInScheduledBackup } from './scheduled-backup.ts';
+import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
+import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { dismissal, move, rescue, show, takeOver } from './advice.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
@@ -9,10 +12,13 @@ import { describeDamage, describeLoss, lossesOf } from './describe.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
-import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
+import { canReplicate, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
-import { hasVotersForFailover, takeOverCommand, usableCopies } from './placement.ts';
+import { usableCopies } from './placement.ts';
+
+/** btrfs refuses writes before its free space is zero. */
+const FULL_BYTES = 8 * 1_024 * 1_024;
 
 export class Problems {
   readonly #parts: Parts;
@@ -41,41 +47,86 @@ export class Problems {
     }
   }
 
+  /** The holder confirms that the service can write, and that every standby is up to date. */
+  obligations(): readonly Obligation[] {
+    const diskFailure = this.#diskFailure();
+    return this.#local.all().flatMap(({ set: { service, record }, holder }): Obligation[] => {
+      if (isEmpty(record)) return [];
+      const common = { subject: service, service, witness: record.holder };
+      const failure = diskFailure ?? holder?.failure?.text;
+      const storing: Obligation = {
+        ...common,
+        kind: 'storing',
+        evidence: holder && (failure === undefined ? met() : pending(failure, 2 * LIMITS.waitingGraceMs)),
+        dependsOn: [fact('disk', record.holder)],
+      };
+      if (record.standbys.length === 0) return [storing];
+      const behind = record.standbys.filter(
+        (node) => !isOnline(this.#parts, node) || holder?.replicator.statusOf(node).ageMs === null,
+      );
+      const reason = `it waits for ${behind.map((node) => nameOf(this.#parts, node)).join(', ')}`;
+      const evidence = holder && (behind.length === 0 ? met() : pending(reason, LIMITS.lagAlertMs));
+      return [
+        storing,
+        { ...common, kind: 'copied', evidence, dependsOn: behind.flatMap((node) => needsOfCopy(service, node)) },
+      ];
+    });
+  }
+
   list(): readonly Problem[] {
     const { entries } = this.#parts.sets.local.list('');
-    const ofMesh = entries.flatMap(({ key, value }) =>
-      [
-        ...lossesOf(value).map((loss) => this.#lost(key, loss)),
-        ...this.#waiting(key, value),
-        ...this.#unprotected(key, value),
-      ].map((each): Problem => ({
-        subject: key,
-        ...each,
-        scope: 'mesh',
-      })),
+    // While it waits, the successor may still fetch the changes.
+    const losses = entries.flatMap(({ key: service, value }) =>
+      lossesOf(value)
+        .filter((loss) => value.waitMs === 0 || loss !== value.loss)
+        .map((loss) => ({ service, loss })),
     );
+    const lostOn = (node: string): string[] => [
+      ...new Set(losses.filter(({ loss }) => loss.node === node).map(({ service }) => service)),
+    ];
+    const ofMesh = [
+      ...entries.flatMap(({ key, value }) => [...this.#waiting(key, value), ...this.#unprotected(key, value)]),
+      ...losses.map(({ service, loss }) => this.#lost(service, loss, lostOn(loss.node))),
+    ];
     return [
-      ...ofMesh,
+      ...ofMesh.map((each): Problem => ({ ...each, scope: 'mesh' })),
       ...this.#guarded(),
       ...this.#outdated(),
       ...this.#unavailable(),
       ...this.#damaged(),
       ...this.#lagging(),
-      ...this.#space(),
+      ...this.#disk(),
     ];
   }
 
-  #lost(service: string, loss: Loss): Problem {
-    const node = nameOf(this.#parts, loss.node);
-    const text = `service ${service} failed over and ${describeLoss({ ...loss, node })}`;
-    const next = `${isOnline(this.#parts, loss.node) ? '' : `When ${node} is back, `}\`robonet volume snapshots ${service}\` lists them as unreplicated. Then run \`robonet volume dismiss ${service}\`.`;
+  /** One command dismisses the losses of all `services`. */
+  #lost(service: string, loss: Loss, services: readonly string[]): Problem {
+    const parts = this.#parts;
+    const node = nameOf(parts, loss.node);
+    const dismiss = dismissal(parts, services);
+    const snapshots = remedy('reads', `volume snapshots ${service}`, ['volumes.snapshots', { volume: service }]);
+    let advice = advise`${snapshots} lists them as unreplicated. Then run ${dismiss}.`;
+    if (memberOf(parts, loss.node) === undefined) advice = advise`Check the latest data, then run ${dismiss}.`;
+    else if (!isOnline(parts, loss.node))
+      advice = advise`When ${node} is back, it tells what was lost. To do without that, run ${dismiss}.`;
     return {
       code: 'VOLUME_CHANGES_LOST',
       severity: 'critical',
       subject: `${service} ${String(loss.since)}`,
-      text,
-      next,
+      service,
+      text: `service ${service} failed over and ${describeLoss({ ...loss, node })}`,
+      summary: `failed over, and may lack the last changes made on ${node}`,
+      dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
+      ...advice,
     };
+  }
+
+  /** `first` is the step that keeps the holder's data. Until the copies were compared, no other is known to be the best. */
+  #withRescue(first: Advice | string, service: string, record: VolumeSet): Advice {
+    if (!this.#newest.has(service)) return advise`${first}.`;
+    const newest = canMove(record) ? this.#newest.get(service) : undefined;
+    const other = rescue(this.#parts, service, record, newest);
+    return other === undefined ? advise`${first}.` : advise`${first}, or ${other}.`;
   }
 
   #waiting(service: string, record: VolumeSet): readonly Problem[] {
@@ -88,15 +139,13 @@ export class Problems {
     if (now - since < (record.isPinned ? LIMITS.silenceMsMin : LIMITS.waitingGraceMs)) return [];
     if (memberOf(parts, record.holder) === undefined) return [this.#orphaned(service, record)];
     const holder = nameOf(parts, record.holder);
-    const standby = canMove(record) ? this.#newest.get(service) : undefined;
-    const rescue =
-      record.isPinned || !hasVotersForFailover(parts, { holder: record.holder, standbys: [] })
-        ? `switch it off and run ${takeOverCommand(parts, record.holder)} on ${standby ?? ''}`
-        : `use the newest copy with \`robonet volume move ${service} --to ${standby ?? ''} --accept-loss\``;
-    const next = `Bring ${holder} back${standby === undefined ? '' : `, or ${rescue}`}.`;
+    const problem = {
+      ...waitingFor(service, record.holder),
+      ...this.#withRescue(`Bring ${holder} back`, service, record),
+    };
     if (parts.plans.get(service)?.use !== 'running') {
       const text = `the volumes of ${service}, which is not running, are on ${holder}, which is offline`;
-      return [{ code: 'VOLUME_WAITING', severity: 'warning', text, next }];
+      return [{ ...problem, severity: 'warning', text, summary: `not running, with volumes on ${holder}` }];
     }
     const why =
       whyPinned(parts, service, record) ??
@@ -105,56 +154,65 @@ export class Problems {
         : 'no reachable copy is known to be recent enough');
     const text = `service ${service} waits for ${holder}, which holds its volumes: ${why}`;
     return [
-      { code: 'VOLUME_WAITING', severity: now - since < LIMITS.waitingGraceMs ? 'warning' : 'critical', text, next },
+      {
+        ...problem,
+        severity: now - since < LIMITS.waitingGraceMs ? 'warning' : 'critical',
+        text,
+        summary: `waiting for the volumes on ${holder}: ${why}`,
+      },
     ];
   }
 
-  #orphaned(service: string, { holder, standbys }: VolumeSet): Problem {
+  #orphaned(service: string, record: VolumeSet): Problem {
+    const summary = `volumes are on ${nameOf(this.#parts, record.holder)}, which is no longer a member`;
+    return {
+      ...waitingFor(service, record.holder),
+      text: `service ${service} does not run: its ${summary}`,
+      summary: `the ${summary}`,
+      ...this.#adviceForOrphaned(service, record),
+    };
+  }
+
+  #adviceForOrphaned(service: string, record: VolumeSet): Advice {
     const parts = this.#parts;
-    const text = `service ${service} does not run: its volumes are on ${nameOf(parts, holder)}, which is no longer a member`;
-    const problem = { code: 'VOLUME_WAITING', severity: 'critical', text } as const;
     const newest = this.#newest.get(service);
-    if (newest !== undefined)
-      return {
-        ...problem,
-        next: `Use the newest copy with \`robonet volume move ${service} --to ${newest} --accept-loss\`.`,
-      };
-    const standby = standbys.find((node) => memberOf(parts, node) !== undefined);
-    if (standby !== undefined)
-      return {
-        ...problem,
-        next: `${nameOf(parts, standby)} has a copy, but cannot use it now. See \`robonet volume show ${service}\`.`,
-      };
-    const next = `No member has a copy. Mount the old data disk on a node, and run \`robonet volume recover --on NODE\`. If that disk is lost too, see "A reinstalled node" in the guide to volumes.`;
-    return { ...problem, next };
+    const useCopy = newest === undefined ? undefined : rescue(parts, service, record, newest);
+    if (useCopy !== undefined) return advise`To go on, ${useCopy}.`;
+    const standby = record.standbys.find((node) => memberOf(parts, node) !== undefined);
+    const first =
+      standby === undefined
+        ? 'No member has a copy. Mount the old data disk on a node, whose volumes are then offered here'
+        : advise`${nameOf(parts, standby)} cannot use its copy now. See ${show(service)}`;
+    return this.#withRescue(first, service, record);
   }
 
   #guarded(): readonly Problem[] {
     const parts = this.#parts;
     return this.#local.all().flatMap(({ set: { service, record, guard, lease }, holder }): Problem[] => {
       if (holder === undefined) return [];
-      const problem = { code: 'VOLUME_WAITING', severity: 'critical', subject: service } as const;
+      const self = nameOf(parts, record.holder);
       const successor = guard.supersededBy(record);
       if (successor !== undefined && record.isPinned) {
         const name = nameOf(parts, successor);
         const text = `service ${service} does not run here, because ${name} reports that its volumes were taken over`;
+        const follow = remedy('repairs', `voters follow ${name}`, null, { role: 'local', node: self });
+        const summary = `not running, because ${name} has taken over`;
         return [
-          {
-            ...problem,
-            text,
-            next: `If you repaired the quorum, run \`robonet voters follow ${name}\` on ${nameOf(parts, record.holder)}.`,
-          },
+          { ...waitingFor(service, successor), text, summary, ...advise`If you repaired the quorum, run ${follow}.` },
         ];
       }
       const [awaited] = guard.awaited(record, lease.isCurrent);
       if (awaited === undefined || !guard.isOverdue) return [];
       const name = nameOf(parts, awaited);
       const text = `service ${service} waits for ${name}, which may have taken over while this node was off`;
+      const resume: Remedy = { ...takeOver(parts, awaited, self), role: 'admin', node: self };
+      const summary = `waiting for ${name}, which may have taken over`;
       return [
         {
-          ...problem,
+          ...waitingFor(service, awaited),
           text,
-          next: `Bring ${name} back, or switch it off and run ${takeOverCommand(parts, awaited)} on ${nameOf(parts, record.holder)}.`,
+          summary,
+          ...advise`Bring ${name} back, or switch it off and run ${resume}.`,
         },
       ];
     });
@@ -164,8 +222,9 @@ export class Problems {
     const { pool, platform } = this.#parts;
     if (!pool.hasLargeSectors) return [];
     const text = 'its file system for volumes has sectors over 4 KiB, and cannot receive copied files from other nodes';
-    const next = `Keep as much space free as the volumes use, and run \`robonet reboot --on ${platform.members.self().name}\`, which converts it.`;
-    return [{ code: 'VOLUME_POOL_OUTDATED', severity: 'warning', text, next }];
+    const reboot = remedy('repairs', `reboot --on ${platform.members.self().name}`, null, { role: 'admin-key' });
+    const advice = advise`Keep as much space free as the volumes use, and run ${reboot}, which converts it.`;
+    return [{ code: 'VOLUME_POOL_OUTDATED', severity: 'warning', text, ...advice }];
   }
 
   #unprotected(service: string, record: VolumeSet): readonly Problem[] {
@@ -179,34 +238,53 @@ export class Problems {
     if (single.length === 0 || memberOf(this.#parts, record.holder) === undefined) return [];
     const names = single.map(([name]) => `${service}/${name}`).join(', ');
     const text = `${nameOf(this.#parts, record.holder)} has the only copy of ${names}: ${whyPinned(this.#parts, service, record) ?? ''}`;
-    const canGetStandby = plan.allowed.length > 1 && plan.use === 'running';
-    if (!canGetStandby && isInScheduledBackup(this.#parts.platform, service)) return [];
-    const next = canGetStandby
-      ? `Install btrfs-progs on at least two nodes that may run it, and run \`robonet service update ${service} --restart\`.`
-      : 'No scheduled backup holds it yet. Schedule or run one with `robonet store backup`, or let a second node run the service.';
-    return [{ code: 'VOLUME_UNPROTECTED', severity: 'notice', text, next }];
+    const allowed = this.#parts.platform.members.list().filter(({ aid }) => plan.allowed.includes(aid));
+    const hosts = allowed.filter(({ capabilities }) => capabilities?.sleeps !== true);
+    // With one host, only a backup can protect the data, and the backups feature reports its lack.
+    if (hosts.length < 2 || plan.use !== 'running') return [];
+    const unprepared = hosts.find(({ aid }) => isOnline(this.#parts, aid) && !canReplicate(this.#parts, aid))?.name;
+    const options = { role: 'admin-key' } as const;
+    let advice = advise`See ${show(service)}.`;
+    if (unprepared !== undefined)
+      advice = advise`Install btrfs-progs with ${remedy('repairs', `node prepare ${unprepared}`, null, options)}.`;
+    else if (!canMove(record))
+      advice = advise`Run ${remedy('repairs', `service update ${service} --restart`, null, options)}.`;
+    return [
+      {
+        code: 'VOLUME_UNPROTECTED',
+        severity: 'notice',
+        subject: service,
+        service,
+        text,
+        summary: `${nameOf(this.#parts, record.holder)} has the only copy`,
+        dependsOn: hosts.map(({ aid }) => fact('online', aid)),
+        ...advice,
+      },
+    ];
   }
 
   #unavailable(): readonly Problem[] {
+    const diskFailure = this.#diskFailure();
     return this.#local.all().flatMap(({ set: { service, record }, holder }): Problem[] => {
-      if (
-        holder?.failure === undefined ||
-        sinceBoot() - (holder.replicator.brokenSince ?? Infinity) < LIMITS.waitingGraceMs
-      )
-        return [];
-      const { text, next: cure = `See \`robonet volume show ${service}\`.` } = holder.failure;
-      const hasChoice = record.standbys.length > 0 && !record.isPinned && !cure.includes('--accept-loss');
-      const advice = hasChoice
-        ? `${cure} Or use a copy with \`robonet volume move ${service} --to NODE --accept-loss\`.`
-        : cure;
-      const next = advice.replace('--to NODE', `--to ${this.#newest.get(service) ?? 'NODE'}`);
+      if (holder === undefined) return [];
+      const isBroken = sinceBoot() - (holder.replicator.brokenSince ?? Infinity) >= LIMITS.waitingGraceMs;
+      const cause = diskFailure ?? (isBroken ? holder.failure?.text : undefined);
+      if (cause === undefined) return [];
+      const disk = `the data disk of ${nameOf(this.#parts, record.holder)}`;
+      const first = diskFailure === undefined ? `Connect ${disk} if it is missing` : `Get ${disk} working`;
+      // A full disk still has its data, which a backup would replace by older data.
+      const hasChoice = isBroken && (diskFailure === undefined || this.#newest.get(service) !== undefined);
       return [
         {
           code: 'VOLUME_UNAVAILABLE',
           severity: 'critical',
           subject: service,
-          text: `the volumes of ${service} are unavailable: ${text}`,
-          next,
+          service,
+          text: `the volumes of ${service} are unavailable: ${cause}`,
+          summary: 'the volumes are unavailable',
+          explains: [fact('storing', service)],
+          dependsOn: [fact('disk', record.holder)],
+          ...(hasChoice ? this.#withRescue(first, service, record) : advise`${first}.`),
         },
       ];
     });
@@ -217,6 +295,8 @@ export class Problems {
       if (damage.length === 0 || currentPath === undefined) return [];
       const base = {
         code: 'VOLUME_DAMAGED',
+        service,
+        explains: [fact(holder === undefined ? 'copied' : 'storing', service)],
         subject: service,
         text: `its copy of ${service}'s volumes is damaged: ${describeDamage(damage)}`,
       };
@@ -224,13 +304,15 @@ export class Problems {
       if (holder === undefined) return [{ ...base, severity: 'warning', next: `The holder sends a new copy. ${disk}` }];
       // Until the comparison, it is unknown whether a standby has the files intact.
       if (!this.#newest.has(service))
-        return [{ ...base, severity: 'critical', next: `See its copies with \`robonet volume show ${service}\`.` }];
+        return [{ ...base, severity: 'critical', ...advise`See its copies with ${show(service)}.` }];
       const standby = canMove(record) ? this.#newest.get(service) : undefined;
-      const cure =
-        standby === undefined
-          ? `Restore a backup with \`robonet store restore --from FOLDER --volume ${service}\`, or delete or replace the damaged files.`
-          : `Use another copy with \`robonet volume move ${service} --to ${standby}\`; this one is then replaced.`;
-      return [{ ...base, severity: 'critical', next: `${cure} ${disk}` }];
+      if (standby !== undefined) {
+        const advice = advise`Use another copy with ${move(this.#parts, service, standby)}; this one is then replaced. ${disk}`;
+        return [{ ...base, severity: 'critical', ...advice }];
+      }
+      const restore = this.#parts.platform.restoreAdvice(service, 'damaged');
+      const other = restore === undefined ? '; no backup is known' : advise`, or ${restore}`;
+      return [{ ...base, severity: 'critical', ...advise`Delete or replace the damaged files${other}. ${disk}` }];
     });
   }
 
@@ -257,20 +339,47 @@ export class Problems {
             severity,
             subject: `${service} on ${name}`,
             text,
-            next: `robonet volume show ${service}`,
+            service,
+            summary: `the copy on ${name} is behind: ${cause}`,
+            explains: [fact('copied', service)],
+            dependsOn: needsOfCopy(service, node),
+            ...advise`See ${show(service)}.`,
           },
         ];
       }),
     );
   }
 
+  /** Why no service can write to its volumes on this node. */
+  #diskFailure(): string | undefined {
+    const { pool } = this.#parts;
+    if (pool.stalledMs >= LIMITS.waitingGraceMs) return 'the disk that holds volumes does not respond';
+    if (pool.isDiskFull || (pool.space?.freeBytes ?? Infinity) < FULL_BYTES)
+      return 'the disk that holds volumes is full';
+    return pool.hasFailed ? 'the disk that holds volumes is full or has failed' : undefined;
+  }
+
+  #disk(): readonly Problem[] {
+    const { sets, platform } = this.#parts;
+    if (sets.local.list('', { limit: 1 }).entries.length === 0) return [];
+    const text = this.#diskFailure();
+    const next = 'Free space on it, or check its cable. If that does not help, reboot the node.';
+    const failed: Problem[] =
+      text === undefined ? [] : [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', text, next }];
+    const [problem] = [...this.#space(), ...failed].sort(worstFirst);
+    if (problem === undefined) return [];
+    return [
+      { ...problem, explains: problem.severity === 'critical' ? [fact('disk', platform.members.self().aid)] : [] },
+    ];
+  }
+
   #space(): readonly Problem[] {
     const { space } = this.#parts.pool;
-    if (space === undefined || this.#parts.sets.local.list('', { limit: 1 }).entries.length === 0) return [];
+    if (space === undefined) return [];
     const lowBytes = Math.max(2 * space.reserveBytes, Math.min(space.totalBytes / 10, LIMITS.ampleBytes));
     if (space.freeBytes >= lowBytes) return [];
     const text = `the disk that holds volumes has only ${formatBytes(space.freeBytes)} free`;
-    const next = 'Free space on it, or move a service with `robonet volume move SERVICE --to NODE`.';
+    const next = 'Delete files on it. `robonet volume list` shows the volumes that could move to another node.';
     return [
       {
         code: 'VOLUME_DISK_LOW',
@@ -280,6 +389,15 @@ export class Problems {
       },
     ];
   }
+}
+
+function waitingFor(service: string, node: string): Omit<Problem, 'text' | 'next'> {
+  const links = { explains: [fact('storing', service)], dependsOn: [fact('online', node)] };
+  return { code: 'VOLUME_WAITING', severity: 'critical', subject: service, service, ...links };
+}
+
+function needsOfCopy(service: string, standby: string): readonly string[] {
+  return [fact('online', standby), fact('disk', standby), fact('storing', service)];
 }
 
 function lastStandbyCopy(parts: Parts, name: string, { holder, standbys }: VolumeSet, node: string): Holding[] {

@@ -1,4 +1,5 @@
 /** Offers the volumes that an earlier installation has left on a disk, and copies them into the mesh. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import { notFound, refused } from './public/errors.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -44,12 +45,14 @@ export class Recovery {
   }
 
   problems(): readonly Problem[] {
+    const on = this.#parts.platform.members.self().name;
+    const recover = remedy('repairs', `volume recover --on ${on}`, ['volumes.recover', { on }], { role: 'admin-key' });
     return this.#offered.map((folder) => ({
       code: 'VOLUME_FOUND',
       severity: 'warning',
       subject: folder,
       text: describeOldFolder(this.#parts.platform, folder),
-      next: `Run \`robonet volume recover --on ${this.#parts.platform.members.self().name}\`; with --dry-run it only lists them.`,
+      ...advise`Run ${recover}; with --dry-run it only lists them.`,
     }));
   }
 

@@ -1,5 +1,5 @@
 /** The volumes feature inside the running agent. */
-import { mayRunScheduledBackup } from './scheduled-backup.ts';
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
@@ -60,7 +60,7 @@ export function start(platform: Platform): Service<'volumes'> {
   platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
   platform.loop('watching the disk of volumes', { every: LIMITS.roundMs }, () => pool.watchProgress());
   platform.loop('measuring the space for volumes', { every: LIMITS.spaceCheckMs }, () => pool.maintain());
-  platform.loop('deleting removed volumes', { every: LIMITS.roundMs }, async () => {
+  platform.loop('deleting removed volumes', { every: LIMITS.roundMs, ...LONG_ROUNDS }, async () => {
     await local.deleteRemoved();
     for (const { set } of local.all()) await removals.carryOut(set).catch(ignoreLostQuorum);
   });
@@ -68,7 +68,7 @@ export function start(platform: Platform): Service<'volumes'> {
   const recovery = new Recovery(parts, local);
   platform.loop('offering old volumes', { every: LIMITS.spaceCheckMs, startNow: true }, () => recovery.scan());
   const integrity = new Integrity(parts);
-  platform.loop('reading volumes to find damage', { every: LIMITS.spaceCheckMs }, () =>
+  platform.loop('reading volumes to find damage', { every: LIMITS.spaceCheckMs, ...LONG_ROUNDS }, () =>
     integrity.round(local.all().map(({ set }) => set)),
   );
   round();
@@ -133,7 +133,15 @@ export function start(platform: Platform): Service<'volumes'> {
         return { service, retention: retentionOf(parts, service, record.id) };
       },
       'volumes.usage': ({ volume, timeoutMs }) => measureSnapshots(parts, find(parts, volume), timeoutMs),
-      'volumes.dismiss': (input, context) => permitted('dismiss a loss in', input.volume, context).dismiss(input),
+      'volumes.dismiss': async ({ more = [], ...input }, context) => {
+        const dismiss = (volume: string, dryRun: boolean): ReturnType<Requests['dismiss']> =>
+          permitted('dismiss a loss in', volume, context).dismiss({ volume, dryRun });
+        const first = await dismiss(input.volume, true);
+        const services = new Set([first.service]);
+        for (const volume of more) services.add((await dismiss(volume, true)).service);
+        if (!input.dryRun) for (const service of services) await dismiss(service, false);
+        return first;
+      },
     },
     rpc: {
       'volumes.sizes-here': ({ service }) => sizes.of(local.get(service).set),
@@ -188,7 +196,9 @@ export function start(platform: Platform): Service<'volumes'> {
         yield* await recovery.recover(service, dryRun, principal);
       },
       async *'volumes.pack'({ service, name, snapshot, path, isScheduledBackup }, { from, principal }) {
-        const isApproved = isScheduledBackup === true && mayRunScheduledBackup(platform, from);
+        const isApproved =
+          isScheduledBackup === true &&
+          platform.features.some((each) => each.approvesExports?.(platform.platformOf(each), from) === true);
         if (!isApproved) platform.activity.record(from, 'files', accountedTo(principal));
         const { standby, holder } = local.get(service);
         if (snapshot === undefined) yield* local.holder(service).pack(name);
@@ -231,6 +241,7 @@ export function start(platform: Platform): Service<'volumes'> {
     },
     drain: (node) => holdingsOn(parts, node),
     problems: () => [...problems.list(), ...recovery.problems()],
+    obligations: () => problems.obligations(),
     metrics: () => samples(parts, local),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();

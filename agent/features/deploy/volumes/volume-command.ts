@@ -184,10 +184,12 @@ export async function removeVolume(invocation: Invocation, context: VerbContext)
 }
 
 export async function dismissLoss(invocation: Invocation, context: VerbContext): Exit {
-  const input = inputOf(invocation);
+  const more = invocation.arguments.slice(1);
+  const input = { ...inputOf(invocation), ...(more.length > 0 && { more }) };
   const { service } = await clientFor(invocation).call('volumes.dismiss', input, { signal: context.signal });
-  if (input.dryRun) return sayWould(context, `stop reporting the changes that ${service} lost`);
+  const names = [service, ...more].join(', ');
+  if (input.dryRun) return sayWould(context, `stop reporting the changes that ${names} lost`);
   context.output.document('volume-dismiss', { service });
-  context.output.line(`The changes that ${service} lost are no longer reported.`);
+  context.output.line(`The changes that ${names} lost are no longer reported.`);
   return undefined;
 }

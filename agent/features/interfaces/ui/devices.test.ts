@@ -297,14 +297,17 @@ test('the name stays reserved while a device holds a key under it', async () => 
 });
 
 test.each([
-  ['Run `robonet node forget a` or `robonet node drain a --undo`.', [{ node: 'a', isOver: true }]],
-  ['Run `robonet volume dismiss wiki`.', [{ volume: 'wiki' }]],
-  ['robonet alerts acknowledge disk-full', [{ alert: 'disk-full' }]],
-  ['On shed: robonet volume dismiss wiki', [{ volume: 'wiki' }]],
-  ['Run `robonet node verify shed`.', [{ node: 'shed' }]],
-  ['Run `robonet state dismiss --on NODE`.', []],
-  ['Run `robonet image prune --all`.', []],
-])('only a complete, safe command becomes a button: %s', (next, inputs) => {
-  const [{ actions }] = problemNotices(attic.client, { problems: [{ severity: 'warning', text: '', next }] });
-  expect(actions.map(({ input }) => input)).toEqual(inputs);
-});
+  ['drain', { node: 'a', isOver: false }, null, [{ node: 'a', isOver: true }]],
+  ['volumes.dismiss', { volume: 'wiki', more: ['db'] }, null, [{ volume: 'wiki', more: ['db'] }]],
+  ['services.deploy', { name: 'wiki', target: { kind: 'stop' } }, null, [{ name: 'wiki' }]],
+  ['volumes.take-over-from', { node: 'a' }, 'shed', []],
+  ['forget', { node: 'a' }, null, []],
+  ['constructor', {}, null, []],
+])(
+  'a reported remedy becomes a button only with a method and fields that the page knows: %s',
+  (method, input, node, inputs) => {
+    const problems = [{ severity: 'warning', text: '', next: '', remedies: [{ method, input, node }] }];
+    const [{ actions }] = problemNotices(attic.client, { problems });
+    expect(actions.map((action) => action.input)).toEqual(inputs);
+  },
+);

@@ -1,4 +1,5 @@
 /** Loads the panels of all features and turns their blocks into what the browser gets. */
+import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
 import { createHash } from 'node:crypto';
 import { authorize } from '#agent/api/roles.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
@@ -21,7 +22,7 @@ import { type CorePanel, failureBlock, type Snapshot, type Tiles } from './panel
 import { tasksPanel } from './panels/tasks.ts';
 import { trustPanel } from './panels/trust.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
-import { problemNotices } from './panels/problems.ts';
+import { noticeOf, problemNotices } from './panels/problems.ts';
 import { type Button, MORE_PANEL, type Page, type PageBlock, type Route, START_PANEL } from './panels/protocol.ts';
 import { recent } from './recent.ts';
 import type { Session } from './session.ts';
@@ -86,7 +87,7 @@ export class Pages {
         badge: panel.badge?.(snapshot) ?? 0,
       })),
       // A problem's text may hold a count or a duration that keeps changing.
-      problems: problems.map(({ code, nodes, text }) => ({
+      problems: entriesOf(problems).map(({ code, nodes, text }) => ({
         id: [code, nodes, text.replace(/\b\d[\d.]* ?\w*/g, '')].join(),
         text,
       })),
@@ -223,9 +224,7 @@ function buttonOf(action: Action): Button {
 function problemBlocks(api: ApiCaller, { panel, item }: Route, { status }: Snapshot): readonly PageBlock<Action>[] {
   if (panel === 'backups') {
     const problems = status.problems.filter(({ code }) => code.startsWith('BACKUP_'));
-    return [
-      { kind: 'notices', notices: problemNotices(api, { problems }).map((notice) => ({ ...notice, link: undefined })) },
-    ];
+    return [{ kind: 'notices', notices: problems.map((problem) => noticeOf(api, problem)) }];
   }
   return panel === START_PANEL && item === undefined ? [{ kind: 'notices', notices: problemNotices(api, status) }] : [];
 }

@@ -1,4 +1,5 @@
 /** This node's update: drain, install, reboot if needed, check. Each phase is saved, so the next agent continues it. */
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { existsSync, readdirSync } from 'node:fs';
 import * as z from 'zod';
 import { nextAfter } from '#agent/features/work/workflows/public/timing.ts';
@@ -108,7 +109,7 @@ export class NodeUpdate {
 
   #start(first: State, isResumed: boolean): void {
     const { health, signal } = this.#platform;
-    void health.loop("updating this node's packages", { graceMs: 0 }).run(async () => {
+    void health.loop("updating this node's packages", { graceMs: 0, ...LONG_ROUNDS }).run(async () => {
       let state = first;
       try {
         while (!hasEnded(state)) {

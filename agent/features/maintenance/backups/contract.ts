@@ -142,6 +142,7 @@ export const contract = {
     BACKUP_FAILED:
       'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
     BACKUP_DAMAGED: 'The newest generation of a backup is complete, but its disk has lost or damaged files.',
+    BACKUP_MISSING: 'Data is in no scheduled backup, and in none that was made by hand in the last 35 days.',
     BACKUP_INCOMPLETE: 'A backup holds no secrets, because the mesh has no recovery key.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',

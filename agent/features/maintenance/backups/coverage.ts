@@ -1,24 +1,55 @@
 /** When each app was last backed up and last restored in a drill, and what a restore has left out. Pure. */
 import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import type { Millis } from '#core/time/time.ts';
+import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
+import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { DAY, type Millis } from '#core/time/time.ts';
 import type { AppBackup, Destination, Drill, LastRestore } from './contract.ts';
-import { ageOf, shellWord } from './report.ts';
+import { ageOf, lastGoodText, shellWord } from './report.ts';
 import { SERVICE } from './state/manifest.ts';
 
 const NAMES_SHOWN = 5;
+/** A backup without a schedule counts for this long. A schedule that stops working has a problem of its own. */
+const MANUAL_BACKUP_MS = 35 * DAY;
 
 /** No backup holds these, whatever features are in use. */
 export const ALWAYS_OMITTED = 'logs, metrics, histories, node identities, approval policies and links to other meshes';
 
+export function isCurrent({ schedule, lastGood }: Destination, now: Millis): boolean {
+  return lastGood !== null && (schedule !== null || now - lastGood.at <= MANUAL_BACKUP_MS);
+}
+
+/** Newest first. */
+function backupsOf(name: string, backups: readonly Destination[]): readonly Destination[] {
+  return backups
+    .filter(({ lastGood }) => lastGood?.apps?.includes(name) === true)
+    .sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0));
+}
+
+export function restoreAdviceFor(
+  name: string,
+  state: 'lost' | 'damaged',
+  backups: readonly Destination[],
+  now: Millis,
+): Advice | undefined {
+  const [newest] = backupsOf(name, backups);
+  if (newest === undefined) return undefined;
+  const words = `store restore --from ${shellWord(newest.path)} ${state === 'lost' ? '--app' : '--volume'} ${name}`;
+  const restore = remedy('discards', words, ['backups.restore-app', { name }], { role: 'admin-key' });
+  return advise`restore its backup (${lastGoodText(newest, now)}) with ${restore}`;
+}
+
+/** A backup that holds the whole app is preferred to a somewhat newer one that does not. */
 export function appBackupOf(
   { name, hasData }: Pick<AppBackup, 'name' | 'hasData'>,
   backups: readonly Destination[],
   drill: Drill | undefined,
 ): AppBackup {
-  const [newest] = backups
-    .filter(({ lastGood }) => lastGood?.apps?.includes(name) === true)
-    .sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0));
+  const holding = backupsOf(name, backups);
+  const latestAt = holding[0]?.lastGood?.at ?? 0;
+  const newest =
+    holding.find((each) => isCurrent(each, latestAt) && each.lastGood?.partialApps?.includes(name) !== true) ??
+    holding[0];
   return {
     name,
     hasData,
@@ -42,14 +73,24 @@ export function coverageOf(apps: readonly AppBackup[], backups: readonly Destina
   const without = apps.filter(({ hasData, backedUpAt }) => hasData && backedUpAt === null);
   const lists = backups.flatMap(({ lastGood }) => (lastGood?.omitted === undefined ? [] : [lastGood.omitted]));
   const omitted = (lists[0] ?? []).filter((text) => lists.every((list) => list.includes(text)));
-  const groups = {
-    appsBackedUp: apps.flatMap(describe),
-    appsWithoutBackup: without.map(({ name }) => `${name} has data and no backup; run \`robonet store backup TARGET\``),
-    backupOmissions: omitted.map((text) => `not in any backup: ${text}`),
-  };
-  return Object.entries(groups)
-    .filter(([, lines]) => lines.length > 0)
-    .map(([name, lines]) => ({ name, value: lines.length, text: lines.join('; '), lines }));
+  const saved = apps.filter(({ backedUpAt }) => backedUpAt !== null);
+  const oldest = Math.min(...saved.map(({ backedUpAt }) => backedUpAt ?? now));
+  const drilled = saved.filter(({ drill }) => drill?.ok === true).length;
+  const together = (): string =>
+    `${namesOf(saved.map(({ name }) => name))}: backed up ${ago(oldest)} or later, ${drilled} of ${saved.length} restored in a drill`;
+  const lines = apps.flatMap(describe);
+  return [
+    { name: 'appsBackedUp', text: saved.length > 1 ? together() : lines.join(), lines },
+    // The problem BACKUP_MISSING names them, unless the owner has accepted that.
+    { name: 'appsWithoutBackup', text: '', lines: without.map(({ name }) => `${name} has data and no backup`) },
+    {
+      name: 'backupOmissions',
+      text: `not in any backup: ${namesOf(omitted)}`,
+      lines: omitted.map((text) => `not in any backup: ${text}`),
+    },
+  ]
+    .map((item) => ({ ...item, value: item.lines.length }))
+    .filter(({ value }) => value > 0);
 }
 
 export function drillProblem(name: string, drill: Drill | undefined): Problem[] {
@@ -61,6 +102,7 @@ export function drillProblem(name: string, drill: Drill | undefined): Problem[] 
       severity: 'warning',
       scope: 'mesh',
       subject: name,
+      service: name,
       text: `${name} did not start from its backup in ${target}: ${text}`,
       next: `Back up again, then run \`robonet store drill ${shellWord(target)} --app ${name}\`.`,
     },
@@ -82,7 +124,7 @@ export function restoreProblem(
       severity: 'warning',
       scope: 'mesh',
       text: `the restore from ${from} ${isFinished ? `left out ${list}` : 'has not finished'}`,
-      next: 'Run it again, in a terminal or with --yes. To do without the rest, run `robonet store restore --dismiss`.',
+      ...advise`Run it again, in a terminal or with --yes. To do without the rest, run ${remedy('dismisses', 'store restore --dismiss', null, { role: 'admin-key' })}.`,
     },
   ];
 }

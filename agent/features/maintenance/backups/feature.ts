@@ -13,6 +13,10 @@ export const backups: Feature = {
       const { host, path } = value as { readonly host: string; readonly path: string };
       return host === ANY_NODE ? [secretOf(path)] : [];
     }),
+  approvesExports: ({ store }, node) =>
+    store.local
+      .list(SCHEDULES)
+      .entries.some(({ value }) => [node, ANY_NODE].includes((value as { readonly host: string }).host)),
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
@@ -24,9 +28,9 @@ export const backups: Feature = {
     { prefix: 'trusted/restore', what: 'restore results', hasRoutineWrites: true },
   ],
   service: () => import('./service.ts'),
-  // `status` tells of an app without a backup.
+  // `status` tells of data without a backup.
   background: ({ node: { store } }, wake) => {
-    const prefixes = ['backups/', SERVICE_DEFINITIONS];
+    const prefixes = ['backups/', SERVICE_DEFINITIONS, 'objects/'];
     const check = (): void => {
       if (prefixes.some((prefix) => store.local.list(prefix, { limit: 1 }).entries.length > 0)) wake();
     };

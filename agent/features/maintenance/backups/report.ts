@@ -2,6 +2,8 @@
 import { counted } from '#agent/features/storage/objects/public/wording.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 import type { Destination } from './contract.ts';
@@ -25,6 +27,21 @@ export function shellWord(text: string): string {
 
 const placeText = ({ host, path }: Destination): string => (host === ANY_NODE ? path : `${path} on ${host}`);
 
+export const titleOf = (backup: Destination): string => `the backup to ${placeText(backup)}`;
+
+/** Only a scheduled backup can be started from another node. */
+export function runOf({ host, path, schedule }: Destination): Remedy {
+  const words = `store backup ${shellWord(path)}`;
+  const node = host === ANY_NODE ? undefined : host;
+  if (schedule === null) return remedy('repairs', words, null, { role: 'admin-key', node: node ?? null });
+  return remedy(
+    'repairs',
+    node === undefined ? words : `${words} --on ${node}`,
+    ['backups.run', { path, ...(node !== undefined && { node }) }],
+    { role: 'admin-key' },
+  );
+}
+
 export function isOverdue({ schedule, lastGood }: Destination, now: Millis): boolean {
   return schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE;
 }
@@ -43,7 +60,9 @@ export function findingOf({ schedule, lastGood }: Destination): string | undefin
 
 export function problemOf(backup: Destination, now: Millis): Problem | undefined {
   const { host, path, schedule, lastGood, lastFailure } = backup;
-  const what = `the backup to ${placeText(backup)}`;
+  const what = titleOf(backup);
+  const run = runOf(backup);
+  const explains = [fact('on-schedule', what)];
   const isAnywhere = host === ANY_NODE;
   const disk = isAnywhere ? 'the target' : `the disk on ${host}`;
   const last = `last good run: ${lastGoodText(backup, now)}`;
@@ -59,18 +78,25 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       schedule.ended === NODE_GONE
         ? `End it with \`${command} --off\`, then schedule another with \`robonet store backup FOLDER --on NODE --every ${every}\`.`
         : `Become its author with \`${command} --every ${every}\`.`;
-    return { ...base, code: 'BACKUP_FAILED', text: `${what} no longer runs: ${schedule.ended} (${last})`, next };
+    return {
+      ...base,
+      code: 'BACKUP_FAILED',
+      text: `${what} no longer runs: ${schedule.ended} (${last})`,
+      next,
+      explains,
+    };
   }
   if (lastFailure !== null) {
     const more =
       schedule === null
         ? `If that backup is no longer used, run \`${command} --off\`.`
-        : `It is retried within an hour, or at once with \`${command}\`.`;
+        : advise`It is retried within an hour, or at once with ${run}.`;
     return {
       ...base,
       code: 'BACKUP_FAILED',
       text: `${what} failed: ${lastFailure.cause} (${last})`,
-      next: `${isAnywhere ? '' : `On ${host}: `}${lastFailure.next} ${more}`,
+      explains,
+      ...advise`${isAnywhere ? '' : `On ${host}: `}${lastFailure.next} ${more}`,
     };
   }
   if (isOverdue(backup, now))
@@ -79,7 +105,8 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       code: 'BACKUP_OVERDUE',
       trustsClock: true,
       text: `${what} is overdue (${last})`,
-      next: `Check that ${isAnywhere ? 'a node with its secret' : host} is on and its clock is right, then run \`${command}\`.`,
+      explains,
+      ...advise`Check that ${isAnywhere ? 'a node with its secret' : host} is on and its clock is right, then run ${run}.`,
     };
   if (schedule === null && lastGood === null) {
     const next = `If it was interrupted, run it again on ${host}; it resumes. If that backup is not wanted, run \`${command} --off\`.`;
@@ -104,14 +131,12 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   if (lostGenerations + lostVersions === 0) {
     if (found === undefined) return undefined;
     const check = wasEmptied ? 'Unless you have put in a new disk, check' : 'Check';
-    const again = schedule === null ? `\`robonet store backup ${shellWord(path)}\` there` : `\`${command}\``;
-    const next = `${check} ${disk}, and replace it if it is failing. To clear this, run ${again}.`;
     return {
       ...base,
       code: 'BACKUP_DAMAGED',
       severity: 'warning',
       text: `${what} ${found}; its newest generation is complete`,
-      next,
+      ...advise`${check} ${disk}, and replace it if it is failing. To clear this, run ${run}.`,
     };
   }
   const [lost, cure] =

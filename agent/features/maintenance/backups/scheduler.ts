@@ -2,6 +2,7 @@
  * Runs the schedules of this node. The agent cannot write outside its state folder, and a disk that hangs must not block it, so a run is
  * `robonet store backup` in a process of its own.
  */
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -77,7 +78,7 @@ export class Scheduler {
     for (const schedule of own) {
       const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
       if (!attempts.isRunning && attempts.nextAt <= clock.now().mono)
-        void health.loop('recording the result of a backup').run(() => this.#run(schedule, attempts));
+        void health.loop('recording the result of a backup', LONG_ROUNDS).run(() => this.#run(schedule, attempts));
     }
   }
 

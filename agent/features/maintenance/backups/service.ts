@@ -1,3 +1,4 @@
+import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
@@ -14,13 +15,23 @@ import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
 import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
 import { Scheduler } from './scheduler.ts';
-import { appBackupOf, coverageOf, drillProblem, restoreProblem } from './coverage.ts';
+import { appBackupOf, coverageOf, drillProblem, restoreAdviceFor, restoreProblem } from './coverage.ts';
+import { BACKUP_MISSING, backupObligations, FILES, type Holdings, missingProblem } from './obligations.ts';
+import { acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
 import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/exporter.ts';
 import { isRemoteAddress } from './storage/address.ts';
 import { holdLock } from './target-lock.ts';
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 
 const CHECK_MS = 10 * SECOND;
+
+/** A node without the store's key or index cannot tell, and leaves this to the others. */
+async function hasFiles({ api, node }: Platform): Promise<boolean> {
+  if (!isStoreInUse(node)) return false;
+  const listing = await api.call('objects.list', { limit: 1 }).catch(() => undefined);
+  return listing !== undefined && listing.objects.length > 0;
+}
 
 export async function start(platform: Platform): Promise<Service<'backups'>> {
   const { store, members, clock, health, authority } = platform;
@@ -49,11 +60,23 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       return appBackupOf({ name, hasData }, backups, registry.drillOf(name));
     });
   };
+  let subjects: readonly string[] = [];
+  const findData = async (): Promise<void> => {
+    const names = (await apps()).filter(({ hasData }) => hasData).map(({ name }) => name);
+    subjects = (await hasFiles(platform)) ? [...names, FILES] : names;
+  };
+  const holdings = (): Holdings => ({
+    subjects,
+    backups: registry.list(),
+    accepted: acceptedRisks(platform, BACKUP_MISSING),
+  });
   let unsubscribe: (() => void) | undefined;
 
   return {
     // A run calls the API, so none starts before it answers.
     ready: () => {
+      const wakeOn = [(wake: () => void): (() => void) => store.raw.onChange(DEFINITIONS, wake)];
+      platform.loop('looking for data without a backup', { every: 3 * CHECK_MS, startNow: true, wakeOn }, findData);
       const activity = 'starting scheduled backups';
       platform.loop(activity, { every: CHECK_MS }, () => scheduler.check());
       const check = (): void => void health.loop(activity).run(() => scheduler.check());
@@ -196,9 +219,16 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     },
     problems: () => [
       ...registry.restore.local.list('').entries.flatMap(({ value }) => restoreProblem(value, serviceKeys())),
-      ...registry.list().flatMap((backup) => problemOf(backup, clock.wall()) ?? []),
+      ...registry.list().flatMap((backup) => {
+        const problem = problemOf(backup, clock.wall());
+        const host = members.list().find(({ name }) => name === backup.host);
+        return problem === undefined ? [] : [{ ...problem, dependsOn: host && [fact('online', host.aid)] }];
+      }),
+      ...missingProblem(holdings(), clock.wall()),
       ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],
+    obligations: () => backupObligations(holdings(), clock.wall()),
+    restoreAdvice: (name, state) => restoreAdviceFor(name, state, registry.list(), clock.wall()),
     overview: async () => [
       ...overviewOf(registry.list(), clock.wall()),
       ...coverageOf(await apps(), registry.list(), clock.wall()),

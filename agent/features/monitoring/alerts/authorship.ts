@@ -1,4 +1,5 @@
 /** Who set the rules and receivers, what they replaced, and what a receiver may therefore do. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
@@ -31,7 +32,7 @@ const SILENCE = 'silence ';
 const SILENCES = 'trusted/silences/';
 /** `status` shows a silence of everything that has longer to run. */
 const LONG_SILENCE_MS = 7 * DAY;
-const ADOPT = 'Read `robonet alerts rules --source`, then run `robonet alerts adopt`.';
+const ADOPT = advise`Read \`robonet alerts rules --source\`, then run ${remedy('repairs', 'alerts adopt', ['alerts.adopt', {}], { role: 'admin-key' })}.`;
 
 interface Stored {
   /** As written, so that fields of a newer agent count for the signature. */
@@ -86,7 +87,7 @@ function mayUseSecrets(platform: Platform, { revision, author, subject }: Stored
 export function actingFor(platform: Platform, receiver: Receiver): Platform {
   const stored = storedIn(platform);
   if (hasSecret(receiver) && (stored === undefined || !mayUseSecrets(platform, stored)))
-    throw new Fault('RN-MESH-131', 'sending its secret was not approved', { next: ADOPT });
+    throw new Fault('RN-MESH-131', 'sending its secret was not approved', { next: ADOPT.next });
   return platform.as(platform.authority.ofAuthor(stored?.author, stored?.subject ?? '', 'alert receiver'));
 }
 
@@ -218,7 +219,7 @@ export class Authorship {
       scope: 'mesh',
       subject: key,
       text: `${by} has silenced all alerts for ${String(Math.round((until - now) / DAY))} more days`,
-      next: `To end that, run \`robonet alerts unsilence ${key}\`.`,
+      ...advise`To end that, run ${remedy('repairs', `alerts unsilence ${key}`, ['alerts.unsilence', { id: key }], { role: 'user' })}.`,
     }));
     return [...silenced, ...this.#receiverProblems()];
   }
@@ -231,7 +232,7 @@ export class Authorship {
     const stored = storedIn(this.#platform);
     if (stored === undefined) return [];
     const ended = this.suspension;
-    const suspended = { code: 'ALERT_RECEIVERS_SUSPENDED', severity: 'warning', scope: 'mesh', next: ADOPT } as const;
+    const suspended = { code: 'ALERT_RECEIVERS_SUSPENDED', severity: 'warning', scope: 'mesh', ...ADOPT } as const;
     if (ended !== null) return [{ ...suspended, text: `no alerts are sent: ${ended}` }];
     if (!stored.settings.receivers.some(hasSecret)) return [];
     if (!mayUseSecrets(this.#platform, stored))

@@ -63,6 +63,7 @@ const applied = inEffect.extend({
 export const contract = {
   errors,
   events: {
+    ALERT_RECEIVER_MISSING: 'no receiver is set, so alerts reach nobody',
     ALERT_SILENCE: 'a silence began or was ended; `robonet alerts` lists those in force',
     ALERT_RULES_CHANGED:
       'the alert rules and receivers were replaced; `robonet alerts restore` brings back the ones before',

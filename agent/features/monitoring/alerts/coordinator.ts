@@ -177,7 +177,7 @@ export class Coordinator {
       criticalCodes: problems.problems.flatMap(({ problem: { code, severity } }) =>
         severity === 'critical' ? [code] : [],
       ),
-      observe: (rule) => this.#mesh.observe(rule, this.#store.settings.rules.includes(rule)),
+      observe: (rule) => this.#mesh.observe(rule, this.#store.settings),
       isUnknown: (rule, aid) => this.#mesh.isUnknown(rule, aid),
       newId: () => randomBytes(6).toString('hex'),
     });

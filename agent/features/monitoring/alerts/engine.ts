@@ -26,6 +26,8 @@ export interface Observation {
   readonly forMs: number;
   /** Time since `forMs` was measured. */
   readonly ageMs: number;
+  /** Another alert reports its cause, so it starts none. An alert that it has started goes on. */
+  readonly isConsequence?: boolean;
 }
 
 export interface Situation {
@@ -152,7 +154,7 @@ export function evaluate(alerts: readonly Alert[], situation: Situation): readon
 
 /** Once one node has also waited for the group, all that are due join together. */
 function joining(rule: Rule, candidates: readonly Observation[]): readonly Observation[] {
-  const due = candidates.filter(({ forMs }) => forMs >= rule.forMs);
+  const due = candidates.filter(({ forMs, isConsequence }) => forMs >= rule.forMs && isConsequence !== true);
   return due.some(({ forMs, ageMs }) => forMs + ageMs >= rule.forMs + LIMITS.groupWaitMs) ? due : [];
 }
 

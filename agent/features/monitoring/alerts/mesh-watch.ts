@@ -6,8 +6,11 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Observation } from './engine.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { ProblemWatch } from './problem-watch.ts';
-import type { Breach, Rule } from './records.ts';
-import { membershipConditions } from './rules.ts';
+import type { AlertSettings, Breach, Rule } from './records.ts';
+import { membershipConditions, rulesOf } from './rules.ts';
+
+/** A dead node sends one alert: that of the most serious rule which names it. */
+const COVERING_RULES: Readonly<Record<string, string>> = { 'quorum-at-risk': 'node-down', 'node-down': 'quorum-lost' };
 
 export class MeshWatch {
   /** The leader; without a quorum, or if its alerts feature has failed, the first reachable voter. Undefined during an election and outside a mesh. */
@@ -57,15 +60,30 @@ export class MeshWatch {
     this.#reports.set(from, { at: this.#platform.clock.now().mono, breaches });
   }
 
-  /** A rule that `isCustom` matches its problem at any severity. */
-  observe(rule: Rule, isCustom: boolean): readonly Observation[] {
+  /** A custom rule matches its problem at any severity, and also as a consequence. */
+  observe(rule: Rule, settings: AlertSettings): readonly Observation[] {
+    const isCustom = settings.rules.includes(rule);
+    const isReported = (name: string, aid: string): boolean =>
+      this.#conditions.get(name)?.has(aid) === true &&
+      rulesOf(settings).some(
+        (each) => each.name === name && each.severity === 'critical' && (each.on?.includes(aid) ?? true),
+      );
     if (rule.problem !== undefined)
-      return this.problems.observe(rule.problem, !isCustom).filter(({ aid }) => rule.on?.includes(aid) ?? true);
+      return this.problems
+        .observe(rule.problem, !isCustom, (aid) => isReported('node-down', aid))
+        .filter(({ aid }) => rule.on?.includes(aid) ?? true);
     const { mono } = this.#platform.clock.now();
     if (rule.when === undefined)
       return [...(this.#conditions.get(rule.name) ?? [])]
         .filter(([aid]) => rule.on?.includes(aid) ?? true)
-        .map(([aid, { name, since }]) => ({ aid, name, detail: '', forMs: mono - since, ageMs: 0 }));
+        .map(([aid, { name, since }]) => ({
+          aid,
+          name,
+          ...(rule.name === 'quorum-at-risk' ? { detail: '' } : this.problems.consequencesOf(aid)),
+          forMs: mono - since,
+          ageMs: 0,
+          isConsequence: !isCustom && isReported(COVERING_RULES[rule.name] ?? '', aid),
+        }));
     return [...this.#reports].flatMap(([aid, { at, breaches }]) => {
       const breach = mono - at <= LIMITS.reportValidMs ? breaches.find((each) => each.rule === rule.name) : undefined;
       const name = breach && this.#member(aid)?.name;

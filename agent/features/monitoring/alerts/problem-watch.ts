@@ -1,13 +1,19 @@
 /** Turns the mesh-wide list of problems into conditions for alert rules. Only the coordinator asks the members. */
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
-import type { Check, Located } from '#agent/features/cluster/status/public/verdict.ts';
+import { type Check, type Located, namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Observation } from './engine.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import { COVERED_CODES } from './rules.ts';
+import { MINUTE } from '#core/time/time.ts';
 
 /** Stands for the node of a problem that is on none. */
 const MESH = { aid: '', name: 'mesh' };
 const DETAIL_CHARACTERS_MAX = 300;
+/** A critical consequence that appears this long after its cause is news of the cause's alert. */
+const LATE_CONSEQUENCE_MS = 10 * MINUTE;
+
+const keyOf = ({ node, problem }: Located): string => `${problem.code} ${(node ?? MESH).aid}`;
 
 export class ProblemWatch {
   checks: ReadonlyMap<string, Check> = new Map();
@@ -42,7 +48,7 @@ export class ProblemWatch {
     );
     ({ checks: this.checks, problems: this.problems } = this.#health.current());
     const { mono } = this.#platform.clock.now();
-    const keys = this.problems.map(({ node, problem }) => `${problem.code} ${(node ?? MESH).aid}`);
+    const keys = this.problems.map(keyOf);
     this.#since = new Map(keys.map((key) => [key, this.#since.get(key) ?? mono]));
   }
 
@@ -52,7 +58,28 @@ export class ProblemWatch {
     this.problems = [];
   }
 
-  observe(code: string, isCriticalOnly: boolean): readonly Observation[] {
+  /** What follows from the absence of a node, for its alert. */
+  consequencesOf(aid: string): Pick<Observation, 'detail' | 'subjects'> {
+    const key = `NODE_DOWN ${aid}`;
+    const following = this.problems.filter(({ causes = [] }) => causes.some((cause) => keyOf(cause) === key));
+    const lines = [...Map.groupBy(following, ({ problem }) => problem.summary ?? problem.text)].map(([text, group]) => {
+      const services = group.flatMap(({ problem }) => (problem.summary === undefined ? [] : (problem.service ?? [])));
+      return services.length === 0 ? text : `${namesOf(services)}: ${text}`;
+    });
+    const lateFrom = (this.#since.get(key) ?? Infinity) + LATE_CONSEQUENCE_MS;
+    const late = following.filter(
+      (each) => each.problem.severity === 'critical' && (this.#since.get(keyOf(each)) ?? 0) > lateFrom,
+    );
+    const subjects = [...new Set(late.map(({ problem }) => problem.code))];
+    return { detail: lines.join('; ').slice(0, 2 * DETAIL_CHARACTERS_MAX), ...(subjects.length > 0 && { subjects }) };
+  }
+
+  /** `isReportedDown` tells whether a node's absence has an alert. */
+  observe(code: string, isCriticalOnly: boolean, isReportedDown: (aid: string) => boolean): readonly Observation[] {
+    const hasAlert = ({ node, problem }: Located): boolean =>
+      problem.code === 'NODE_DOWN'
+        ? isReportedDown((node ?? MESH).aid)
+        : problem.severity === 'critical' && !COVERED_CODES.includes(problem.code);
     const { mono } = this.#platform.clock.now();
     const matching = this.problems.filter(
       ({ problem }) => problem.code === code && (!isCriticalOnly || problem.severity === 'critical'),
@@ -70,6 +97,7 @@ export class ProblemWatch {
         subjects: group.flatMap(({ problem }) => problem.subject?.slice(0, 64) ?? []).slice(0, 10),
         forMs: mono - (this.#since.get(`${code} ${aid}`) ?? mono),
         ageMs: 0,
+        isConsequence: isCriticalOnly && group.every((each) => each.causes?.some(hasAlert) === true),
       };
     });
   }

@@ -20,7 +20,7 @@ const above = (metric: MetricName, threshold: number): Rule['when'] => ({ metric
 /** Stands for one rule per code of a critical problem, named after the code. */
 export const CRITICAL_PROBLEM = 'critical-problem';
 /** Other rules alert about these. */
-const COVERED_CODES = ['ALERT_FIRING', 'ISOLATED', 'QUORUM_UNREACHABLE', 'QUORUM_STALLED', 'REPAIR_OFFERED'];
+export const COVERED_CODES = ['ALERT_FIRING', 'ISOLATED', 'QUORUM_UNREACHABLE', 'QUORUM_STALLED', 'REPAIR_OFFERED'];
 
 export const DEFAULT_RULES: readonly Rule[] = [
   { name: 'node-down', forMs: MINUTE, severity: 'critical', summary: 'Node down' },

@@ -19,7 +19,7 @@ import { type Alert, type AlertSettings, type Silence } from './records.ts';
 import { Reporter } from './reporter.ts';
 import { CRITICAL_PROBLEM, rulesOf } from './rules.ts';
 import { sendHere } from './sender.ts';
-import { pendingOf, problemsOf, watchChanges } from './views.ts';
+import { missingReceiver, pendingOf, problemsOf, watchChanges } from './views.ts';
 
 /** Bounds the work under an accelerated clock. */
 const TIMER_MS_MIN = 100;
@@ -188,7 +188,11 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         coordinator.acknowledge(id, by, principal.kind === 'node' ? { node: from, at: clock.wall() } : null),
       'alerts.publish': (notification) => coordinator.publish(notification),
     },
-    problems: () => [...problemsOf(store.list(), store.settings, view), ...authorship.problems()],
+    problems: () => [
+      ...problemsOf(store.list(), store.settings, view),
+      ...authorship.problems(),
+      ...missingReceiver(platform, store.settings),
+    ],
     overview: async () => {
       if (platform.node.ownStatus().mesh === null) return [];
       const firing = (await current()).filter(({ state }) => state === 'firing').map(({ rule }) => rule);

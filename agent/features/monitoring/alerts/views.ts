@@ -1,5 +1,7 @@
 /** What `status` and watchers see of alerts. */
-import type { Problem } from '#agent/platform/feature.ts';
+import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
+import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import { BLACKOUT_RULE } from './blackout.ts';
@@ -9,6 +11,18 @@ import type { Alert, AlertSettings } from './records.ts';
 
 /** `status` already reports these conditions. */
 const COVERED_RULES = new Set(['node-down', 'quorum-at-risk', 'quorum-lost', 'heat', 'under-voltage']);
+
+const acknowledgement = (alert: string): Remedy =>
+  remedy('dismisses', `alerts acknowledge ${alert}`, ['alerts.acknowledge', { alert }], { role: 'user' });
+
+export function missingReceiver(platform: Platform, { receivers }: AlertSettings): readonly Problem[] {
+  const code = 'ALERT_RECEIVER_MISSING';
+  if (receivers.length > 0 || acceptedRisks(platform, code).length > 0) return [];
+  if (platform.node.ownStatus().state !== 'member') return [];
+  const advice = advise`Add one (\`robonet alerts apply --help\`), or accept that with ${acceptance(code)}.`;
+  const text = 'no alert receiver is set, so nobody hears of a failure';
+  return [{ code, severity: 'notice', scope: 'mesh', text, risks: ['mesh'], ...advice }];
+}
 
 export function pendingOf(
   { pending }: Alert,
@@ -41,7 +55,7 @@ export function problemsOf(
       scope: 'mesh' as const,
       severity,
       text: summary,
-      next: `robonet alerts acknowledge ${rule}`,
+      ...advise`Remove the cause, or run ${acknowledgement(rule)}.`,
     })),
     ...(blackout?.acknowledgedBy === null ? [blackoutProblem(blackout)] : []),
     ...[...Map.groupBy(failures, ({ receiver }) => receiver)].map(([receiver, [first, ...others]]): Problem => ({
@@ -60,7 +74,7 @@ function blackoutProblem({ summary }: Alert): Problem {
     scope: 'mesh',
     severity: 'notice',
     text: summary,
-    next: `To clear this, run \`robonet alerts acknowledge ${BLACKOUT_RULE}\`.`,
+    ...advise`To clear this, run ${acknowledgement(BLACKOUT_RULE)}.`,
   };
 }
 

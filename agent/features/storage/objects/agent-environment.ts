@@ -1,4 +1,5 @@
 /** Runs the storage engine on the agent's platform. */
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { randomBytes } from 'node:crypto';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -64,7 +65,7 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
       activities.add(activity);
       // Work that ends because the engine stops has not failed.
       return health
-        .loop(activity)
+        .loop(activity, LONG_ROUNDS)
         .run(() => round().catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error))));
     },
     after: (ms, callback) => {

@@ -1,4 +1,6 @@
 /** The store's status, problems and metrics. */
+import { fact } from '#agent/platform/health/obligation.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem, Sample } from '#agent/platform/feature.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
@@ -22,6 +24,8 @@ const NO_REPORT = {
 const totalsCache = new WeakMap<Unlocked, Pick<StoreStatus, 'objects' | 'bytes' | 'conflicts'> & { seq: number }>();
 
 /** The status without the sums that take a pass over all old versions. */
+const SCRUB = remedy('repairs', 'store scrub', ['objects.scrub', {}]);
+
 type BasicStatus = Omit<StoreStatus, keyof Freeable>;
 type Freeable = Pick<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>;
 
@@ -154,13 +158,17 @@ export function problemsOf(
   { nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus,
   now: number,
   freeable: () => Freeable,
+  offline: readonly string[] = [],
 ): Problem[] {
+  const dependsOn = offline.map((node) => fact('online', node));
   const problems = nodes.flatMap((node) => diskProblems(node, now, () => spaceAdvice(freeable(), node)));
   if (unavailable > 0)
     problems.push({
       code: 'OBJECT_REDUNDANCY',
       severity: 'critical',
       text: `${counted(unavailable, 'stored version')} cannot be read`,
+      dependsOn,
+      remedies: [SCRUB],
       next: 'Start the nodes that `robonet store status` shows as offline; `robonet store scrub` names the objects. If the data is lost, run `robonet store restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.',
     });
   else if (degraded > 0)
@@ -168,6 +176,7 @@ export function problemsOf(
       code: 'OBJECT_REDUNDANCY',
       severity: 'warning',
       text: degradedText(nodes, copiesWanted),
+      dependsOn,
       next: 'See `robonet store status`.',
     });
   const keyHolders = nodes.filter(({ hasKey }) => hasKey);
@@ -235,7 +244,7 @@ function diskProblems(node: NodeStatus, now: number, advice: () => string): Prob
       subject: name,
       severity: 'warning',
       text: `${counted(damaged, 'damaged copy', 'damaged copies')} found on ${name} in ${disk}`,
-      next: 'Run `robonet store scrub`. If the number grows, replace the disk. This clears 7 days after the last damage.',
+      ...advise`Run ${SCRUB}. If the number grows, replace the disk. This clears 7 days after the last damage.`,
     });
   return problems;
 }

@@ -1,3 +1,5 @@
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { authorOf } from './public/author.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -103,7 +105,8 @@ export function start(platform: Platform): Service<'objects'> {
       await lifecycle.maintain();
       health.clear('start');
     } catch (error) {
-      if (!platform.signal.aborted) health.raise('start', startProblem(error));
+      if (!platform.signal.aborted)
+        health.raise('start', { ...startProblem(error), explains: [fact('disk', platform.members.self().aid)] });
     }
   };
   const fetchKeys = async (): Promise<void> => {
@@ -111,11 +114,11 @@ export function start(platform: Platform): Service<'objects'> {
     if (engine !== undefined) await lifecycle.fetchKeys(engine);
   };
   const join = (): void => void maintain().then(() => health.loop("fetching the store's key").run(fetchKeys));
-  platform.loop("checking the store's disk", { every: MAINTAIN_MS }, maintain);
+  platform.loop("checking the store's disk", { every: MAINTAIN_MS, ...LONG_ROUNDS }, maintain);
   platform.loop("fetching the store's key", { every: KEY_RETRY_MS }, fetchKeys);
   platform.loop(
     "replacing the store's key",
-    { every: MAINTAIN_MS },
+    { every: MAINTAIN_MS, ...LONG_ROUNDS },
     () => lifecycle.engine && rotation.step(lifecycle.engine.node, lifecycle.engine.keys),
   );
   const onDataKeys = (): void => {
@@ -344,7 +347,12 @@ export function start(platform: Platform): Service<'objects'> {
       if (node.isComplete)
         return unlocked === undefined
           ? []
-          : problemsOf(statusOf(unlocked), wall, () => recentFreeableOf(unlocked, mono));
+          : problemsOf(
+              statusOf(unlocked),
+              wall,
+              () => recentFreeableOf(unlocked, mono),
+              node.cluster.unreachable().map(({ id }) => id),
+            );
       return clock.now().mono - startedAt < REBUILD_QUIET_MS
         ? []
         : [indexProblem(unreachable(node), !node.isRebuildStuck)];

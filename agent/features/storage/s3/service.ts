@@ -1,3 +1,4 @@
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { randomInt } from 'node:crypto';
 import * as z from 'zod';
 import type { Objects } from '#agent/features/storage/objects/public/interface.ts';
@@ -64,7 +65,7 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
   const endpoint = new HttpEndpoint(platform, 's3', async () =>
     (await import('./application.ts')).application(open, findKey),
   );
-  platform.loop('applying S3 expiry rules', { every: S3_LIMITS.expiryMs }, async () => {
+  platform.loop('applying S3 expiry rules', { every: S3_LIMITS.expiryMs, ...LONG_ROUNDS }, async () => {
     // The rules act for the holders of the credentials.
     if (endpoint.status().urls.length === 0 || holders.ended !== null) return;
     const { expire, removeUnusedAmendments } = await import('./expiry.ts');

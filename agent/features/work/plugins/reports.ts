@@ -1,4 +1,5 @@
 /** The state of plugins: on this node, gathered from all nodes, and as problems and metrics. */
+import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -75,18 +76,18 @@ export class Reports {
   }
 
   problems(): readonly Problem[] {
-    const warning = (code: string, text: string, next: string): Problem => ({ code, severity: 'warning', text, next });
+    const warning = (code: string, text: string, next: Advice | string): Problem => ({
+      code,
+      severity: 'warning',
+      text,
+      ...advise`${next}`,
+    });
+    const resume = (name: string): Remedy => remedy('repairs', `plugin resume ${name}`, ['plugins.resume', { name }]);
     const disabled = this.#records.all().flatMap((entry) => {
       const reason = this.#records.whyDisabled(entry);
       return reason === undefined
         ? []
-        : [
-            warning(
-              'PLUGIN_DISABLED',
-              `plugin ${entry.key} is disabled: ${reason}`,
-              `robonet plugin resume ${entry.key}`,
-            ),
-          ];
+        : [warning('PLUGIN_DISABLED', `plugin ${entry.key} is disabled: ${reason}`, advise`Run ${resume(entry.key)}.`)];
     });
     const local = [...this.#local.supervisors].flatMap(([name, { state, detail, activity }]) => {
       if (state === 'refused')
@@ -105,7 +106,7 @@ export class Reports {
       warning(
         'PLUGIN_SUSPENDED',
         text,
-        `Check that node's disk. Then \`robonet plugin resume ${/ of (\S+) \S+, installed at/.exec(text)?.[1] ?? 'NAME'}\` fetches a new copy.`,
+        advise`Check that node's disk. Then ${resume(/ of (\S+) \S+, installed at/.exec(text)?.[1] ?? 'NAME')} fetches a new copy.`,
       ),
     );
     return [

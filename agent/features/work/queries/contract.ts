@@ -35,6 +35,9 @@ export const contract = {
       output: z.custom<readonly Outcome[]>(),
     },
   },
+  events: {
+    SECURITY_FINDING: "a node's last security scan has a high-risk finding that is neither fixed nor accepted",
+  },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract/contract.ts' {

@@ -1,7 +1,28 @@
 /** The problems, events and metrics of workflows. Every node derives them from its copy of the store. */
 import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
 import type { ApprovalView } from './contract.ts';
-import { type Repository, subjectOf } from './repository.ts';
+import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { isTimed, nextAfter } from './public/timing.ts';
+import { cursorKey, type Repository, subjectOf } from './repository.ts';
+
+/** A coordinator waits for the clocks after a boot. */
+const START_MS_MAX = 15 * MINUTE;
+
+/** The coordinator moves a trigger's cursor when it starts the run, or records that the run was missed. */
+export function scheduleObligations(repository: Repository, now: number): readonly Obligation[] {
+  return repository.saved.list().flatMap(({ key: name, value: { version, zone } }): Obligation[] => {
+    const timed = (repository.definition(version).triggers ?? []).filter(isTimed);
+    if (timed.length === 0) return [];
+    const isLate = timed.some((trigger) => {
+      const position = repository.cursors.get(cursorKey(name, trigger))?.position;
+      return position !== undefined && nextAfter(trigger, position, zone) < now - MINUTE;
+    });
+    const evidence = isLate ? pending('a run that is due has not started', START_MS_MAX) : met();
+    return [{ kind: 'on-schedule', subject: `workflow ${name}`, evidence, dependsOn: [fact('quorum')] }];
+  });
+}
 
 export function statusProblems({ status, saved }: Repository): readonly Problem[] {
   return status.list().flatMap(({ key: name, value: { told } }): Problem[] => {
@@ -18,8 +39,11 @@ export function statusProblems({ status, saved }: Repository): readonly Problem[
         },
       ];
     const id = schedule.id.slice(0, 8);
-    const next = `See \`robonet schedule show ${id}\`; \`robonet schedule dismiss ${id}\` clears this.`;
-    return [{ code: 'SCHEDULE_TELLS', severity: 'warning', text: `"${schedule.sentence}": ${told.text}`, next }];
+    const dismiss = remedy('dismisses', `schedule dismiss ${id}`, ['schedule-dismiss', { schedule: id }], {
+      role: 'user',
+    });
+    const advice = advise`See ${remedy('reads', `schedule show ${id}`, null)}; ${dismiss} clears this.`;
+    return [{ code: 'SCHEDULE_TELLS', severity: 'warning', text: `"${schedule.sentence}": ${told.text}`, ...advice }];
   });
 }
 
@@ -29,10 +53,11 @@ export function authorProblems(
   privileged: ReadonlySet<string>,
 ): readonly Problem[] {
   return saved.list().flatMap(({ key: name, value: { author, version, origin } }): Problem[] => {
+    const adopt = remedy('repairs', `workflow adopt ${name}`, ['workflows.adopt', { name }]);
     const common = {
       subject: name,
       scope: 'mesh',
-      next: `Read it, then run \`robonet workflow adopt ${name}\` or \`robonet workflow remove ${name}\`.`,
+      ...advise`Read it, then run ${adopt} or \`robonet workflow remove ${name}\`.`,
     } as const;
     const { ended } = authority.rightsOf(author, subjectOf(version));
     if (ended !== null)

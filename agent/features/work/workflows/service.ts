@@ -21,6 +21,7 @@ import {
   authorProblems,
   recordEvents,
   samples,
+  scheduleObligations,
   stalledProblem,
   statusProblems,
 } from './monitoring.ts';
@@ -200,6 +201,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       ...runs.approvals().map(approvalProblem),
       ...[coordinator, localCoordinator].flatMap(({ stalled }) => (stalled === null ? [] : [stalledProblem(stalled)])),
     ],
+    obligations: () => scheduleObligations(replicated, platform.clock.wall()),
     metrics: () => samples(replicated, runs.approvals().length),
     stop: async () => {
       await Promise.all(cleanUps.map(async (cleanUp) => cleanUp()));

@@ -1,6 +1,7 @@
 /** The check before any command that removes a node or its data: what may exist on no other node. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -11,9 +12,6 @@ import { errors } from './errors.ts';
 
 export type OnlyCopy = Pick<Holding, 'folder' | 'kind' | 'text'> & { readonly name?: string };
 
-/** A holder's volumes count even with standbys, which may lack the latest writes. So does a check that has failed. */
-const DATA_KINDS: readonly string[] = ['volume', 'objects', 'unknown'];
-
 /** With `distrust` the node itself is not asked, so it cannot delay or prevent its ban. */
 export async function onlyCopiesOn(
   client: AgentClient,
@@ -23,7 +21,7 @@ export async function onlyCopiesOn(
 ): Promise<readonly OnlyCopy[]> {
   try {
     const { holdings } = await client.call('members.holdings', { node: aid, ...options }, { signal });
-    return holdings.filter(({ kind, folder }) => DATA_KINDS.includes(kind) || folder !== undefined);
+    return holdings.filter(mayBeOnlyCopy);
   } catch (error) {
     if (!isFault(error) || signal.aborted) throw error;
     // An agent up to 0.3 does not know that option.

@@ -53,7 +53,7 @@ export class WatchLog {
       scope: 'mesh',
       subject: address,
       text,
-      next: `Fix the cause on that machine. It is retried later; \`provision ${address}\` does not wait.`,
+      next: 'Fix the cause on that machine. It is tried again by itself; `robonet colonize` shows the attempts.',
     }));
   }
 

@@ -1,4 +1,5 @@
 /** Reports provisioned cards that stay silent: one event per agent run, and a problem in the status until the card appears. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
@@ -43,7 +44,7 @@ export class CardWatch {
       code: 'CARD_SILENT',
       severity: 'notice',
       text: wordsFor(card),
-      next: `Check that machine's screen. If the card will not be used, run \`robonet invite revoke ${card.tokenId}\`.`,
+      ...advise`Check that machine's screen. If the card will not be used, run ${remedy('dismisses', `invite revoke ${card.tokenId}`, ['revoke-invitation', { tokenId: card.tokenId }])}.`,
     }));
   }
 

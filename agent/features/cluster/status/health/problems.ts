@@ -1,5 +1,9 @@
 /** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
 import type { Problem } from '#agent/platform/feature.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
+import type { RepairAdvice } from '#mesh/node/state/repair-views.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { PortAnswer } from '#mesh/driver/port-probe.ts';
@@ -8,6 +12,13 @@ import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margi
 import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 
 export const LOG_BEHIND = 'LOG_BEHIND';
+
+/** What is known about an offline member. */
+export interface Absence {
+  readonly port: PortAnswer;
+  /** The names of the data that may exist on no reachable node. */
+  readonly onlyCopies: readonly string[];
+}
 
 /** What only this node knows of itself. `interfacesUsed` is null if unknown. */
 export function ownProblems(
@@ -37,7 +48,10 @@ function stateProblems(
       ),
     );
   const behind = status.mesh?.repairs.find(({ kind }) => kind === 'behind');
-  if (behind !== undefined) problems.push(problem(LOG_BEHIND, 'critical', behind.text, behind.next));
+  if (behind !== undefined) {
+    const next = advise`Bring the former voters online. If you removed them: ${follow(behind.nodes[0] ?? '', status.self.name)}.`;
+    problems.push(problem(LOG_BEHIND, 'critical', behind.text, next));
+  }
   if (status.mesh?.upgradeRequired != null)
     problems.push(
       problem(
@@ -151,42 +165,83 @@ function quorumProblems(status: StatusView): readonly Problem[] {
   if (mesh.repairs.some(({ kind }) => kind === 'behind')) return [];
   const problems: Problem[] = [];
   const margin = quorumMargin(status) ?? 0;
+  const lost = status.nodes.filter((node) => node.voter && isGone(node));
+  const repair = remedy('discards', 'voters repair', null, {
+    role: 'local',
+    node: status.self.name,
+    assumesOff: lost.map(({ name }) => name),
+  });
+  const links = { explains: [fact('quorum')], dependsOn: lost.map(({ aid }) => fact('online', aid)) };
   if (margin < 0) {
-    const up = mesh.quorum + margin;
+    const offered = mesh.repairs.find(({ kind }) => kind === 'offered');
+    const text = `only ${String(mesh.quorum + margin)} of ${String(mesh.voters)} voters are reachable and ${String(mesh.quorum)} are needed: the mesh is read-only`;
+    const next =
+      offered?.next ??
+      advise`Bring a voter back online; until then no service can move or change. If the voters are permanently lost, run ${repair}.`;
+    problems.push({ ...problem('QUORUM_UNREACHABLE', 'critical', text, next), ...links });
+  }
+  for (const each of mesh.repairs) {
+    const { kind, text, next } = each;
+    if (kind === 'behind') continue;
+    const found = problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next);
     problems.push(
-      problem(
-        'QUORUM_UNREACHABLE',
-        'critical',
-        `only ${String(up)} of ${String(mesh.voters)} voters are reachable and ${String(mesh.quorum)} are needed: the mesh is read-only`,
-        mesh.repairs.find(({ kind }) => kind === 'offered')?.next ??
-          'Bring a voter back online; until then no service can move or change. If the voters are permanently lost, run `robonet voters repair`.',
-      ),
+      kind === 'stalled'
+        ? { ...found, ...links, remedies: [repair] }
+        : { ...found, remedies: followers(each, status.self.name) },
     );
   }
-  for (const { kind, text, next } of mesh.repairs)
-    if (kind !== 'behind')
-      problems.push(problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next));
   if (mesh.parting !== null) problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, mesh.parting.next));
-  const others = status.nodes.filter((node) => !node.self);
-  if (others.every(isGone) && !others.every((node) => isAsleep(node) || node.capabilities?.drain === 'done'))
-    problems.push(
-      problem(
-        'ISOLATED',
-        'critical',
-        `none of the ${String(others.length)} other nodes can be reached`,
-        'Run `robonet doctor`.',
-      ),
-    );
-  return problems;
+  return [...problems, ...isolation(status)];
+}
+
+function follow(leader: string, node: string): Remedy {
+  return remedy('repairs', `voters follow ${leader}`, null, { role: 'local', node });
+}
+
+function followers({ kind, nodes }: RepairAdvice, self: string): readonly Remedy[] {
+  if (kind === 'offered') return [follow(nodes[0] ?? '', self)];
+  return nodes.map((node) => ({ ...follow(self, node), effect: kind === 'forked' ? 'discards' : 'repairs' }));
+}
+
+/** If one node is missing, that node is the likely cause. If several are, this node's connection is. */
+function isolation({ nodes }: StatusView): readonly Problem[] {
+  const others = nodes.filter((node) => !node.self);
+  const [first, second] = others.filter((node) => !isAsleep(node) && node.capabilities?.drain !== 'done');
+  if (first === undefined || !others.every(isGone)) return [];
+  const text = `none of the ${String(others.length)} other nodes can be reached`;
+  const links = second === undefined ? { dependsOn: [fact('online', first.aid)] } : { explains: [fact('connected')] };
+  return [{ ...problem('ISOLATED', 'critical', text, 'Run `robonet doctor`.'), ...links }];
+}
+
+/** A laptop that gets no answer from any address has probably been carried away, and knows nothing about the mesh. */
+export function awayProblem(
+  status: StatusView,
+  absences: ReadonlyMap<string, Absence> = new Map(),
+): Problem | undefined {
+  const isLaptop = status.state === 'member' && status.self.capabilities?.sleeps === true;
+  const hasAnswer = [...absences.values()].some(({ port }) => port !== 'unreachable');
+  if (!isLaptop || hasAnswer || isolation(status).length === 0) return undefined;
+  return problem(
+    'ISOLATED',
+    'critical',
+    "this computer reaches no other node: it seems to be away from home, so the mesh's health is unknown",
+    "Connect to the mesh's network. If you are on it, check the power of the nodes, and see `robonet explain ISOLATED`.",
+  );
 }
 
 /** Each text names the node. A machine that sleeps is expected to come and go. */
-export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = 'unreachable'): readonly Problem[] {
+export function memberProblems(
+  status: StatusView,
+  node: NodeView,
+  now: Millis,
+  { port, onlyCopies }: Absence = { port: 'unreachable', onlyCopies: [] },
+): readonly Problem[] {
   const problems: Problem[] = [];
   const drain = node.capabilities?.drain;
-  if (drain !== undefined) problems.push(drainProblem(node, drain));
-  else if (!node.self && (node.liveness === 'stopped' || node.liveness === 'down') && !isAsleep(node))
-    problems.push(offlineProblem(node, now, port));
+  const offline = { explains: [fact('online', node.aid)], dependsOn: [fact('connected')] };
+  if (drain !== undefined) problems.push({ ...drainProblem(node, drain), ...(isGone(node) && offline) });
+  else if (isGone(node) && !isAsleep(node))
+    problems.push({ ...offlineProblem(node, now, port, removalAdvice(status, node, onlyCopies)), ...offline });
   if (!node.self && node.contest?.believed === false)
     problems.push(
       problem(
@@ -233,10 +288,11 @@ export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = '
       ),
     );
   if (!node.self && node.liveness === 'suspect' && !isAsleep(node))
-    problems.push(
-      problem('NODE_SUSPECT', 'notice', `${node.name} is not responding`, 'Wait a few seconds while it is probed.'),
-    );
-  if (node.unstable && node.capabilities?.sleeps !== true)
+    problems.push({
+      ...problem('NODE_SUSPECT', 'notice', `${node.name} is not responding`, 'Wait a few seconds while it is probed.'),
+      ...offline,
+    });
+  if (node.unstable && !isGone(node) && node.capabilities?.sleeps !== true)
     problems.push(
       problem(
         'NODE_UNSTABLE',
@@ -256,26 +312,41 @@ export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = '
     );
   for (const condition of node.conditions) {
     if (condition.until !== null || (isAsleep(node) && isGone(node))) continue;
-    problems.push(
-      problem(
+    problems.push({
+      dependsOn: [fact('online', node.aid)],
+      ...problem(
         condition.kind.toUpperCase().replaceAll('-', '_'),
         condition.severity,
         `${node.name}: ${condition.text}`,
         `Run \`robonet node ${node.name}\` for details.`,
       ),
-    );
+    });
   }
   return problems;
 }
 
-function offlineProblem({ name, liveness, lastSeen }: NodeView, now: Millis, port: PortAnswer): Problem {
+/** Removing a member needs a quorum, and must not be the first step for one that has the only copy of something. */
+function removalAdvice(status: StatusView, { name }: NodeView, onlyCopies: readonly string[]): Advice | string {
+  if ((quorumMargin(status) ?? 0) < 0) return '';
+  if (onlyCopies.length > 0) {
+    const preview = remedy('reads', `node forget ${name} --dry-run`, null, { role: 'admin' });
+    return advise` Keep its disk: it may have the only or the newest copy of ${namesOf(onlyCopies)}. If it is permanently gone, see ${preview}.`;
+  }
+  const forget = remedy('discards', `node forget ${name}`, ['forget', { node: name }], {
+    role: 'admin-key',
+    assumesOff: [name],
+  });
+  return advise` If it is permanently gone, run ${forget}.`;
+}
+
+function offlineProblem(
+  { name, liveness, lastSeen }: NodeView,
+  now: Millis,
+  port: PortAnswer,
+  removal: Advice | string,
+): Problem {
   const down = (text: string, next: string): Problem =>
-    problem(
-      'NODE_DOWN',
-      'warning',
-      `${name} is offline${text}`,
-      `${next} If it is permanently gone, run \`robonet node forget ${name}\`.`,
-    );
+    problem('NODE_DOWN', 'warning', `${name} is offline${text}`, advise`${next}${removal}`);
   if (port === 'disk-full') return down(': its state disk is full', 'Free space on it; it then resumes by itself.');
   if (port === 'disk-read-only')
     return down(
@@ -301,7 +372,8 @@ function offlineProblem({ name, liveness, lastSeen }: NodeView, now: Millis, por
 
 function drainProblem(node: NodeView, stage: DrainStage): Problem {
   const { name } = node;
-  const next = `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`;
+  const undo = remedy('repairs', `node drain ${name} --undo`, ['drain', { node: name, isOver: true }]);
+  const next = advise`To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: ${undo}.`;
   if (stage === 'done')
     return problem(
       'DRAINED',
@@ -388,6 +460,6 @@ function strangers(status: OwnStatusView): readonly Problem[] {
   });
 }
 
-function problem(code: string, severity: Problem['severity'], text: string, next: string): Problem {
-  return { code, severity, text, next };
+function problem(code: string, severity: Problem['severity'], text: string, next: Advice | string): Problem {
+  return { code, severity, text, ...(typeof next === 'string' ? { next } : next) };
 }

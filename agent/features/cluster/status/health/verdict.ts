@@ -1,7 +1,6 @@
 /** The one list of problems behind `status`, `doctor`, alerts, the web page and sentences. Pure. */
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import {
   type Check,
@@ -12,18 +11,24 @@ import {
   namesOf,
 } from '#agent/features/cluster/status/public/verdict.ts';
 import { clockProblems } from '#agent/features/cluster/status/public/clocks.ts';
-import { isAsleep, isGone, LOG_BEHIND, memberProblems, meshProblems } from './problems.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { withCauses } from './causes.ts';
+import { type Assessed, listObligations, unwitnessed } from './obligations.ts';
+import { type Absence, awayProblem, isAsleep, isGone, LOG_BEHIND, memberProblems, meshProblems } from './problems.ts';
 import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 
-/** What the ports of offline members answered, by identity. */
-export type Ports = ReadonlyMap<string, PortAnswer>;
+export interface Findings {
+  /** What is known about offline members, by identity. */
+  readonly absences?: ReadonlyMap<string, Absence> | undefined;
+  readonly obligations?: readonly Assessed[];
+}
 
 /** `checks` is by identity, and includes this node. */
 export function locateProblems(
   status: StatusView,
   checks: ReadonlyMap<string, Check>,
   now: Millis,
-  ports?: Ports,
+  { absences, obligations = [] }: Findings = {},
 ): readonly Located[] {
   const members = membersIn(status);
   const reports = members.flatMap((node) => {
@@ -44,29 +49,55 @@ export function locateProblems(
       return reporters.get(problem.code) === node ? [{ node: null, problem }] : [];
     }),
   );
-  return [
+  const away = awayProblem(status, absences);
+  if (away !== undefined) {
+    const own = reported.filter(({ node, problem }) => node?.self === true && problem.dependsOn === undefined);
+    return [{ node: null, problem: away }, ...own].sort((a, b) => worstFirst(a.problem, b.problem));
+  }
+  const all = [
     ...meshProblems(status).map((problem) => ({ node: null, problem })),
     ...members.flatMap((node) =>
-      memberProblems(node, now, ports?.get(node.aid)).map((problem) => ({ node, problem, isNamed: true as const })),
+      memberProblems(status, node, now, absences?.get(node.aid)).map((problem) => ({
+        node,
+        problem,
+        isNamed: true as const,
+      })),
     ),
     ...reported,
     ...clocks.map(([node, problem]) => ({ node, problem })),
-    ...members.flatMap((node) => unknownHealth(node, checks.get(node.aid)).map((problem) => ({ node, problem }))),
-  ].sort((a, b) => worstFirst(a.problem, b.problem));
+    ...members
+      .filter((node) => !isGone(node))
+      .flatMap((node) => {
+        const check = checks.get(node.aid);
+        return [...unknownHealth(node, check), ...unwitnessed(obligations, node, check)].map((problem) => ({
+          node,
+          problem,
+        }));
+      }),
+  ];
+  return withCauses(all.sort((a, b) => worstFirst(a.problem, b.problem)));
 }
 
-export function verdictOf(status: StatusView, checks: ReadonlyMap<string, Check>, now: Millis, ports?: Ports): Verdict {
+export function verdictOf(
+  status: StatusView,
+  checks: ReadonlyMap<string, Check>,
+  now: Millis,
+  findings: Findings = {},
+): Verdict {
   const members = membersIn(status);
-  const alike = Map.groupBy(
-    locateProblems(status, checks, now, ports),
-    ({ problem: { code, severity, text } }) => `${code} ${severity} ${text}`,
-  );
+  const located = locateProblems(status, checks, now, findings);
+  const wordingOf = ({ problem: { code, severity, text } }: Located): string => `${code} ${severity} ${text}`;
+  const keyOf = (each: Located): string => [each, ...(each.causes ?? []).slice(-1)].map(wordingOf).join('\n');
+  const alike = Map.groupBy(located, keyOf);
+  const keys = [...alike.keys()];
   const problems = [...alike.values()].flatMap(([first, ...others]): ListedProblem[] => {
     if (first === undefined) return [];
-    const { code, severity, text, next } = first.problem;
+    const { code, severity, text, next, service, summary, remedies } = first.problem;
+    const root = first.causes?.at(-1);
     const nodes = [...new Set([first, ...others].flatMap(({ node }) => node?.name ?? []))];
     const needsName = first.isNamed !== true && nodes.length > 0 && members.length > 1;
-    const isElsewhere = needsName && !nodes.includes(status.self.name) && code !== 'HEALTH_UNKNOWN';
+    const saysWhere = remedies !== undefined || code === 'HEALTH_UNKNOWN';
+    const isElsewhere = needsName && !nodes.includes(status.self.name) && !saysWhere;
     return [
       {
         code,
@@ -75,6 +106,10 @@ export function verdictOf(status: StatusView, checks: ReadonlyMap<string, Check>
         next: isElsewhere ? `On ${namesOf(nodes)}: ${next}` : next,
         node: nodes.length === 1 ? (nodes[0] ?? null) : null,
         nodes,
+        service,
+        summary,
+        remedies,
+        cause: root && keys.indexOf(wordingOf(root)),
       },
     ];
   });
@@ -82,7 +117,9 @@ export function verdictOf(status: StatusView, checks: ReadonlyMap<string, Check>
     const reason = whyUnchecked(node, checks.get(node.aid));
     return reason === null ? [] : [{ node: node.name, reason }];
   });
-  return { problems, unchecked };
+  const online = new Map([...checks].filter(([aid]) => members.some((node) => node.aid === aid && !isGone(node))));
+  const obligations = findings.obligations && listObligations(findings.obligations, online, located);
+  return { problems, unchecked, obligations };
 }
 
 /** This node first. A refused node's view of the members is out of date, and it can act on none of them. */
@@ -101,7 +138,7 @@ function whyUnchecked(node: NodeView, check: Check | undefined): Unchecked['reas
 }
 
 function unknownHealth(node: NodeView, check: Check | undefined): readonly Problem[] {
-  if (check === undefined || 'report' in check || isGone(node)) return [];
+  if (check === undefined || 'report' in check) return [];
   const code = 'HEALTH_UNKNOWN';
   if (check.failure === 'older-version')
     return [
@@ -118,7 +155,15 @@ function unknownHealth(node: NodeView, check: Check | undefined): readonly Probl
     check.failure === 'refused'
       ? `Run \`robonet status\` on ${node.name}.`
       : `Run \`robonet doctor\` here and on ${node.name}. If its agent is frozen, run \`sudo systemctl restart robonet\` there.`;
-  return [{ code, severity: 'warning', text: `its health is unknown: ${check.detail}`, next }];
+  return [
+    {
+      code,
+      severity: 'warning',
+      text: `its health is unknown: ${check.detail}`,
+      next,
+      dependsOn: [fact('online', node.aid)],
+    },
+  ];
 }
 
 function omission(count: number): Problem {

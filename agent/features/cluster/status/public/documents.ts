@@ -5,6 +5,7 @@ import { node } from '#agent/platform/documents/node.ts';
 import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
+import { OBLIGATION_STATES, remedySchema } from './report.ts';
 
 const availability = z.array(z.strictObject({ service: z.string(), survives: z.array(z.string()), text: z.string() }));
 
@@ -65,6 +66,21 @@ const problem = z.strictObject({
   next: text.describe('suggested fix'),
   node: name.nullable().describe('null unless it is on exactly one node'),
   nodes: z.array(name).describe('all nodes that have it; empty for the mesh as a whole'),
+  cause: count.optional().describe('for a consequence, the index in `problems` of its root cause'),
+  service: text.optional(),
+  summary: text.optional().describe('the text without what differs between services'),
+  remedies: z
+    .array(remedySchema)
+    .readonly()
+    .optional()
+    .describe('the commands in `next`, those that keep the most data first'),
+});
+
+const obligation = z.strictObject({
+  kind: text.describe('`serving`, `storing`, `copied`, `reachable`, `certified`, `backed-up` or `on-schedule`'),
+  subject: text,
+  service: text.nullable(),
+  state: z.enum(OBLIGATION_STATES),
 });
 
 const unchecked = z.strictObject({
@@ -113,6 +129,7 @@ const statusFields = {
     .array(pending)
     .describe('discovered boards that have not yet requested to join, as they describe themselves'),
   problems: z.array(problem).describe('of the whole mesh, worst first'),
+  obligations: z.array(obligation).optional().describe('what must be true, and whether it is confirmed'),
   unchecked: z.array(unchecked).describe('nodes that may have further problems'),
 };
 
@@ -125,6 +142,7 @@ export const documents = {
     overview: z.record(z.string(), z.number()).optional().describe('mesh-wide figures by name; only from `status`'),
     unrecorded,
   }).describe('`status`, `init`, `join`, `leave`'),
+  'status-accept': documentOf('status-accept', { code: text, texts: z.array(text) }).describe('`status accept`'),
   nodes: documentOf('nodes', {
     mesh: mesh.nullable(),
     nodes: z.array(node),

@@ -6,7 +6,13 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { federatedLines } from './federated.ts';
 import type { StatusAnswer } from './status-answer.ts';
 import { quorumWords } from './quorum-text.ts';
-import { uncheckedText } from './verdict.ts';
+import { entriesOf } from './entries.ts';
+import { namesOf, uncheckedText, unconfirmedText } from './verdict.ts';
+
+const INDENT = ' '.repeat('critical '.length);
+/** Without --verbose. */
+const AVAILABILITY_LINES_MAX = 3;
+const CONSEQUENCES_MAX = 6;
 
 /** The status document or page; also what `init` and `join` end with. */
 export function printStatus(
@@ -24,9 +30,17 @@ export function printStatus(
   const paint = output.palette;
   const texts = overview.filter(({ text, lines }) => text !== '' && lines === undefined).map(({ text }) => text);
   const figures = texts.length === 0 ? [] : [printable(texts.join('; '))];
-  output.line(headline(status), ...problemLines(status, output), ...figures);
-  for (const { service, text } of availability) output.line(printable(`  ${service} ${text}`));
-  for (const line of overview.flatMap(({ lines = [] }) => lines)) output.line(printable(`  ${line}`));
+  const listed = overview.filter(({ lines }) => lines !== undefined);
+  const details = [
+    ...availabilityLines(availability, output.verbose),
+    ...listed.flatMap(({ text, lines = [] }) => (output.verbose ? lines : [text])).filter((line) => line !== ''),
+  ];
+  output.line(
+    headline(status),
+    ...problemLines(status, output),
+    ...figures,
+    ...details.map((line) => printable(`  ${line}`)),
+  );
   if (status.nodes.length > 0)
     output.line('', ...nodeTable(status, output), ...federatedLines(status.federated, paint.dim));
   if (output.verbose) {
@@ -40,6 +54,20 @@ export function printStatus(
   }
 }
 
+/** Services that fare alike share a line. Those that survive the least come first. */
+function availabilityLines(availability: readonly Availability[], isFull: boolean): readonly string[] {
+  const weakestFirst = availability.toSorted((a, b) => a.survives.length - b.survives.length);
+  if (isFull) return weakestFirst.map(({ service, text }) => `${service} ${text}`);
+  const lines = [...Map.groupBy(weakestFirst, ({ text }) => text)].map(
+    ([text, group]) => `${group.length > 1 ? 'each of ' : ''}${namesOf(group.map(({ service }) => service))} ${text}`,
+  );
+  if (lines.length <= AVAILABILITY_LINES_MAX) return lines;
+  return [
+    ...lines.slice(0, AVAILABILITY_LINES_MAX - 1),
+    '`robonet status --verbose` says what the other services survive',
+  ];
+}
+
 function headline(status: StatusAnswer): string {
   const { mesh, self } = status;
   if (mesh === null)
@@ -48,39 +76,46 @@ function headline(status: StatusAnswer): string {
   const leader = status.nodes.find((node) => node.leader)?.name ?? 'none';
   const nodes = `${String(status.nodes.length)} node${status.nodes.length === 1 ? '' : 's'}, ${String(up)} online`;
   const state = status.state === 'member' ? '' : ` (this node: ${status.state})`;
+  if (self.capabilities?.sleeps === true && up === 1 && status.nodes.length > 1)
+    return `mesh ${printable(mesh.name)}${state}: ${String(status.nodes.length)} nodes; no other is reachable from here`;
   return `mesh ${printable(mesh.name)}${state}: ${nodes}; leader ${printable(leader)}; ${quorumWords(status)}`;
 }
 
 /** An older agent sends no `unchecked`. */
 function problemLines(
-  { problems, unchecked = [], nodes }: Omit<StatusAnswer, 'unchecked'> & Partial<StatusAnswer>,
+  { problems, unchecked = [], nodes, obligations }: Omit<StatusAnswer, 'unchecked'> & Partial<StatusAnswer>,
   output: Output,
 ): readonly string[] {
   const paint = output.palette;
   const unknown = uncheckedText(unchecked);
-  if (problems.length === 0 && unknown === null) return [paint.good('no problems')];
-  if (problems.length === 0)
+  const unconfirmed = unconfirmedText(obligations);
+  if (problems.length === 0 && unconfirmed === null) {
+    const checked = `${String(nodes.length - unchecked.length)} of ${String(nodes.length)} nodes checked and healthy`;
+    return [unknown === null ? paint.good('no problems') : printable(`${checked}; ${unknown}`)];
+  }
+  const colours = { critical: paint.bad, warning: paint.warn, notice: paint.accent };
+  const step = (indent: string, next: string): readonly string[] =>
+    next === '' ? [] : [indent + paint.dim(printable(next))];
+  const lines = entriesOf(problems, output.verbose).flatMap(({ severity, text, next, consequences }) => {
+    const shown = output.verbose ? consequences : consequences.slice(0, CONSEQUENCES_MAX);
+    const hidden = consequences.length - shown.length;
     return [
-      printable(
-        `${String(nodes.length - unchecked.length)} of ${String(nodes.length)} nodes checked and healthy; ${unknown ?? ''}`,
-      ),
-    ];
-  const lines = problems.flatMap((problem) => {
-    const colour =
-      problem.severity === 'critical' ? paint.bad : problem.severity === 'warning' ? paint.warn : paint.accent;
-    return [
-      `${colour(problem.severity.padEnd(8))} ${printable(problem.text)}`,
-      `         ${paint.dim(printable(problem.next))}`,
+      `${colours[severity](severity.padEnd(8))} ${printable(text)}`,
+      ...step(INDENT, next),
+      ...shown.flatMap((each) => [`${INDENT}- ${printable(each.text)}`, ...step(`${INDENT}  `, each.next)]),
+      ...(hidden === 0 ? [] : [`${INDENT}- ${String(hidden)} more with \`robonet status --verbose\``]),
     ];
   });
-  return unknown === null ? lines : [...lines, paint.dim(printable(unknown))];
+  return [...lines, ...step('', [unknown, unconfirmed].filter((text) => text !== null).join('; '))];
 }
 
 /** A node is not "ok" while the verdict has a problem on it. An older agent does not say where its problems are. */
 export function healthWords(node: StatusAnswer['self'], { problems }: StatusAnswer, { palette }: Output): string {
   const worst = problems.find(
-    ({ severity, nodes }) =>
-      severity !== 'notice' && (nodes as readonly string[] | undefined)?.includes(node.name) === true,
+    ({ severity, nodes, cause }) =>
+      severity !== 'notice' &&
+      cause === undefined &&
+      (nodes as readonly string[] | undefined)?.includes(node.name) === true,
   );
   if (
     worst === undefined ||

@@ -1,9 +1,25 @@
 /** What a node tells the others about its own health. */
 import * as z from 'zod';
 import type { Problem } from '#agent/platform/health/health.ts';
+import { REMEDY_EFFECTS, REMEDY_ROLES } from '#agent/platform/health/remedy.ts';
 
 const TEXT_MAX = 1000;
+const WITNESSED_SHARE_MAX = 0.6;
 export const SEVERITIES = ['critical', 'warning', 'notice'] as const;
+
+export const OBLIGATION_STATES = ['met', 'pending', 'unknown', 'failed'] as const;
+
+const words = z.array(z.string()).readonly();
+
+export const remedySchema = z.object({
+  command: z.string(),
+  method: z.string().nullable().describe('the API method; null if the command needs several'),
+  input: z.record(z.string(), z.unknown()),
+  effect: z.enum(REMEDY_EFFECTS).describe('`discards` gives up a node, or changes that only an unreachable copy has'),
+  role: z.enum(REMEDY_ROLES).describe("who may run it; with `admin-key`, access to a node's socket is not enough"),
+  node: z.string().nullable().describe('where it must run; null for anywhere'),
+  assumesOff: words.describe('nodes that must first be switched off, or be lost'),
+});
 
 const problem = z.object({
   code: z.string().max(64),
@@ -13,10 +29,18 @@ const problem = z.object({
   scope: z.literal('mesh').optional().catch(undefined),
   trustsClock: z.boolean().optional(),
   subject: z.string().max(TEXT_MAX).optional(),
+  service: z.string().optional(),
+  summary: z.string().optional(),
+  explains: words.optional(),
+  dependsOn: words.optional(),
+  risks: words.optional(),
+  remedies: z.array(remedySchema).readonly().optional().catch(undefined),
 });
 
 export const healthReport = z.object({
   problems: z.array(problem),
+  /** The states of the obligations whose witness it is, by fact. Absent up to release 0.3, and if they do not fit. */
+  witnessed: z.record(z.string(), z.enum(OBLIGATION_STATES).catch('unknown')).optional(),
   /** Problems that did not fit, which are the least severe. */
   omitted: z.int().min(0),
   /** Null under an accelerated clock. */
@@ -35,23 +59,28 @@ export type HealthReport = Omit<z.output<typeof healthReport>, 'problems'> & { r
 export const worstFirst = (a: Pick<Problem, 'severity'>, b: Pick<Problem, 'severity'>): number =>
   SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity);
 
-/** Keeps the worst problems that fit in `bytesMax`. */
-export function fitted(report: HealthReport, bytesMax: number): z.input<typeof healthReport> {
+/** Keeps the worst problems that fit in `bytesMax`. Mesh-wide ones that the caller reports itself come last, and are not missed. */
+export function fitted(
+  report: HealthReport,
+  bytesMax: number,
+  knownCodes: readonly string[] = [],
+): z.input<typeof healthReport> {
+  const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value ?? null));
+  const isKnown = ({ scope, code }: Problem): boolean => scope === 'mesh' && knownCodes.includes(code);
+  const witnessed = bytesOf(report.witnessed) <= bytesMax * WITNESSED_SHARE_MAX ? report.witnessed : undefined;
+  const news = report.problems.filter((each) => !isKnown(each)).sort(worstFirst);
   const problems: Problem[] = [];
-  let left = bytesMax;
-  for (const { code, severity, text, next, scope, trustsClock, subject } of report.problems.toSorted(worstFirst)) {
+  let left = bytesMax - bytesOf(witnessed);
+  for (const { text, next, subject, ...rest } of [...news, ...report.problems.filter(isKnown)]) {
     const cut = {
-      code,
-      severity,
+      ...rest,
       text: text.slice(0, TEXT_MAX),
       next: next.slice(0, TEXT_MAX),
-      scope,
-      trustsClock,
       subject: subject?.slice(0, TEXT_MAX),
     };
-    left -= Buffer.byteLength(JSON.stringify(cut));
+    left -= bytesOf(cut);
     if (left < 0) break;
     problems.push(cut);
   }
-  return { ...report, problems, omitted: report.problems.length - problems.length };
+  return { ...report, witnessed, problems, omitted: Math.max(0, news.length - problems.length) };
 }

@@ -1,12 +1,13 @@
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { HealthReport } from './report.ts';
+import type { ObligationKind } from '#agent/platform/health/obligation.ts';
+import type { HealthReport, OBLIGATION_STATES } from './report.ts';
 
 const NAMES_MAX = 3;
 
 /** The outcome of asking a node for its report. `wall` in the report is advanced to the time of the verdict. */
 export type Check =
-  | { readonly report: HealthReport }
+  | { readonly report: HealthReport; readonly ageMs?: number }
   | { readonly failure: 'older-version' | 'silent' | 'refused'; readonly detail: string };
 
 /** A problem and the node that it is on; null for the mesh as a whole. */
@@ -15,6 +16,8 @@ export interface Located {
   readonly problem: Problem;
   /** Its text already names the node. */
   readonly isNamed?: true;
+  /** The problem that it follows from, then the one that this follows from, and so on. */
+  readonly causes?: readonly Located[];
 }
 
 export interface Unchecked {
@@ -22,14 +25,28 @@ export interface Unchecked {
   readonly reason: 'offline' | 'asleep' | 'drained' | 'older-version' | 'silent' | 'refused' | 'not-asked';
 }
 
-export interface ListedProblem extends Pick<Problem, 'code' | 'severity' | 'text' | 'next'> {
+export interface ListedProblem extends Pick<
+  Problem,
+  'code' | 'severity' | 'text' | 'next' | 'service' | 'summary' | 'remedies'
+> {
+  /** For a consequence, the position in the list of its root cause. */
+  readonly cause?: number | undefined;
   /** Null unless it is on exactly one node. */
   readonly node: string | null;
   /** Empty for the mesh as a whole. */
   readonly nodes: readonly string[];
 }
 
+export interface ListedObligation {
+  readonly kind: ObligationKind;
+  readonly subject: string;
+  readonly service: string | null;
+  readonly state: (typeof OBLIGATION_STATES)[number];
+}
+
 export interface Verdict {
+  /** Absent from agents up to release 0.3. */
+  readonly obligations?: readonly ListedObligation[] | undefined;
   /** Worst first. */
   readonly problems: readonly ListedProblem[];
   /** Nodes that may have further problems. */
@@ -58,4 +75,35 @@ export function namesOf(names: readonly string[]): string {
   return names.length <= NAMES_MAX + 1
     ? names.join(', ')
     : `${names.slice(0, NAMES_MAX).join(', ')} and ${String(names.length - NAMES_MAX)} more`;
+}
+
+/** Each completes "SUBJECT is". */
+export const OBLIGATION_WORDS: Readonly<Record<ObligationKind, string>> = {
+  serving: 'serving',
+  storing: 'able to store data',
+  copied: 'copied to its standbys',
+  reachable: 'reachable at its name',
+  certified: 'served with a valid certificate',
+  'backed-up': 'backed up',
+  'on-schedule': 'running on schedule',
+};
+
+/** "not confirmed yet: wiki (serving)"; null if every obligation is met, or has failed and thus has a problem. */
+export function unconfirmedText(obligations: readonly ListedObligation[] = []): string | null {
+  const open = obligations.filter(
+    ({ state, service }) =>
+      state !== 'met' && state !== 'failed' && serviceState(obligations, service ?? '') !== 'failed',
+  );
+  const groups = [...Map.groupBy(open, ({ kind }) => kind)].map(
+    ([kind, group]) => `${namesOf([...new Set(group.map(({ subject }) => subject))])} (${OBLIGATION_WORDS[kind]})`,
+  );
+  return groups.length === 0 ? null : `not confirmed yet: ${groups.join('; ')}`;
+}
+
+/** Whether a service works for its users now. Its copies and backups do not count. */
+export function serviceState(obligations: readonly ListedObligation[], name: string): ListedObligation['state'] {
+  const states = obligations
+    .filter(({ service, kind }) => service === name && ['serving', 'storing', 'reachable'].includes(kind))
+    .map(({ state }) => state);
+  return (['failed', 'unknown', 'pending', 'met'] as const).find((state) => states.includes(state)) ?? 'unknown';
 }

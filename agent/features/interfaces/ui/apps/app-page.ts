@@ -4,16 +4,15 @@ import type { DeploymentView } from '#agent/features/deploy/services/public/depl
 import {
   describeDeployment,
   logBlock,
-  stateCell,
   stopOrStartAction,
   toneCell,
 } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
-import { problemNotices } from '../panels/problems.ts';
+import { noticeOf } from '../panels/problems.ts';
 import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
 import { removeAction, restartAction, updateAction } from './changes.ts';
 import { editActions } from './edits.ts';
-import { readFacts, troubleOf } from './facts.ts';
+import { confirmedState, readFacts, troubleOf } from './facts.ts';
 import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
 
 export async function appPage(request: PanelRequest & Snapshot, name: string): Promise<Blocks> {
@@ -41,7 +40,7 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
       kind: 'details',
       title: 'Overview',
       entries: [
-        ['State', stateCell(app)],
+        ['State', confirmedState(app, request.status)],
         ...facts.entriesOf(app),
         ['Update check', facts.checkFailureOf(app)],
         ['Cause', troubleOf(app) ?? null],
@@ -58,9 +57,7 @@ function noticesOf(
   { name }: ServiceView,
   deployment: DeploymentView | null,
 ): readonly Notice[] {
-  const own = problemNotices(api, status)
-    .filter(({ link }) => link?.item === name)
-    .map((notice) => ({ ...notice, link: undefined }));
+  const own = status.problems.filter(({ service }) => service === name).map((problem) => noticeOf(api, problem));
   // An undone change is among the problems until someone has dealt with it.
   if (deployment === null || deployment.phase === 'done' || deployment.phase === 'undone') return own;
   return [{ ...describeDeployment(deployment), next: `Begun ${formatDate(deployment.startedAt)}.` }, ...own];

@@ -1,17 +1,18 @@
 /** The start page. */
+import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { startAction, stateCell } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Card } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';
 import type { CorePanel } from '../panels/shared.ts';
 import { appPage } from './app-page.ts';
 import { pasteAction, updateAction } from './changes.ts';
-import { readFacts, troubleOf } from './facts.ts';
+import { confirmedState, readFacts, troubleOf } from './facts.ts';
 
 export const appsPanel: CorePanel = {
   id: START_PANEL,
   title: 'Apps',
-  badge: ({ status }) => status.problems.filter(({ severity }) => severity !== 'notice').length,
+  badge: ({ status }) => entriesOf(status.problems).filter(({ severity }) => severity !== 'notice').length,
   async load(request) {
     const { api, item } = request;
     if (item !== undefined) return appPage(request, item);
@@ -20,7 +21,7 @@ export const appsPanel: CorePanel = {
     const cardOf = (app: ServiceView): Card => ({
       title: app.name,
       link: { panel: START_PANEL, item: app.name },
-      state: stateCell(app),
+      state: confirmedState(app, request.status),
       note: troubleOf(app),
       entries: facts.entriesOf(app),
       actions: [

@@ -1,4 +1,6 @@
 /** What the Apps page and an app's own page both show. */
+import { serviceState, type Verdict } from '#agent/features/cluster/status/public/verdict.ts';
+import { stateCell } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { TagCheck } from '#agent/features/deploy/images/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -66,4 +68,12 @@ function linkOf({ links = [] }: ServiceView): Cell {
 export function troubleOf({ state, stalled, unplaced, replicas }: ServiceView): string | undefined {
   if (state === 'healthy') return undefined;
   return stalled ?? unplaced ?? replicas.find((replica) => replica.state !== 'healthy')?.detail ?? undefined;
+}
+
+/** An app whose checks pass is not healthy if, for example, its disk is full. */
+export function confirmedState(app: ServiceView, { obligations }: Verdict): Cell {
+  if (app.state !== 'healthy' || app.spec.replicas === 0 || obligations === undefined) return stateCell(app);
+  const state = serviceState(obligations, app.name);
+  if (state === 'unknown') return UNKNOWN;
+  return stateCell({ ...app, state: ({ met: 'healthy', pending: 'starting', failed: 'degraded' } as const)[state] });
 }

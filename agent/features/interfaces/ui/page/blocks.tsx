@@ -4,7 +4,7 @@ import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
 import type { Button, PageBlock, Route } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { CardsView, EntriesView } from './cards.tsx';
-import { CellView } from './cell.tsx';
+import { CellView, Prose } from './cell.tsx';
 import { ChartView } from './chart.tsx';
 import { GraphView } from './graph.tsx';
 import { MapView } from './map.tsx';
@@ -140,6 +140,15 @@ function Preformatted({ title, text }: { title: string; text: string }): JSX.Ele
 function Notices({ notices }: { notices: readonly Notice<Button>[] }): JSX.Element {
   const views = notices.map((notice, index) => (
     <NoticeView key={index} {...notice}>
+      {(notice.consequences ?? []).length > 0 && (
+        <ul>
+          {notice.consequences?.map(({ text, next }) => (
+            <li key={text}>
+              <Prose text={next === '' ? text : `${text}. ${next}`} />
+            </li>
+          ))}
+        </ul>
+      )}
       {notice.link && <LinkButton link={notice.link} />}
       <Buttons buttons={notice.actions} />
     </NoticeView>

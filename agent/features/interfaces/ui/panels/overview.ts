@@ -23,10 +23,9 @@ export const overviewPanel: CorePanel = {
       (await request.metrics()).flatMap(({ aid, stale, values }) => (stale ? [] : [[aid, values] as const])),
     );
     const nodes = (status.nodes.length === 0 ? [status.self] : status.nodes).toSorted((a, b) => byName(a.name, b.name));
-    const problems = status.problems.filter(({ code }) => !SHOWN_UNDER_APPROVALS.includes(code));
     const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
     return [
-      { kind: 'notices', notices: problemNotices(request.api, { ...status, problems }) },
+      { kind: 'notices', notices: problemNotices(request.api, status, SHOWN_UNDER_APPROVALS) },
       ...(status.requests.length === 0 ? [] : [waitingMachines(status.requests)]),
       figures(request, nodes, await request.tiles()),
       {

@@ -1,81 +1,113 @@
-/** The buttons for the safe commands that problems name as their next step. */
+/** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
-import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
+import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { verifyAction } from './add-node.ts';
 
-/** A command without `robonet`, in which `*` stands for one name. */
-type ByCommand = Readonly<Record<string, (names: readonly [string, string], api: ApiCaller) => Action>>;
+/** `names` are the text fields of the remedy's input. */
+type Button = (names: Readonly<Record<string, string>>, input: Remedy['input'], api: ApiCaller) => Action;
 
-const ACTIONS: ByCommand = {
-  'alerts acknowledge *': ([alert]) => ({ label: 'Acknowledge', method: 'alerts.acknowledge', input: { alert } }),
-  'alerts unsilence *': ([id]) => ({ label: 'End the silence', method: 'alerts.unsilence', input: { id } }),
-  'volume dismiss *': ([volume]) => ({
-    label: 'Dismiss',
-    method: 'volumes.dismiss',
-    input: { volume },
-    confirm: `Stop reporting the lost changes of ${volume}?`,
+const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
+  'alerts.acknowledge': ({ alert = '' }) => ({ label: 'Acknowledge', method: 'alerts.acknowledge', input: { alert } }),
+  'alerts.unsilence': ({ id = '' }) => ({ label: 'End the silence', method: 'alerts.unsilence', input: { id } }),
+  'status.accept': ({ code = '' }) => ({
+    label: 'Accept',
+    method: 'status.accept',
+    input: { code },
+    confirm: `Accept the risk "${code.toLowerCase().replaceAll('_', ' ')}", and stop reporting it?`,
   }),
-  'service dismiss * --on *': ([name, node]) => ({
+  'volumes.dismiss': ({ volume = '' }, input) => {
+    const more = Array.isArray(input['more']) ? input['more'].map(String) : [];
+    const confirm = `Stop reporting the lost changes of ${[volume, ...more].join(', ')}?`;
+    return { label: 'Dismiss', method: 'volumes.dismiss', input: { volume, more }, confirm };
+  },
+  'volumes.move': ({ volume = '', to = '' }, { acceptLoss }) => ({
+    label: `Use the copy on ${to}`,
+    method: 'volumes.move',
+    input: { volume, to, acceptLoss: acceptLoss === true },
+    confirm: `Run ${volume} on ${to}${acceptLoss === true ? ', without any changes that its copy lacks' : ''}?`,
+    danger: acceptLoss === true,
+  }),
+  'volumes.take-over-from': ({ node = '' }) => ({
+    label: `Go on without ${node}`,
+    method: 'volumes.take-over-from',
+    input: { node },
+    confirm: `Disconnect the power of ${node} first. Run its apps from their copies, without any changes that these lack?`,
+    danger: true,
+  }),
+  'volumes.recover': ({ on = '' }) => ({
+    label: 'Recover',
+    method: 'volumes.recover',
+    input: { on },
+    confirm: `Copy the volumes that the mesh lacks from the old folder on ${on}?`,
+  }),
+  'backups.run': ({ path = '', node }) => ({
+    label: 'Back up now',
+    method: 'backups.run',
+    input: { path, node },
+    confirm: `Run the backup to ${path}?`,
+    done: 'The backup has started.',
+  }),
+  'backups.restore-app': ({ name = '' }) => ({
+    label: 'Restore the backup',
+    method: 'backups.restore-app',
+    input: { name },
+    confirm: `Return the data of ${name} to its newest backup?`,
+    danger: true,
+  }),
+  'services.restart': ({ name = '' }) => ({
+    label: 'Restart',
+    method: 'services.restart',
+    input: { name },
+    confirm: `Restart ${name}?`,
+  }),
+  'services.deploy': ({ name = '' }, { adopt }, api) => (adopt === true ? adoptAction(api, name) : keepAction(name)),
+  'services.dismiss': ({ name = '', node = '' }) => ({
     label: 'Dismiss',
     method: 'services.dismiss',
     input: { name, node },
     confirm: `Stop reporting the data that ${name} left on ${node}?`,
   }),
-  'state dismiss --on *': ([node]) => ({
+  'state.dismiss': ({ node = '' }) => ({
     label: 'Dismiss',
     method: 'state.dismiss',
     input: { node },
     confirm: `Stop reporting the lost state of ${node}?`,
   }),
-  'node drain * --undo': ([node]) => ({
+  drain: ({ node = '' }) => ({
     label: 'Return to service',
     method: 'drain',
     input: { node, isOver: true },
     confirm: `Let ${node} take work again?`,
   }),
-  'node verify *': ([node]) => verifyAction(node),
-  'service update * --adopt': ([name], api) =>
-    deployAction(api, { label: 'Take over', input: { name, adopt: true } }, async () => {
-      const [service] = await api.call('services.list', { name });
-      const kind = service?.spec.replicas === 0 ? 'stop' : 'start';
-      return {
-        request: { name, adopt: true, target: { kind } },
-        summary: `Accept ${name} as it is, and run it with your rights.`,
-      };
-    }),
-  'workflow adopt *': ([name]) => ({
+  'access.verify': ({ node = '' }) => verifyAction(node),
+  'workflows.adopt': ({ name = '' }) => ({
     label: 'Take over',
     method: 'workflows.adopt',
     input: { name },
     confirm: `Run the workflow ${name} with your rights? Read it first.`,
   }),
-  'alerts adopt': () => ({
+  'alerts.adopt': () => ({
     label: 'Take over',
     method: 'alerts.adopt',
     input: {},
     confirm: 'Send alerts to the present receivers with your rights? Check the receivers first.',
   }),
-  'plugin resume *': ([name]) => ({
+  'plugins.resume': ({ name = '' }) => ({
     label: 'Resume',
     method: 'plugins.resume',
     input: { name },
     confirm: `Start the plugin ${name} again, with your rights?`,
   }),
-  'schedule dismiss *': ([schedule]) => ({ label: 'Dismiss', method: 'schedule-dismiss', input: { schedule } }),
-  'invite revoke *': ([tokenId]) => ({
+  'schedule-dismiss': ({ schedule = '' }) => ({ label: 'Dismiss', method: 'schedule-dismiss', input: { schedule } }),
+  'revoke-invitation': ({ tokenId = '' }) => ({
     label: 'Revoke',
     method: 'revoke-invitation',
     input: { tokenId },
     confirm: `Revoke the invitation ${tokenId}?`,
   }),
-  'image prune': () => ({
-    label: 'Remove unused images',
-    method: 'images.prune',
-    input: {},
-    confirm: 'Remove the images that no app uses?',
-  }),
-  'store scrub': () => ({
+  'objects.scrub': () => ({
     label: 'Check the files',
     method: 'objects.scrub',
     input: {},
@@ -93,9 +125,20 @@ const ACTIONS: ByCommand = {
   }),
 };
 
+function adoptAction(api: ApiCaller, name: string): Action {
+  return deployAction(api, { label: 'Take over', input: { name, adopt: true } }, async () => {
+    const [service] = await api.call('services.list', { name });
+    const kind = service?.spec.replicas === 0 ? 'stop' : 'start';
+    return {
+      request: { name, adopt: true, target: { kind } },
+      summary: `Accept ${name} as it is, and run it with your rights.`,
+    };
+  });
+}
+
 /** After a change was undone, a rollback only ends the report. */
-const AFTER_UNDO: ByCommand = {
-  'app rollback *': ([name]) => ({
+function keepAction(name: string): Action {
+  return {
     label: 'Keep this version',
     method: 'services.deploy',
     input: { name },
@@ -107,14 +150,14 @@ const AFTER_UNDO: ByCommand = {
       await api.call('services.deploy', { ...request, ifRevision: revision });
       return { message: `${name} keeps its present version.` };
     },
-  }),
-};
+  };
+}
 
-/** A placeholder such as NODE is no name, so it gets no button. */
-export function actionsFor(api: ApiCaller, command: string, next: string): readonly Action[] {
-  const actions = next.includes('keep the present version') ? AFTER_UNDO : ACTIONS;
-  return Object.entries(actions).flatMap(([pattern, actionOf]) => {
-    const match = new RegExp(`^${pattern.replaceAll('*', String.raw`(?![A-Z]+\b)(\w[\w./-]*)`)}$`).exec(command);
-    return match === null ? [] : [actionOf([match[1] ?? '', match[2] ?? ''], api)];
-  });
+/** The page may be served by any node, so a remedy for one node gets no button. */
+export function actionsFor(api: ApiCaller, { method, input, node }: Remedy): readonly Action[] {
+  const button = Object.entries(BUTTONS).find(([name]) => name === method)?.[1];
+  const names = Object.entries(input).flatMap(([key, value]) =>
+    typeof value === 'string' ? [[key, value] as const] : [],
+  );
+  return button === undefined || node !== null ? [] : [button(Object.fromEntries(names), input, api)];
 }

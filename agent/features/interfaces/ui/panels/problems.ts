@@ -1,50 +1,66 @@
-/** The mesh's problems, each with a button if its next step is one safe command. */
-import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
-import { uncheckedText } from '#agent/features/cluster/status/public/verdict.ts';
+/** The mesh's problems: one notice for each cause, with its consequences and the buttons of its remedies. */
+import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
+import {
+  type ListedProblem,
+  uncheckedText,
+  unconfirmedText,
+  type Verdict,
+} from '#agent/features/cluster/status/public/verdict.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Link, Notice } from '#agent/platform/contract/panel.ts';
+import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
 import { actionsFor } from './problem-actions.ts';
 import { SEVERITY_TONES } from './shared.ts';
 
-/** Commands that only show something, or that a page offers with its plan. */
-const PAGES: readonly (readonly [RegExp, panel: string, label: string])[] = [
-  [
-    /^(?:app|service|volume) (?:list|logs|show|snapshots|history|start|restart|rollback|update) ([a-z\d][\w.-]*)/,
-    'apps',
-    'Open',
-  ],
-  [/^(?:approve|requests)\b/, 'approvals', 'Open Approvals'],
-  [/^(?:backups?|store (?:backups?|drill))\b/, 'backups', 'Open Backups'],
-  [/^store (?:status|conflicts)$/, 'store', 'Open Storage'],
-  [/^(?:workflow|schedule) (?:show|approve|adopt)\b/, 'workflows', 'Open Workflows'],
-  [/^plugin (?:show|logs)\b/, 'plugins', 'Open Plugins'],
-  [/^pool (?:status|jobs)\b/, 'pools', 'Open Pools'],
-  [/^logs\b/, 'logs', 'Open Logs'],
-  [/^alerts$/, 'alerts', 'Open Alerts'],
+/** By the problem's code. */
+const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
+  [/^(?:APPROVAL_WANTED|REQUESTS_WAITING|COMMAND_PENDING)$/, 'approvals', 'Approvals'],
+  [/^BACKUP_/, 'backups', 'Backups'],
+  [/^OBJECT_/, 'store', 'Storage'],
+  [/^(?:WORKFLOW|SCHEDULE)_/, 'workflows', 'Workflows'],
+  [/^PLUGIN_/, 'plugins', 'Plugins'],
+  [/^POOL_/, 'pools', 'Pools'],
+  [/^(?:BACKGROUND_FAILING|FEATURE_FAILED|CHECK_FAILED)$/, 'logs', 'Logs'],
 ];
 
+/** `hiddenCodes` are shown elsewhere on the page. */
 export function problemNotices(
   api: ApiCaller,
-  { problems, unchecked = [] }: Pick<StatusAnswer, 'problems'> & Partial<StatusAnswer>,
+  { problems, unchecked = [], obligations }: Pick<Verdict, 'problems'> & Partial<Verdict>,
+  hiddenCodes: readonly string[] = [],
 ): readonly Notice[] {
-  const notices = problems.map(({ severity, text, next: step }): Notice => {
-    const next = step.replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.');
-    const commands = Array.from(next.matchAll(/`robonet\s([^`]+)`/g), ([, command = '']) => command);
-    return {
-      tone: SEVERITY_TONES[severity],
-      text,
-      next,
-      actions: [...new Set(commands)].flatMap((command) => actionsFor(api, command, next)),
-      link: commands.flatMap(linksFor)[0],
-    };
-  });
-  const unknown = uncheckedText(unchecked.filter(({ reason }) => reason !== 'offline'));
-  return unknown === null ? notices : [...notices, { tone: 'active', text: `Health ${unknown}`, next: '' }];
+  const notices = entriesOf(problems)
+    .filter(({ code }) => !hiddenCodes.includes(code))
+    .map((entry): Notice => {
+      const consequences = entry.consequences.map((each) => noticeOf(api, each));
+      const notice = noticeOf(api, entry);
+      return {
+        ...notice,
+        link: linkOf(entry),
+        consequences: consequences.map(({ text, next }) => ({ text, next })),
+        actions: [notice, ...consequences].flatMap(({ actions = [] }) => actions),
+      };
+    });
+  const unknown = [uncheckedText(unchecked.filter(({ reason }) => reason !== 'offline')), unconfirmedText(obligations)];
+  return [
+    ...notices,
+    ...unknown.flatMap((text): Notice[] =>
+      text === null ? [] : [{ tone: 'active', text: `Health ${text}`, next: '' }],
+    ),
+  ];
 }
 
-function linksFor(command: string): readonly (Link & { readonly label: string })[] {
-  return PAGES.flatMap(([pattern, panel, label]) => {
-    const [matched, item] = pattern.exec(command) ?? [];
-    return matched === undefined ? [] : [{ panel, item, label: item === undefined ? label : `${label} ${item}` }];
-  });
+/** One problem by itself, for the page of its subject. */
+export function noticeOf(api: ApiCaller, { severity, text, next, remedies = [] }: ListedProblem): Notice {
+  return {
+    tone: SEVERITY_TONES[severity],
+    text,
+    next: next.replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.'),
+    actions: remedies.flatMap((remedy) => actionsFor(api, remedy)),
+  };
+}
+
+function linkOf({ code, service }: ListedProblem): LabelledLink | undefined {
+  const [, panel, title = ''] = PAGES.find(([codes]) => codes.test(code)) ?? [];
+  if (panel !== undefined) return { panel, label: `Open ${title}` };
+  return service === undefined ? undefined : { panel: 'apps', item: service, label: `Open ${service}` };
 }

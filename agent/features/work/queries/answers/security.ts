@@ -11,7 +11,7 @@ import { OUTDATED } from '#agent/features/work/queries/public/watch.ts';
 import { accountFindings } from '../scan/accounts.ts';
 import { collectEvidence } from '../scan/evidence.ts';
 import { fileFindings } from '../scan/files.ts';
-import type { Finding } from '../scan/finding.ts';
+import { type Finding, SCAN_FILE } from '../scan/finding.ts';
 import { recordOf, rowsOf, type ScanRecord, scanRecord } from '../scan/history.ts';
 import { type SocketJudge, socketJudge } from '../scan/sockets.ts';
 import type { Answerer } from './answer.ts';
@@ -42,7 +42,7 @@ const SSH_SETTINGS = [
 
 export const security: Answerer = async ({ subject, state }) => {
   if (subject === OUTDATED) return (await outdatedPackages()).filter(({ finding }) => finding === OUTDATED);
-  const file = state.file({ name: 'security-scan.json' });
+  const file = state.file(SCAN_FILE);
   const previous = file.readJson((json) => scanRecord.parse(json)).value;
   const { rows, record } = await scan('/', previous, systemClock.wall());
   if (record !== undefined) file.writeJson(record);

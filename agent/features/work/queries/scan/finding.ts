@@ -1,6 +1,8 @@
 /** What a security scan reports. */
 import type { Risk } from '#agent/features/work/queries/public/question.ts';
 
+export const SCAN_FILE = { name: 'security-scan.json' };
+
 export interface Finding {
   readonly finding: string;
   readonly what: string;

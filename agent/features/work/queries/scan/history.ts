@@ -8,7 +8,15 @@ import type { Finding } from './finding.ts';
 const change = z.object({ kind: z.enum(['new', 'changed']), since: z.number(), foundAt: z.number() });
 export const scanRecord = z.object({
   at: z.number(),
-  findings: z.record(z.string(), z.object({ digest: z.string(), change: change.optional() })),
+  findings: z.record(
+    z.string(),
+    z.object({
+      digest: z.string(),
+      change: change.optional(),
+      /** Only for a high risk: when a scan first found it as it is now. */
+      highRiskSince: z.number().optional(),
+    }),
+  ),
 });
 export type ScanRecord = z.infer<typeof scanRecord>;
 
@@ -23,10 +31,18 @@ export function recordOf(findings: readonly Finding[], previous: ScanRecord | un
       return { kind: before === undefined ? 'new' : 'changed', since: previous.at, foundAt: now };
     return now - (before.change?.foundAt ?? now) < LIMITS.changeReportedMs ? before.change : undefined;
   };
+  const highRiskSince = (finding: Finding): number | undefined => {
+    if (finding.risk !== 'high' || (finding.warning ?? changeOf(finding)) === undefined) return undefined;
+    const before = previous?.findings[keyOf(finding)];
+    return before?.digest === (finding.digest ?? '') ? (before.highRiskSince ?? now) : now;
+  };
   return {
     at: now,
     findings: Object.fromEntries(
-      findings.map((finding) => [keyOf(finding), { digest: finding.digest ?? '', change: changeOf(finding) }]),
+      findings.map((finding) => [
+        keyOf(finding),
+        { digest: finding.digest ?? '', change: changeOf(finding), highRiskSince: highRiskSince(finding) },
+      ]),
     ),
   };
 }

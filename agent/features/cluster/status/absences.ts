@@ -1,0 +1,48 @@
+/** Probes the ports of offline members, so that `status` can tell a power cut from a failed agent or disk, and finds what only they have. */
+import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
+import { type Millis, SECOND } from '#core/time/time.ts';
+import { type Absence, isAsleep, isGone } from './health/problems.ts';
+
+const FRESH_MS = 5 * SECOND;
+const HOLDINGS_MS_MAX = 600;
+
+export class Absences {
+  /** The result of the last `read`. */
+  known: ReadonlyMap<string, Absence> = new Map();
+  readonly #platform: Platform;
+  #probes = new Map<string, { readonly at: Millis; readonly answer: Promise<Absence> }>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** By identity. Takes under a second. */
+  async read(): Promise<ReadonlyMap<string, Absence>> {
+    const { members, clock } = this.#platform;
+    const now = clock.now().mono;
+    this.#probes = new Map(
+      members.list().flatMap((member) => {
+        const { aid, address, self, liveness } = member;
+        if (self || address === null || liveness === 'left' || !isGone(member) || isAsleep(member)) return [];
+        const last = this.#probes.get(aid);
+        return [
+          [
+            aid,
+            last !== undefined && now - last.at < FRESH_MS ? last : { at: now, answer: this.#examine(aid, address) },
+          ] as const,
+        ];
+      }),
+    );
+    this.known = new Map(await Promise.all([...this.#probes].map(async ([aid, { answer }]) => [aid, await answer] as const)));
+    return this.known;
+  }
+
+  async #examine(aid: string, address: string): Promise<Absence> {
+    const { node, workloads } = this.#platform;
+    const [port, holdings] = await Promise.all([node.probePort(address), Promise.race([workloads.holdings(aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })])]);
+    const names = holdings?.filter(mayBeOnlyCopy).map(({ name }) => name) ?? ['some data'];
+    return { port, onlyCopies: [...new Set(names)] };
+  }
+}

@@ -1,0 +1,42 @@
+/** Records that the owner accepts the risks that a problem names now. A later risk with the same code is reported. */
+import * as z from 'zod';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { ACCEPTED_KEYS } from './public/risks.ts';
+
+/** For one code. The oldest are dropped. */
+const RISKS_MAX = 500;
+
+export async function acceptRisks(
+  { store }: Platform,
+  problems: readonly Problem[],
+  { code: typed, undo, dryRun }: ParsedInputOf<Api['status.accept']>,
+  principal: Principal,
+): Promise<OutputOf<Api['status.accept']>> {
+  const code = typed.toUpperCase().replaceAll('-', '_');
+  const accepted = store.at(ACCEPTED_KEYS, z.array(z.string()));
+  const before = (await accepted.get(code))?.value;
+  if (undo) {
+    const codes = accepted.local.list('').entries.map(({ key }) => key);
+    if (before === undefined) throw refusal(`${code} is not accepted`, codes);
+    if (!dryRun) await accepted.as(principal).delete(code);
+    return { code, texts: [] };
+  }
+  const acceptable = problems.filter(({ risks }) => risks !== undefined);
+  const matching = acceptable.filter((problem) => problem.code === code);
+  if (matching.length === 0)
+    throw refusal(
+      `no problem ${code} can be accepted now`,
+      acceptable.map((problem) => problem.code),
+    );
+  const risks = new Set([...(before ?? []), ...matching.flatMap((problem) => problem.risks ?? [])]);
+  if (!dryRun) await accepted.as(principal).put(code, [...risks].slice(-RISKS_MAX));
+  return { code, texts: matching.map(({ text }) => text) };
+}
+
+function refusal(cause: string, codes: readonly string[]): Fault {
+  const next = codes.length === 0 ? 'See `robonet status`.' : `Name one of ${[...new Set(codes)].join(', ')}.`;
+  return new Fault('RN-CLI-001', cause, { next });
+}

@@ -1,0 +1,31 @@
+/** Finds the problems that follow from others. Pure. */
+import type { Located } from '#agent/features/cluster/status/public/verdict.ts';
+import { isVague } from './obligations.ts';
+
+/** Leaves out a vague problem whose cause is known, unless it would send an alert. */
+export function withCauses(problems: readonly Located[]): readonly Located[] {
+  const explanations = new Map<string, Located>();
+  const specificFirst = problems.toSorted((a, b) => Number(isVague(a.problem)) - Number(isVague(b.problem)));
+  for (const each of specificFirst)
+    for (const fact of each.problem.explains ?? []) if (!explanations.has(fact)) explanations.set(fact, each);
+
+  const causeOf = ({ problem }: Located): Located | undefined => {
+    const { explains = [], dependsOn = [] } = problem;
+    const explaining = (facts: readonly string[]): Located[] => facts.flatMap((fact) => explanations.get(fact) ?? []);
+    const better = isVague(problem) ? explaining(explains).filter((other) => !isVague(other.problem)) : [];
+    const causes = explaining(dependsOn).filter((other) => isVague(problem) || !isVague(other.problem));
+    return better[0] ?? causes[0];
+  };
+  const chainOf = (start: Located): readonly Located[] => {
+    const chain: Located[] = [];
+    for (let cause = causeOf(start); cause !== undefined; cause = causeOf(cause)) {
+      // Problems that blame each other must not hide each other.
+      if (chain.includes(cause)) return [];
+      chain.push(cause);
+    }
+    return chain;
+  };
+  return problems
+    .map((each) => ({ ...each, causes: chainOf(each) }))
+    .filter(({ problem, causes }) => causes.length === 0 || !isVague(problem) || problem.severity === 'critical');
+}

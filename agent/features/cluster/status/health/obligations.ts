@@ -1,0 +1,136 @@
+/** Judges obligations by their evidence, and reports those that no problem explains. Pure. */
+import {
+  type Check,
+  type ListedObligation,
+  type Located,
+  OBLIGATION_WORDS,
+} from '#agent/features/cluster/status/public/verdict.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import { fact, type Obligation } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { type Millis, SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+
+/** Older evidence counts as none. */
+const EVIDENCE_MS_MAX = 40 * SECOND;
+/** An obligation may be unmet this long before it is listed as a problem. */
+const QUIET_MS = 30 * SECOND;
+const CODES = { pending: 'OBLIGATION_PENDING', unknown: 'OBLIGATION_UNKNOWN', failed: 'OBLIGATION_OVERDUE' } as const;
+
+type State = ListedObligation['state'];
+
+export interface Assessed extends Obligation {
+  /** Undefined if another node is the witness. */
+  readonly state: State | undefined;
+  /** Time since this node last saw it met, or first saw it. */
+  readonly unmetMs: Millis;
+}
+
+export const factOf = ({ kind, subject }: Obligation): string => fact(kind, subject);
+
+/** It says that something is wrong, but not why. */
+export const isVague = ({ code }: Problem): boolean => Object.values<string>(CODES).includes(code);
+
+export class ObligationTracker {
+  /** By fact and witness. Monotonic. */
+  #metAt = new Map<string, Millis>();
+
+  /** Call every few seconds. */
+  assess(obligations: readonly Obligation[], self: string, now: Millis): readonly Assessed[] {
+    const earlier = this.#metAt;
+    this.#metAt = new Map();
+    return obligations.map((obligation) => {
+      const { witness = self, evidence } = obligation;
+      const key = `${factOf(obligation)} ${witness}`;
+      const isOwn = witness === self;
+      const metAt = isOwn && evidence?.state === 'met' ? now - evidence.ageMs : (earlier.get(key) ?? now);
+      this.#metAt.set(key, metAt);
+      return { ...obligation, state: isOwn ? stateOf(obligation, now - metAt) : undefined, unmetMs: now - metAt };
+    });
+  }
+}
+
+function stateOf({ evidence }: Obligation, unmetMs: Millis): State {
+  if (evidence === undefined) return 'unknown';
+  if (evidence.state === 'met') return evidence.ageMs <= EVIDENCE_MS_MAX ? 'met' : 'unknown';
+  return unmetMs < evidence.limitMs ? 'pending' : 'failed';
+}
+
+/** For this node's report, which already has `problems`. */
+export function unexplained(assessed: readonly Assessed[], problems: readonly Problem[]): readonly Problem[] {
+  const explained = new Set(problems.flatMap(({ explains = [] }) => explains));
+  return assessed.flatMap((obligation) => {
+    const { state = 'met', unmetMs } = obligation;
+    const isQuiet = state !== 'failed' && unmetMs < QUIET_MS;
+    return state === 'met' || isQuiet || explained.has(factOf(obligation)) ? [] : [problemOf(obligation, state)];
+  });
+}
+
+/** The obligations that a witness leaves out of its report, although it has had time to learn of them. */
+export function unwitnessed(
+  assessed: readonly Assessed[],
+  node: NodeView,
+  check: Check | undefined,
+): readonly Problem[] {
+  if (node.self || check === undefined || !('report' in check)) return [];
+  const { witnessed, uptimeMs } = check.report;
+  const awaited = assessed.filter((each) => each.witness === node.aid && witnessed?.[factOf(each)] === undefined);
+  if (witnessed === undefined && awaited.length > 0) {
+    const text = 'it does not confirm that its services work: its agent is older, or has no trust yet';
+    const update = remedy('repairs', 'update --everywhere', null);
+    return [{ code: 'HEALTH_UNKNOWN', severity: 'notice', text, ...advise`If it is older, run ${update}.` }];
+  }
+  return awaited
+    .filter(({ unmetMs }) => Math.min(unmetMs, uptimeMs) - (check.ageMs ?? 0) >= QUIET_MS)
+    .map((obligation) => problemOf({ ...obligation, evidence: undefined }, 'unknown'));
+}
+
+/** `checks` has only the nodes that are online. */
+export function listObligations(
+  assessed: readonly Assessed[],
+  checks: ReadonlyMap<string, Check>,
+  problems: readonly Located[],
+): readonly ListedObligation[] {
+  const failures = problems.filter(({ problem }) => problem.code === CODES.failed || !isVague(problem));
+  const failed = new Set(failures.flatMap(({ problem }) => problem.explains ?? []));
+  return assessed.map((obligation) => {
+    const { kind, subject, service = null, witness = '' } = obligation;
+    const check = checks.get(witness);
+    const reported =
+      check !== undefined && 'report' in check ? check.report.witnessed?.[factOf(obligation)] : undefined;
+    const state = failed.has(factOf(obligation)) ? 'failed' : (obligation.state ?? reported ?? 'unknown');
+    return { kind, subject, service, state };
+  });
+}
+
+function problemOf(obligation: Obligation, state: keyof typeof CODES): Problem {
+  const { kind, subject, service, evidence, dependsOn } = obligation;
+  const words = OBLIGATION_WORDS[kind];
+  const summary =
+    evidence?.state === 'pending'
+      ? `not ${words}${state === 'pending' ? ' yet' : ''}: ${evidence.reason}`
+      : `not known to be ${words}: no recent check confirms it`;
+  const isOutage = state === 'failed' && (kind === 'serving' || kind === 'storing');
+  const severity = state === 'pending' ? 'notice' : 'warning';
+  return {
+    code: CODES[state],
+    severity: isOutage ? 'critical' : severity,
+    subject: factOf(obligation),
+    text: `${subject} is ${summary}`,
+    ...(service !== undefined && { service, summary }),
+    trustsClock: kind === 'on-schedule' || kind === 'certified',
+    explains: [factOf(obligation)],
+    dependsOn,
+    ...adviceFor(obligation, state),
+  };
+}
+
+function adviceFor({ kind, service }: Obligation, state: State): Advice {
+  if (service === undefined || state === 'unknown')
+    return { next: 'Run `robonet doctor`. If it finds nothing, reboot the node.' };
+  const show =
+    kind === 'storing' || kind === 'copied'
+      ? remedy('reads', `volume show ${service}`, ['volumes.list', { volume: service }])
+      : remedy('reads', `service list ${service}`, ['services.list', { name: service }]);
+  return state === 'pending' ? advise`Wait, or see ${show}.` : advise`See ${show}.`;
+}

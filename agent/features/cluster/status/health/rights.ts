@@ -1,0 +1,26 @@
+/** Says who can take a next step that its reader cannot. Pure. */
+import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
+import type { Role } from '#agent/platform/contract/principal.ts';
+
+export interface Reader {
+  readonly role: Role;
+  readonly actsAsAdmin: boolean;
+  /** The name of the mesh's only voter, which needs no key. */
+  readonly onlyVoter: string | undefined;
+}
+
+export function forReader(problem: ListedProblem, reader: Reader): ListedProblem {
+  const hint = hintFor(problem, reader);
+  return hint === undefined ? problem : { ...problem, next: `${problem.next} ${hint}` };
+}
+
+function hintFor({ remedies = [] }: ListedProblem, { role, actsAsAdmin, onlyVoter }: Reader): string | undefined {
+  const roles = remedies.map((remedy) => remedy.role);
+  const needsKey = roles.includes('admin-key');
+  if (role === 'viewer' || role === 'user')
+    return needsKey || roles.includes('admin') ? 'In a terminal, that takes an admin.' : undefined;
+  if (!needsKey || actsAsAdmin) return undefined;
+  return onlyVoter === undefined
+    ? "Do that where an admin's key is, as on the computer that ran `robonet init`."
+    : `Do that on ${onlyVoter}, or where an admin's key is.`;
+}

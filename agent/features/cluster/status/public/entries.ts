@@ -1,0 +1,53 @@
+/** The problems as a person reads them: one entry for each cause, and one line for services that fare alike. Pure. */
+import { type ListedProblem, namesOf } from './verdict.ts';
+
+export interface Entry extends ListedProblem {
+  /** The worst of the cause and its consequences. */
+  readonly severity: ListedProblem['severity'];
+  /** Worst first. `next` is empty unless it offers more than removing the cause. */
+  readonly consequences: readonly ListedProblem[];
+}
+
+/** `problems` is the whole list, worst first. With `isFull`, each service keeps its own line and next step. */
+export function entriesOf(problems: readonly ListedProblem[], isFull = false): readonly Entry[] {
+  const rootOf = (problem: ListedProblem): ListedProblem => problems[problem.cause ?? -1] ?? problem;
+  const lineOf = (problem: ListedProblem): unknown => {
+    const { code, summary, nodes } = problem;
+    return isFull || summary === undefined ? problem : [code, summary, ...nodes].join();
+  };
+  const families = Map.groupBy(problems, (problem) => lineOf(rootOf(problem)));
+  return [...families.values()].flatMap((family) => {
+    const roots = family.filter((problem) => rootOf(problem) === problem);
+    const others = family.filter((problem) => !roots.includes(problem));
+    const consequences = [...Map.groupBy(others, lineOf).values()]
+      .flatMap(sharedLine)
+      .map((line) => (isFull || offersChange(line) ? line : { ...line, next: '', remedies: [] }));
+    return sharedLine(roots).map((root) => ({ ...root, severity: family[0]?.severity ?? root.severity, consequences }));
+  });
+}
+
+/** The entry in one sentence, without next steps. */
+export function entryText({ text, consequences }: Entry): string {
+  return consequences.length === 0 ? text : `${text} (so ${consequences.map((each) => each.text).join('; ')})`;
+}
+
+function offersChange({ remedies = [] }: ListedProblem): boolean {
+  return remedies.some(({ effect }) => effect !== 'reads');
+}
+
+/** It has the next step of the first service. That of the second follows when the first is done. */
+function sharedLine(alike: readonly ListedProblem[]): readonly ListedProblem[] {
+  const [first, second] = alike;
+  if (first === undefined || second === undefined) return alike;
+  const names = namesOf([...new Set(alike.flatMap(({ service }) => service ?? []))]);
+  const place = first.nodes.length === 0 ? '' : ` on ${namesOf(first.nodes)}`;
+  const hasOneStep = alike.every(({ next }) => next === first.next);
+  return [
+    {
+      ...first,
+      service: undefined,
+      text: `${names}${place}: ${first.summary ?? ''}`,
+      next: hasOneStep ? first.next : `First ${first.service ?? ''}: ${first.next}`,
+    },
+  ];
+}

@@ -1,0 +1,17 @@
+/** The risks that the owner has accepted, which `status` no longer reports. */
+import { unpack } from '#agent/platform/codec/payload.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+
+/** Followed by the problem's code. The value lists its `risks`. */
+export const ACCEPTED_KEYS = 'trusted/accepted/';
+
+export function acceptedRisks({ store }: Pick<Platform, 'store'>, code: string): readonly unknown[] {
+  const entry = store.raw.local.get(`status/${ACCEPTED_KEYS}${code}`);
+  const risks = entry && unpack(entry.value);
+  return Array.isArray(risks) ? risks : [];
+}
+
+export function acceptance(code: string): Remedy {
+  return remedy('dismisses', `status accept ${code}`, ['status.accept', { code }]);
+}

@@ -1,0 +1,72 @@
+/** The next steps for volumes that their holder cannot serve: its own data first, then the newest copy, then a backup. */
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import { isProtected } from '#agent/platform/definitions/protected-services.ts';
+import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
+import { hasVotersForFailover } from './placement.ts';
+import type { VolumeSet } from './records.ts';
+
+export const show = (service: string): Remedy =>
+  remedy('reads', `volume show ${service}`, ['volumes.list', { volume: service }]);
+
+const roleFor = ({ platform }: Parts, services: readonly string[]): Remedy['role'] =>
+  services.some((service) => isProtected(platform, service)) ? 'admin-key' : 'admin';
+
+function hasQuorum({ platform: { node, members } }: Parts, without?: string): boolean {
+  const nodes = members.list().filter(({ aid }) => aid !== without);
+  return (quorumMargin({ mesh: node.ownStatus().mesh, nodes }) ?? 0) >= 0;
+}
+
+export function dismissal(parts: Parts, services: readonly string[]): Remedy {
+  const [volume = '', ...more] = services;
+  return remedy('dismisses', `volume dismiss ${services.join(' ')}`, ['volumes.dismiss', { volume, more }], {
+    role: roleFor(parts, services),
+  });
+}
+
+export function move(parts: Parts, service: string, to: string): Remedy {
+  return remedy('repairs', `volume move ${service} --to ${to}`, ['volumes.move', { volume: service, to }], {
+    role: roleFor(parts, [service]),
+  });
+}
+
+/** Without a quorum the command also repairs that, which only the survivor itself can do. */
+export function takeOver(parts: Parts, lost: string, survivor: string): Remedy {
+  const node = nameOf(parts, lost);
+  const words = `node take-over ${node}`;
+  return hasQuorum(parts, lost)
+    ? remedy('discards', words, ['volumes.take-over-from', { node }], { role: 'admin-key', assumesOff: [node] })
+    : remedy('discards', words, null, { role: 'local', node: survivor, assumesOff: [node] });
+}
+
+/** A clause for going on without the holder's data. `newest` names the standby with the newest usable copy. */
+export function rescue(
+  parts: Parts,
+  service: string,
+  record: VolumeSet,
+  newest: string | undefined,
+): Advice | undefined {
+  const { holder, standbys, isPinned } = record;
+  const offline = [holder, ...standbys].filter((node) => memberOf(parts, node) !== undefined && !isOnline(parts, node));
+  const assumesOff = offline.map((node) => nameOf(parts, node));
+  const lacksVoters = offline.includes(holder) && !hasVotersForFailover(parts, { holder, standbys: [] });
+  if (newest !== undefined && memberOf(parts, holder) !== undefined && (isPinned || lacksVoters)) {
+    const name = nameOf(parts, holder);
+    const step = { ...takeOver(parts, holder, newest), assumesOff: [...new Set([name, ...assumesOff])] };
+    return advise`switch ${offline.includes(holder) ? 'it' : name} off and run ${step}`;
+  }
+  if (newest === undefined) {
+    const restore = parts.platform.restoreAdvice(service, 'lost');
+    if (restore === undefined) return undefined;
+    if (!hasQuorum(parts)) return { next: 'repair the quorum, after which its backup can be restored' };
+    return { ...restore, remedies: restore.remedies?.map((each) => ({ ...each, assumesOff })) };
+  }
+  if (!hasQuorum(parts)) return { next: `repair the quorum, after which the copy on ${newest} can be used` };
+  const useCopy = remedy(
+    'discards',
+    `volume move ${service} --to ${newest} --accept-loss`,
+    ['volumes.move', { volume: service, to: newest, acceptLoss: true }],
+    { role: roleFor(parts, [service]), assumesOff },
+  );
+  return advise`use the newest copy with ${useCopy}`;
+}
