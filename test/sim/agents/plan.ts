@@ -4,10 +4,13 @@ import { ACTIONS, type Choice } from './actions.ts';
 import { FAULT_KINDS, type FaultKind, inject } from './faults.ts';
 import { sleep } from './os/time.ts';
 import { Owner } from './owner.ts';
-import { checkRecovery } from './recovery-check.ts';
+import { checkRecovery, checkSurvival } from './recovery-check.ts';
+import { watchStatus } from './status-check.ts';
 import type { World } from './world.ts';
 
 const STEPS = 6;
+/** Of the runs: they end with the loss of a machine, as one more step. */
+const LOSS_SHARE = 0.2;
 const NODE_COUNTS = [1, 2, 2, 3, 3, 3, 3, 3, 3, 4];
 /** Of the steps. A run without faults shows that every command works. */
 const FAULT_SHARES = [0, 0.4, 0.5, 0.5, 0.6, 0.6, 0.6, 0.9];
@@ -31,6 +34,7 @@ export async function playPlan(world: World, only: readonly number[] | undefined
   const faultKinds = Array.from({ length: pick(planRng, [1, 2, 4, 20]) }, () => pick(planRng, WEIGHTED_FAULTS));
   const owner = await Owner.setUp(world, pick(planRng, NODE_COUNTS), 2);
   world.apps[1]!.intervalMs = 15_000;
+  void watchStatus(world);
   const afterwards: Choice['afterwards'] = [];
   const faults: Promise<void>[] = [];
   let action: Promise<unknown> | undefined;
@@ -51,4 +55,10 @@ export async function playPlan(world: World, only: readonly number[] | undefined
   }
   await Promise.all([...faults, action]);
   await checkRecovery(world, owner, afterwards);
+  const rng = world.rng.fork('loss');
+  const canLose = world.members.length > 1 && !world.faults.hasDestroyed && only?.includes(STEPS + 1) !== false;
+  if (!canLose || rng.next() >= LOSS_SHARE) return;
+  begun.push(STEPS + 1);
+  await checkSurvival(world, owner, pick(rng, world.members));
+  await checkRecovery(world, owner);
 }

@@ -1,19 +1,22 @@
-/** The end of a run: once the faults have ended, every app serves at its name, or `status` says why not. */
+/** The end of a run: once the faults have ended, every app serves at its name, by itself or by the advice of `status`, and the warnings end. */
 import type { App } from './app.ts';
-import { visit } from './browser.ts';
-import { sleep } from './os/time.ts';
+import { AdviceFollower, newestCopyOf } from './advice.ts';
+import type { SimMachine } from './machine.ts';
+import { outageOf, survivedBy } from './status-check.ts';
+import { now, sleep } from './os/time.ts';
 import type { Owner } from './owner.ts';
 import type { World } from './world.ts';
 
 const RECOVERY_MS = 180_000;
 const RECONNECT_MS = 15_000;
+const FAILOVER_MS = 90_000;
+/** The owner leaves the mesh to itself for this long. */
+const PATIENCE_MS = 50_000;
+const WARNING_MS = 300_000;
+/** They report what has really happened, and stay until the owner acts. */
+const LASTING_CODES = /^(?:SERVICE_STALLED|STATE_LOST|BACKUP_FAILED|RESTORE_INCOMPLETE)$/;
 
-/** Null if a client can reach it by its name, and write to it. */
-export async function outageOf(world: World, app: App): Promise<string | null> {
-  return world.serves(app) ? visit(app.name) : 'it takes no writes';
-}
-
-async function checkExplained(world: World, app: App, outage: string): Promise<void> {
+async function checkExplained(world: World, app: App, outage: string, canReturn: boolean): Promise<void> {
   for (const machine of world.members) {
     const { out } = await world.robonet('status', machine);
     const { problems } = await machine.api('status.checked');
@@ -23,7 +26,34 @@ async function checkExplained(world: World, app: App, outage: string): Promise<v
     const text = `${app.name} does not serve (${outage}), and ${machine.name} says:\n${out}`;
     if (!isExplained) world.history.fail('outage-is-explained', text);
     if (!world.faults.hasDestroyed) world.history.fail('recovers-by-itself', text);
+    if (canReturn) world.history.fail('advice-recovers', text);
   }
+}
+
+/** The problems of all nodes, other than notices and losses that are real or that nobody can rule out. */
+async function warnings(world: World): Promise<readonly string[]> {
+  const isRealLoss = ({ code, service }): boolean =>
+    code === 'VOLUME_CHANGES_LOST' && (world.faults.hasDestroyed || world.apps.some(({ name, lost }) => name === service && lost.length > 0));
+  for (const machine of world.members) {
+    const { problems = [] } = (await machine.api('status.checked')) ?? {};
+    const standing = problems.filter((problem) => problem.severity !== 'notice' && !isRealLoss(problem));
+    if (standing.length > 0) return standing.map(({ code, text, next }) => `${code} on ${machine.name}: ${text}. ${next}`);
+  }
+  return [];
+}
+
+/** Destroys a machine. The apps that `status` says survive that must serve again by themselves. */
+export async function checkSurvival(world: World, owner: Owner, machine: SimMachine): Promise<void> {
+  const promised: App[] = [];
+  for (const app of world.apps) if ((await survivedBy(app, machine)).includes(machine.name)) promised.push(app);
+  const end = world.faults.begin([machine]);
+  world.faults.hasDestroyed = true;
+  owner.discard(machine);
+  await sleep(RECONNECT_MS);
+  end();
+  for (const app of promised)
+    if (!(await world.until(async () => (await outageOf(world, app)) === null, FAILOVER_MS, 2_000)))
+      world.history.fail('no-false-ok', `${app.name} did not survive the failure of ${machine.name}`);
 }
 
 export async function checkRecovery(
@@ -42,11 +72,33 @@ export async function checkRecovery(
     outages = await Promise.all(apps.map((app) => outageOf(world, app)));
     return outages.every((outage) => outage === null);
   };
-  // A lease that is about to end must not count as a recovery.
-  await world.until(async () => (await allServe()) && (await sleep(12_000).then(allServe)), RECOVERY_MS, 2_000);
+  const endedAt = now();
+  const follower = new AdviceFollower(world);
+  // A dismissed loss could no longer be compared with the truth.
+  const needsOwner = ({ code }): boolean => (world.faults.hasDestroyed ? code !== 'VOLUME_CHANGES_LOST' : LASTING_CODES.test(code));
+  const canReturn = (app: App): boolean => !world.faults.hasDestroyed || owner.backups.has(app) || newestCopyOf(world, app) !== undefined;
+  const hasRecovered = async (): Promise<boolean> => {
+    // A lease that is about to end must not count as a recovery.
+    if (await allServe()) return sleep(12_000).then(allServe);
+    if (!world.faults.hasDestroyed || now() - endedAt < PATIENCE_MS) return false;
+    await follower.step(needsOwner);
+    return apps.every((app, index) => outages[index] === null || !canReturn(app));
+  };
+  await world.until(hasRecovered, world.faults.hasDestroyed ? 2 * RECOVERY_MS : RECOVERY_MS, 3_000);
   for (const [index, app] of apps.entries()) {
     const outage = outages[index];
     if (outage === null) await world.data.checkStated(app, app.holder!, app.lost);
-    else await checkExplained(world, app, outage!);
+    else await checkExplained(world, app, outage!, canReturn(app));
   }
+  let standing: readonly string[] = [];
+  const isQuiet = async (): Promise<boolean> => {
+    standing = await warnings(world);
+    if (standing.length > 0) await follower.step(needsOwner);
+    return standing.length === 0;
+  };
+  // A machine that a scenario has left off is a cause that has not ended.
+  const isWhole = outages.every((outage) => outage === null) && world.members.every(({ isOn }) => isOn);
+  const leftMs = world.faults.hasDestroyed ? WARNING_MS : WARNING_MS - (now() - endedAt);
+  if (isWhole && !(await world.until(isQuiet, leftMs, 6_000))) world.history.fail('warnings-end', standing.join('\n'));
+  follower.checkCopies();
 }

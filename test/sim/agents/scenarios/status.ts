@@ -1,0 +1,96 @@
+/** What `status` says, and whether its advice works. */
+import assert from 'node:assert/strict';
+import { inject } from '../faults.ts';
+import type { SimMachine } from '../machine.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import { checkRecovery, checkSurvival } from '../recovery-check.ts';
+import { watchStatus } from '../status-check.ts';
+import type { Scenario, World } from '../world.ts';
+
+async function statusWithin(world: World, linesMax: number): Promise<string> {
+  const { out } = await world.robonet('status');
+  world.history.note(`status:\n${out}`);
+  assert(out.trimEnd().split('\n').length <= linesMax, out);
+  return out;
+}
+
+async function replaceDisk(world: World, machine: SimMachine): Promise<void> {
+  world.faults.hasDestroyed = true;
+  const off = inject(world, 'power-cut', machine, 1_000);
+  machine.disk.replaceWithBlank();
+  await off;
+}
+
+export const scenarios: Record<string, Scenario> = {
+  async 'twenty apps on one node fit on a screen, and each risk shows until it is accepted'(world) {
+    const owner = await Owner.setUp(world, 1, 20);
+    assert.match(await statusWithin(world, 15), /and 17 more have data and no backup[^]*20 of 20 services healthy/);
+    await world.must('status accept ALERT_RECEIVER_MISSING');
+    await world.must('status accept BACKUP_MISSING');
+    assert.match(await statusWithin(world, 15), /no problems/);
+    await owner.deploy(world.addApp());
+    assert.match(await statusWithin(world, 15), / app21 has data and no backup/);
+    await owner.backUp();
+    assert.match(await statusWithin(world, 15), /no problems/);
+    await world.must('status accept ALERT_RECEIVER_MISSING --undo');
+    assert.match(await statusWithin(world, 15), /no alert receiver/);
+  },
+
+  async 'a dead node under twenty apps is one entry and one alert'(world) {
+    const owner = await Owner.setUp(world, 3, 20);
+    assert.match(await statusWithin(world, 15), /and 17 more survives the failure of any one node/);
+    const dead = world.apps[0].holder;
+    await checkSurvival(world, owner, dead);
+    await sleep(130_000);
+    const out = await statusWithin(world, 25);
+    assert.equal(out.match(/^(critical|warning)/gm).length, 1, out);
+    assert.match(out.split('\n')[1], new RegExp(`^critical ${dead.name} is offline`));
+    const { alerts } = await world.terminal().api('alerts.list');
+    assert.deepEqual(alerts.map(({ rule }) => rule), ['node-down']);
+    assert.match(alerts[0].summary, /app1.*failed over/);
+    await world.must(/`robonet (volume dismiss [^`]+)`/.exec(out)[1]);
+    assert.doesNotMatch(await statusWithin(world, 25), /failed over/);
+  },
+
+  async 'an app whose disk is full, hung or missing is not healthy'(world) {
+    const owner = await Owner.setUp(world, 1, 2);
+    void watchStatus(world);
+    for (const kind of ['disk-full', 'disk-hung', 'disk-missing'] as const) {
+      const fault = inject(world, kind, world.machines[0], 70_000);
+      await sleep(60_000);
+      assert.match(await statusWithin(world, 25), /^critical [^]*0 of 2 services healthy/m);
+      await fault;
+      await checkRecovery(world, owner);
+    }
+  },
+
+  async 'an app whose checks stop returning is not healthy'(world) {
+    await Owner.setUp(world, 1, 1);
+    world.machines[0].callFaults.add((name) => (name.endsWith('.inspect') ? new Promise(() => undefined) : undefined));
+    await sleep(55_000);
+    assert.match(await statusWithin(world, 25), /^warning .*app1[^]*0 of 1 service healthy/m);
+  },
+
+  async 'its advice replaces the only voter of two nodes'(world) {
+    const owner = await Owner.setUp(world, 2, 2);
+    await checkSurvival(world, owner, world.machines[0]);
+    await statusWithin(world, 25);
+    await checkRecovery(world, owner);
+  },
+
+  async 'its advice prefers the copy on the other node to the backup'(world) {
+    const owner = await Owner.setUp(world, 2, 1);
+    await owner.backUp();
+    await sleep(10_000);
+    await replaceDisk(world, world.apps[0].holder);
+    await checkRecovery(world, owner);
+  },
+
+  async 'its advice restores the backup when no copy is left'(world) {
+    const owner = await Owner.setUp(world, 1, 2);
+    await owner.backUp();
+    await replaceDisk(world, world.machines[0]);
+    await checkRecovery(world, owner);
+  },
+};
