@@ -19,7 +19,7 @@ const STEP_MS = 900_000;
 const SLOW_START = 'services: {db: {healthcheck: {start_period: 10m}}}\n';
 const ATTIC = 'admin@10.77.0.21';
 export const CATEGORIES = 'curl -fsS -m 30 -u admin:hunter22 http://feeds.local/v1/categories';
-export const IS_PROTECTED = `{ robonet status || :; } | tee >(cat >&2) | grep 'feeds survives the failure of any one node'`;
+export const IS_PROTECTED = `{ robonet status --verbose || :; } | tee >(cat >&2) | grep 'feeds survives the failure of any one node'`;
 
 /** A script for the laptop that runs this one as root on the machine. */
 export const onAttic = (script: string): string =>

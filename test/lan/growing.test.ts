@@ -12,7 +12,7 @@ const eventually = (script, host?) =>
   waitFor(script, { withinMs: 180_000, everyMs: 2_000, evidence: lan.evidence }, () =>
     sh(script, host).then(() => true),
   );
-const statusSays = (text) => eventually(`s=$(robonet status || :); echo "$s" >&2; grep -q '${text}' <<<"$s"`);
+const statusSays = (text) => eventually(`s=$(robonet status --verbose || :); echo "$s" >&2; grep -q '${text}' <<<"$s"`);
 const provision = (names, options = '') =>
   sh(
     `provision ${names.map((name) => `admin@${lan.host(name).address}`).join(' ')} ${options} --accept-new --yes 2>&1`,

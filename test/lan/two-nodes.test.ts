@@ -12,7 +12,7 @@ const eventually = (host, script) =>
     sh(host, script).then(() => true),
   );
 const statusSays = (host, text) =>
-  eventually(host, `s=$(robonet status || :); echo "$s" >&2; grep -q '${text}' <<<"$s"`);
+  eventually(host, `s=$(robonet status --verbose || :); echo "$s" >&2; grep -q '${text}' <<<"$s"`);
 const runsOn = (host) => eventually(host, 'systemctl is-active robonet-service-db');
 /** The nodes on which the service has started, according to this node's data. */
 const starts = (host) => sh(host, `cat ${DATA}/starts | xargs`);

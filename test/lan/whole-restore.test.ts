@@ -107,7 +107,7 @@ robonet plugin new greeter; robonet plugin install ./greeter --sign --on a --yes
 robonet store s3-key add frame --bucket photos; robonet volume retention notes --daily 9 --yes
 robonet auto-update app feeds --cron '0 4 29 2 *' --min-age 3d --yes
 robonet https local; robonet ui enable`);
-    expect(await laptop('robonet status')).toContain('feeds has data and no backup');
+    expect(await laptop('robonet status --verbose')).toContain('feeds has data and no backup');
   },
   TIMEOUT_MS,
 );
@@ -143,7 +143,7 @@ test(
     );
     const status = await eventually(
       lan.host('laptop'),
-      `robonet status >status || true; grep -E 'notes: .* a drill .* ago' status; cat status`,
+      `robonet status --verbose >status || true; grep -E 'notes: .* a drill .* ago' status; cat status`,
     );
     for (const app of ['feeds', 'notes'])
       expect(status).toMatch(new RegExp(`${app}: backed up .* ago, restored in a drill`));

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
-import { HealthRegistry } from './health.ts';
+import { HealthRegistry, LONG_ROUNDS } from './health.ts';
 import { systemClock } from '../time/clock.ts';
 
 function setUp() {
@@ -39,4 +39,35 @@ test('a later round replaces it, and stopping the feature ends the repetition', 
   stopping.abort();
   await vi.advanceTimersByTimeAsync(60_000);
   expect([failing.mock.calls.length, later.mock.calls.length]).toEqual([1, 2]);
+});
+
+test('a round that does not return is a problem until it does', async () => {
+  const { registry, failing } = setUp();
+  failing.mockResolvedValue(undefined);
+  const { promise, resolve } = Promise.withResolvers();
+  void registry
+    .for('demo')
+    .loop('pruning')
+    .run(() => promise);
+  void registry
+    .for('demo')
+    .loop('copying', LONG_ROUNDS)
+    .run(() => promise);
+  await vi.advanceTimersByTimeAsync(301_000);
+  expect(registry.list()).toMatchObject([{ code: 'BACKGROUND_STUCK', subject: 'pruning' }]);
+  resolve();
+  await vi.advanceTimersByTimeAsync(1);
+  expect(registry.list()).toEqual([]);
+});
+
+test('work that fails after each pause is a problem, although the rounds between succeed', async () => {
+  const { registry, failing, loop } = setUp();
+  for (let attempt = 0; attempt < 6; attempt += 1) {
+    await loop().run(failing);
+    await loop().run(() => undefined);
+    await vi.advanceTimersByTimeAsync(10_000);
+  }
+  expect(registry.list()).toMatchObject([{ code: 'BACKGROUND_FAILING' }]);
+  await vi.advanceTimersByTimeAsync(90_000);
+  expect(registry.list()).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /** An owner who does nothing but read `status`, and run its commands as they are printed. */
-import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
+import { entriesOf, linesOf } from '#agent/features/cluster/status/public/entries.ts';
 import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { type App, HEAD_FILE, type Write, writesMissingFrom } from './app.ts';
@@ -13,7 +13,9 @@ const SWITCH_OFF_MS = 20_000;
 /** The latest write of the app's present history that a remaining disk has. */
 export function newestCopyOf(world: World, app: App, head = app.head): Write | undefined {
   const copies = world.members.flatMap(({ disk }) => disk.stored(app.name));
-  const writes = copies.flatMap(({ volumes }) => [...volumes.values()].flatMap((files) => app.writes[Number(files.get(HEAD_FILE))] ?? []));
+  const writes = copies.flatMap(({ volumes }) =>
+    [...volumes.values()].flatMap((files) => app.writes[Number(files.get(HEAD_FILE))] ?? []),
+  );
   const shared = writes.flatMap((write) => {
     const beyond = writesMissingFrom(write, head).at(-1);
     return (beyond === undefined ? write : beyond.parent) ?? [];
@@ -36,13 +38,16 @@ export class AdviceFollower {
     const world = this.#world;
     const reader = world.terminal();
     const { problems = [] } = (await reader?.api('status.checked')) ?? {};
-    const lines = entriesOf(problems).filter(({ severity }) => severity !== 'notice').flatMap((entry) => [entry, ...entry.consequences]);
+    const lines = entriesOf(problems)
+      .filter(({ severity }) => severity !== 'notice')
+      .flatMap(linesOf);
     const isDue = ({ command, node, effect }: Remedy): boolean =>
       effect !== 'reads' && now() - (this.#triedAt.get(`${command} ${node}`) ?? -Infinity) > AGAIN_MS;
     for (const { next, remedies = [] } of lines.filter(isWanted)) {
       const remedy = remedies.find(isDue);
       if (remedy === undefined) continue;
-      if (!next.includes(`\`${remedy.command}\``)) world.history.fail('advice-is-printed', `${remedy.command} is not in: ${next}`);
+      if (!next.includes(`\`${remedy.command}\``))
+        world.history.fail('advice-is-printed', `${remedy.command} is not in: ${next}`);
       const running = world.members.filter(({ name }) => remedy.assumesOff.includes(name));
       // The owner sees that a machine is not lost, and switches it off only when told to.
       if (!running.every(({ name }) => next.includes(`switch ${name} off`))) continue;
@@ -77,12 +82,14 @@ export class AdviceFollower {
     const world = this.#world;
     const machine = node === null ? world.terminal() : world.machines.find(({ name }) => name === node);
     const line = command.replace(/^robonet /, '');
-    const restored = method === 'backups.restore-app' ? world.apps.find(({ name }) => name === input['name']) : undefined;
+    const restored =
+      method === 'backups.restore-app' ? world.apps.find(({ name }) => name === input['name']) : undefined;
     restored?.rewinds.add({ askedAt: now(), notBefore: -Infinity, notAfter: now(), isConfirmed: false });
     const { code, out, err } = await world.robonet(`${line} ${await this.#confirmation(line, machine)}`, machine);
     const hasFailed = code !== 0 && !world.faults.explains(now());
     // A takeover also exits with 1 if it had to leave out an app.
-    if (hasFailed && !err.includes('stays down')) world.history.fail('advice-works', `${command}: exit ${code}\n${out}${err}`);
+    if (hasFailed && !err.includes('stays down'))
+      world.history.fail('advice-works', `${command}: exit ${code}\n${out}${err}`);
   }
 
   /** Stands for the answer to the command's question. */

@@ -33,11 +33,13 @@ async function checkExplained(world: World, app: App, outage: string, canReturn:
 /** The problems of all nodes, other than notices and losses that are real or that nobody can rule out. */
 async function warnings(world: World): Promise<readonly string[]> {
   const isRealLoss = ({ code, service }): boolean =>
-    code === 'VOLUME_CHANGES_LOST' && (world.faults.hasDestroyed || world.apps.some(({ name, lost }) => name === service && lost.length > 0));
+    code === 'VOLUME_CHANGES_LOST' &&
+    (world.faults.hasDestroyed || world.apps.some(({ name, lost }) => name === service && lost.length > 0));
   for (const machine of world.members) {
     const { problems = [] } = (await machine.api('status.checked')) ?? {};
     const standing = problems.filter((problem) => problem.severity !== 'notice' && !isRealLoss(problem));
-    if (standing.length > 0) return standing.map(({ code, text, next }) => `${code} on ${machine.name}: ${text}. ${next}`);
+    if (standing.length > 0)
+      return standing.map(({ code, text, next }) => `${code} on ${machine.name}: ${text}. ${next}`);
   }
   return [];
 }
@@ -75,8 +77,10 @@ export async function checkRecovery(
   const endedAt = now();
   const follower = new AdviceFollower(world);
   // A dismissed loss could no longer be compared with the truth.
-  const needsOwner = ({ code }): boolean => (world.faults.hasDestroyed ? code !== 'VOLUME_CHANGES_LOST' : LASTING_CODES.test(code));
-  const canReturn = (app: App): boolean => !world.faults.hasDestroyed || owner.backups.has(app) || newestCopyOf(world, app) !== undefined;
+  const needsOwner = ({ code }): boolean =>
+    world.faults.hasDestroyed ? code !== 'VOLUME_CHANGES_LOST' : LASTING_CODES.test(code);
+  const canReturn = (app: App): boolean =>
+    !world.faults.hasDestroyed || owner.backups.has(app) || newestCopyOf(world, app) !== undefined;
   const hasRecovered = async (): Promise<boolean> => {
     // A lease that is about to end must not count as a recovery.
     if (await allServe()) return sleep(12_000).then(allServe);

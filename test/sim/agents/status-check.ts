@@ -32,7 +32,8 @@ const reportsNothing = ({ problems }): boolean => problems.every(({ code }) => S
 /** A takeover needs two other nodes that reach each other, and a working disk with a copy on one of them. */
 function canFailOver({ members, network }: World, app: App): boolean {
   const others = members.filter((each) => each !== app.holder && each.agent !== undefined);
-  const hasPeer = (one: SimMachine): boolean => others.some((other) => other !== one && network.reaches(one, other) && network.reaches(other, one));
+  const hasPeer = (one: SimMachine): boolean =>
+    others.some((other) => other !== one && network.reaches(one, other) && network.reaches(other, one));
   return others.some((each) => hasPeer(each) && each.disk.isWritable() && each.disk.stored(app.name).length > 0);
 }
 

@@ -35,13 +35,18 @@ export class Absences {
         ];
       }),
     );
-    this.known = new Map(await Promise.all([...this.#probes].map(async ([aid, { answer }]) => [aid, await answer] as const)));
+    this.known = new Map(
+      await Promise.all([...this.#probes].map(async ([aid, { answer }]) => [aid, await answer] as const)),
+    );
     return this.known;
   }
 
   async #examine(aid: string, address: string): Promise<Absence> {
     const { node, workloads } = this.#platform;
-    const [port, holdings] = await Promise.all([node.probePort(address), Promise.race([workloads.holdings(aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })])]);
+    const [port, holdings] = await Promise.all([
+      node.probePort(address),
+      Promise.race([workloads.holdings(aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })]),
+    ]);
     const names = holdings?.filter(mayBeOnlyCopy).map(({ name }) => name) ?? ['some data'];
     return { port, onlyCopies: [...new Set(names)] };
   }

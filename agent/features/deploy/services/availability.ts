@@ -40,7 +40,12 @@ export async function availabilityOf(parts: Parts): Promise<readonly Availabilit
   );
 }
 
-async function describe(parts: Parts, { service, spec }: Wanted, reports: Reports, shortfall: Shortfall | undefined): Promise<Availability> {
+async function describe(
+  parts: Parts,
+  { service, spec }: Wanted,
+  reports: Reports,
+  shortfall: Shortfall | undefined,
+): Promise<Availability> {
   const { platform, records, nodes } = parts;
   const isHealthyOn = async ({ node }: { readonly node: string }): Promise<readonly string[]> => {
     const replicas = (await reports(node))?.replicas ?? [];

@@ -76,13 +76,22 @@ export class Problems {
     const ofNode = replicas.flatMap((replica) => {
       const { name, state } = replica;
       const ofPath = this.#obligations.pathProblem(name);
-      const problem = ofPath ?? failing(replica)[0] ?? this.#afterCrashLoop(replica)[0];
+      const problem = ofPath ?? failing(replica, this.#restoreOf(replica))[0] ?? this.#afterCrashLoop(replica)[0];
       if (problem === undefined) return [];
       const isDown = state === 'failing' || problem.severity === 'critical';
       const links = isDown && { explains: [fact('serving', name)], dependsOn: [fact('storing', name)] };
       return [{ ...problem, subject: name, service: name, ...links }];
     });
     return [...ofNode, ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
+  }
+
+  /** The volumes feature watches only replicated volumes. A lost local one shows as a replica that cannot start. */
+  #restoreOf({ name, isBlocked }: NodeReport['replicas'][number]): Advice | string {
+    const { platform, records, volumes } = this.#parts;
+    const spec = isBlocked === true ? records.definitions.local.get(name)?.value.spec : undefined;
+    const hasLocalVolume = spec !== undefined && volumes.holderOf(name, spec)?.canMove === false;
+    const restore = hasLocalVolume ? platform.restoreAdvice(name, 'lost') : undefined;
+    return restore === undefined ? '' : advise` If its data is lost, ${restore}.`;
   }
 
   /** A replica that moves because of a crash loop counts its failures anew, and looks healthy until it crashes again. */
@@ -221,15 +230,18 @@ function ulimits({ key: name, value: { spec } }: Entry<Definition>): readonly Pr
   return [{ code: 'SERVICE_ULIMITS_UNAPPROVED', severity: 'warning', subject: name, text, next }];
 }
 
-function failing({
-  name,
-  state,
-  detail,
-  failures = 0,
-  recoveries = 0,
-  isBlocked = false,
-  failedToStart = false,
-}: NodeReport['replicas'][number]): readonly Problem[] {
+function failing(
+  {
+    name,
+    state,
+    detail,
+    failures = 0,
+    recoveries = 0,
+    isBlocked = false,
+    failedToStart = false,
+  }: NodeReport['replicas'][number],
+  restore: Advice | string,
+): readonly Problem[] {
   const isLooping = failures >= LIMITS.crashLoopFailures;
   if (state !== 'failing' && !isLooping) {
     if (recoveries < LIMITS.recoveriesMax) return [];
@@ -255,8 +267,8 @@ function failing({
       text,
       summary: isBlocked ? 'cannot start without the volumes' : undefined,
       // A replica that has not started has written no log.
-...(isBlocked || failedToStart
-        ? advise`Remove that cause; ${detailsOf(name)} shows the next attempt.`
+      ...(isBlocked || failedToStart
+        ? advise`Remove that cause; ${detailsOf(name)} shows the next attempt.${restore}`
         : advise`Read ${logsOf(name)}.`),
     },
   ];

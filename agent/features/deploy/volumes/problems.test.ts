@@ -6,7 +6,12 @@ import { holdingsOn, Problems } from './problems.ts';
 function setUp(reportOfStandby) {
   const nodes = ['a', 'b'].map((aid) => ({ aid, name: aid, capabilities: { skills: [REPLICATION_SKILL] } }));
   const parts = {
-    platform: { store: { raw: { local: new Map() } }, restoreAdvice: () => ({ next: 'restore its backup' }), members: { list: () => nodes, online: () => nodes }, rpc: { call: async () => reportOfStandby } },
+    platform: {
+      store: { raw: { local: new Map() } },
+      restoreAdvice: () => ({ next: 'restore its backup' }),
+      members: { list: () => nodes, online: () => nodes },
+      rpc: { call: async () => reportOfStandby },
+    },
     sets: { local: { list: () => ({ entries: [] }) } },
     pool: {},
     plans: new Map([['db', { candidates: ['a', 'b'] }]]),

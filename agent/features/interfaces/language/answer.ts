@@ -1,4 +1,5 @@
 /** The result of a read-only stage as one plain sentence, and the rows behind it. Pure. */
+import { entriesOf, linesOf, isWorthSaying } from '#agent/features/cluster/status/public/entries.ts';
 import type { Conclusion } from '#agent/features/work/workflows/public/plans/conclusion.ts';
 import { type Found, missingValuesOf, rowPasses } from '#agent/features/work/workflows/public/plans/findings.ts';
 import { conditionsOf, type Graph, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
@@ -76,12 +77,13 @@ function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered:
   const isAboutAll = (stepOf(stage, 'query')?.on.length ?? 0) === 0;
   const { isPresence, isNarrow, namesProblems } = scopeOf(stage);
   if (!namesProblems) return [];
-  const texts = problems
-    .filter(({ code }) => !isPresence || /^(SERVICE|WORKFLOW|BACKUP|VOLUME|POOL|PLUGIN|NAME)/.test(code))
-    .filter(
-      ({ nodes, severity }) =>
-        severity !== 'notice' &&
-        (nodes.length === 0 ? isAboutAll : isNarrow && nodes.some((node) => answered.includes(node))),
+  const texts = entriesOf(problems)
+    .flatMap(linesOf)
+    .filter(isWorthSaying)
+    .filter(({ code }) => !isNarrow || code !== 'BACKUP_MISSING')
+    .filter(({ code }) => !isPresence || /^(SERVICE|WORKFLOW|BACKUP|VOLUME|POOL|PLUGIN|NAME|OBLIGATION)/.test(code))
+    .filter(({ nodes }) =>
+      nodes.length === 0 ? isAboutAll : isNarrow && nodes.some((node) => answered.includes(node)),
     )
     .map(({ text }) => text);
   // No count: the list is filtered.

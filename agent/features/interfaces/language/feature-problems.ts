@@ -1,4 +1,5 @@
 /** An answer about a feature includes what `robonet status` reports about that feature, and about the things that the sentence names. */
+import { isWorthSaying } from '#agent/features/cluster/status/public/entries.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import { mentions } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -14,7 +15,7 @@ const CODES: Readonly<Record<string, RegExp>> = {
   objects: DATA,
   backups: DATA,
   volumes: /^(?:BACKUP|VOLUME)_/,
-  services: /^(?:SERVICE|VOLUME)_/,
+  services: /^(?:SERVICE|VOLUME|OBLIGATION)_/,
   pools: /^POOL_/,
   plugins: /^PLUGIN_/,
   workflows: WORKFLOWS,
@@ -33,10 +34,12 @@ export async function withProblems(
   const codes = CODES[method.split('.')[0] ?? ''];
   if (codes === undefined && names.length === 0) return answer;
   const { problems } = await readCheckedStatus(api);
-  const ofNames = problems.filter(({ text }) => names.some((name) => mentions(text, name)));
+  const ofNames = problems.filter(
+    ({ text, code }) => code !== 'BACKUP_MISSING' && names.some((name) => mentions(text, name)),
+  );
   const untold = [...new Set([...ofNames, ...problems.filter(({ code }) => codes?.test(code) === true)])].filter(
-    ({ code, severity, text }) =>
-      (severity !== 'notice' || code === 'BACKUP_UNFINISHED') && !answer.text.includes(text),
+    (problem) =>
+      (isWorthSaying(problem) || problem.code === 'BACKUP_UNFINISHED') && !answer.text.includes(problem.text),
   );
   const sentences = untold
     .slice(0, NAMED_MAX)

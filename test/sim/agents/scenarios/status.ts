@@ -47,7 +47,10 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(out.match(/^(critical|warning)/gm).length, 1, out);
     assert.match(out.split('\n')[1], new RegExp(`^critical ${dead.name} is offline`));
     const { alerts } = await world.terminal().api('alerts.list');
-    assert.deepEqual(alerts.map(({ rule }) => rule), ['node-down']);
+    assert.deepEqual(
+      alerts.map(({ rule }) => rule),
+      ['node-down'],
+    );
     assert.match(alerts[0].summary, /app1.*failed over/);
     await world.must(/`robonet (volume dismiss [^`]+)`/.exec(out)[1]);
     assert.doesNotMatch(await statusWithin(world, 25), /failed over/);

@@ -3,6 +3,10 @@ import { agreedWall } from '#agent/features/cluster/status/public/clocks.ts';
 import { ownProblems } from './problems.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { fitted } from '#agent/features/cluster/status/public/report.ts';
+import { fact, met, pending } from '#agent/platform/health/obligation.ts';
+import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
+import { ObligationTracker, unexplained } from './obligations.ts';
+import { forReader } from './rights.ts';
 import { verdictOf } from './verdict.ts';
 import { DAY } from '#core/time/time.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
@@ -271,5 +275,88 @@ describe('the mesh-wide list', () => {
       1000,
     );
     expect([problems[0].severity, problems.length + omitted, omitted > 0]).toEqual(['critical', 101, true]);
+  });
+});
+
+describe('obligations', () => {
+  const serving = { kind: 'serving', subject: 'wiki', service: 'wiki' };
+  const after = (ms, obligation) => {
+    const tracker = new ObligationTracker();
+    tracker.assess([obligation], 'rn1a', 0);
+    return tracker.assess([obligation], 'rn1a', ms);
+  };
+
+  it.each([
+    [met(5_000), 100_000, []],
+    [met(45_000), 100_000, ['warning OBLIGATION_UNKNOWN']],
+    [undefined, 30_000, ['warning OBLIGATION_UNKNOWN']],
+    [pending('it starts', 90_000), 10_000, []],
+    [pending('it starts', 90_000), 30_000, ['notice OBLIGATION_PENDING']],
+    [pending('it starts', 90_000), 90_000, ['critical OBLIGATION_OVERDUE']],
+  ])('with the evidence %j for %i ms give %j', (evidence, ms, expected) => {
+    const assessed = after(ms, { ...serving, evidence });
+    expect(unexplained(assessed, []).map(({ severity, code }) => `${severity} ${code}`)).toEqual(expected);
+    expect(unexplained(assessed, [{ explains: [fact('serving', 'wiki')] }])).toEqual([]);
+  });
+
+  it.each([
+    [{ 'serving wiki': 'met' }, 'met', []],
+    [{}, 'unknown', [{ code: 'OBLIGATION_UNKNOWN', node: 'b' }]],
+    [undefined, 'unknown', [{ code: 'HEALTH_UNKNOWN', severity: 'notice' }]],
+  ])('whose witness reports %j are %s', (witnessed, state, problems) => {
+    const checks = new Map([['rn1b', { report: { ...reportOf().report, uptimeMs: DAY, witnessed } }]]);
+    const obligations = after(60_000, { ...serving, witness: 'rn1b', evidence: met() });
+    expect(verdictOf(healthy, checks, 0, { obligations })).toMatchObject({ problems, obligations: [{ state }] });
+  });
+});
+
+describe('causes and advice', () => {
+  const down = { ...other, liveness: 'down' };
+  const up = { ...other, aid: 'rn1c', name: 'c' };
+  const listed = (status, problems, absence = { port: 'unreachable', onlyCopies: [] }) =>
+    verdictOf({ ...healthy, ...status }, new Map([['rn1a', reportOf(problems)]]), 0, {
+      absences: new Map([['rn1b', absence]]),
+    }).problems;
+  const problem = (service, links) => ({
+    code: 'X',
+    severity: 'critical',
+    scope: 'mesh',
+    service,
+    text: service,
+    next: '',
+    ...links,
+  });
+
+  it('lists consequences beneath their root cause, which takes their severity', () => {
+    const waiting = (name) =>
+      problem(name, { summary: 'waiting', explains: [name], dependsOn: [fact('online', 'rn1b')] });
+    const problems = [waiting('db'), waiting('wiki'), problem('web', { dependsOn: ['db'] })];
+    expect(entriesOf(listed({ nodes: [node, down, up] }, problems))).toMatchObject([
+      { code: 'NODE_DOWN', severity: 'critical', consequences: [{ text: 'db, wiki: waiting' }, { text: 'web' }] },
+    ]);
+  });
+  it('shows both of two problems that blame each other', () => {
+    const problems = [
+      problem('a', { explains: ['a'], dependsOn: ['b'] }),
+      problem('b', { explains: ['b'], dependsOn: ['a'] }),
+    ];
+    expect(entriesOf(listed({}, problems))).toHaveLength(2);
+  });
+  it('says only that a laptop is away, unless an address answers', () => {
+    const self = { ...node, voter: false, capabilities: { ...SOME_CAPABILITIES, sleeps: true } };
+    const status = { self, nodes: [self, { ...down, voter: true }] };
+    const away = listed(status, [problem('wiki')]);
+    expect(away).toMatchObject([{ code: 'ISOLATED', text: expect.stringContaining('away from home') }]);
+    expect(JSON.stringify(away)).not.toMatch(/repair|forget/);
+    expect(entriesOf(listed(status, [], { port: 'closed', onlyCopies: [] }))).toMatchObject([{ code: 'NODE_DOWN' }]);
+  });
+  it('offers to forget a node only if it has no only copy, and says who may', () => {
+    const offline = (onlyCopies) => listed({ nodes: [node, down, up] }, [], { port: 'unreachable', onlyCopies })[0];
+    expect(offline(['wiki']).remedies).toMatchObject([{ effect: 'reads' }]);
+    expect(offline([]).remedies).toMatchObject([{ method: 'forget', input: { node: 'b' }, assumesOff: ['b'] }]);
+    expect(forReader(offline([]), { role: 'local', actsAsAdmin: true })).toEqual(offline([]));
+    expect(forReader(offline([]), { role: 'local', actsAsAdmin: false, onlyVoter: 'a' }).next).toContain(
+      'Do that on a',
+    );
   });
 });

@@ -26,9 +26,12 @@ export function entriesOf(problems: readonly ListedProblem[], isFull = false): r
   });
 }
 
-/** The entry in one sentence, without next steps. */
-export function entryText({ text, consequences }: Entry): string {
-  return consequences.length === 0 ? text : `${text} (so ${consequences.map((each) => each.text).join('; ')})`;
+/** The cause first. */
+export const linesOf = (entry: Entry): readonly ListedProblem[] => [entry, ...entry.consequences];
+
+/** A short answer leaves out notices, except those that would make its "all is well" false. */
+export function isWorthSaying({ severity, code }: Pick<ListedProblem, 'severity' | 'code'>): boolean {
+  return severity !== 'notice' || code === 'OBLIGATION_PENDING' || code === 'BACKUP_MISSING';
 }
 
 function offersChange({ remedies = [] }: ListedProblem): boolean {

@@ -1,4 +1,5 @@
 /** Long answers for the ear: a count and the exceptions first, the rest in short pages. */
+import { entriesOf, isWorthSaying } from '#agent/features/cluster/status/public/entries.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Cell } from '#agent/platform/contract/vocabulary.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -24,7 +25,7 @@ export function summarizeStatus(
   messages: Messages,
 ): Summary {
   const members = nodes.length === 0 ? [self] : nodes;
-  const serious = problems.filter(({ severity }) => severity !== 'notice');
+  const serious = entriesOf(problems).filter(isWorthSaying);
   const detailsOf = ({ name }: NodeView): Part[] =>
     unchecked.some(({ node }) => node === name)
       ? [messages.offline(name)]
@@ -41,7 +42,10 @@ export function summarizeStatus(
         : messages.someNotFine(members.length - names.length, names.length, listOf(named, messages.and)),
       ...(others.length === 0 ? [] : [messages.problems(others.length)]),
     ],
-    pages: paginate([...exceptions.flatMap(detailsOf), ...others.map(({ text }) => inEnglish(text))]),
+    pages: paginate([
+      ...exceptions.flatMap(detailsOf),
+      ...[...others, ...serious.flatMap(({ consequences }) => consequences)].map(({ text }) => inEnglish(text)),
+    ]),
   };
 }
 

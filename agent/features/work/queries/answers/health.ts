@@ -1,4 +1,5 @@
 /** A node's rows in the mesh-wide list of problems. */
+import { isWorthSaying } from '#agent/features/cluster/status/public/entries.ts';
 import type { Row } from '#agent/features/work/queries/public/question.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -7,7 +8,7 @@ import type { Answerer, HealthSource } from './answer.ts';
 /** For agents of earlier versions, which ask each node. */
 export const health: Answerer = ({ mesh, health: source }) => healthOf(mesh.ownStatus().self, source.current());
 
-/** Notices count only if they are about the hardware. Throws for a node that seems healthy but did not report. */
+/** Most notices count only if they are about the hardware. Throws for a node that seems healthy but did not report. */
 export function healthOf(
   { aid, name, conditions }: NodeView,
   { checks, problems }: ReturnType<HealthSource['current']>,
@@ -17,7 +18,7 @@ export function healthOf(
     if (
       node?.aid !== aid ||
       code === 'HEALTH_UNKNOWN' ||
-      (severity === 'notice' && !conditions.some(({ kind }) => kind === condition))
+      (!isWorthSaying({ severity, code }) && !conditions.some(({ kind }) => kind === condition))
     )
       return [];
     return [{ condition, severity, cause: text.startsWith(`${name}: `) ? text.slice(name.length + 2) : text }];
