@@ -12,6 +12,8 @@ import type { Settings, System } from './figures.ts';
 import { figures, Household, sh } from './household.ts';
 
 const SETTLE_MS = 20 * SECOND;
+/** On a card, the first changes in a row are still copied at once. */
+const BURST_MS = 35 * SECOND;
 const REJOIN_MS = 30 * SECOND;
 
 const { parts, apps, seconds } = JSON.parse(process.argv[2] ?? '') as Settings;
@@ -51,8 +53,18 @@ async function timeDeployment(home: Household): Promise<void> {
   await sleep(SETTLE_MS);
 }
 
+async function longestWindowSeconds(home: Household): Promise<number> {
+  const listed = await sh(home.client, 'robonet volume list --json');
+  const { volumes } = JSON.parse(listed) as { readonly volumes: readonly { readonly windowMs?: number }[] };
+  const longest = Math.max(...volumes.map(({ windowMs = SECOND }) => windowMs)) / SECOND;
+  home.report('longest window of a volume, s', longest);
+  return longest;
+}
+
 async function reportUsage(home: Household, prefix = ''): ReturnType<Household['usage']> {
-  const usage = await home.usage(seconds);
+  // Volumes on cards are copied once in each window, so a part of one could miss all their writes.
+  const windowSeconds = home.system === 'three cards' ? await longestWindowSeconds(home) : 1;
+  const usage = await home.usage(Math.ceil(seconds / windowSeconds) * windowSeconds);
   home.report(`${prefix}CPU of all hosts, % of a core`, usage.cpuPercent);
   home.report(`${prefix}memory of a host, MiB`, usage.memoryMib);
   home.report(`${prefix}GB a day to a host's data disk`, usage.dataGbPerDay);
@@ -77,7 +89,7 @@ async function measureRunning(home: Household): ReturnType<Household['usage']> {
 async function measureCards(home: Household): Promise<void> {
   await sh(home.client, 'robonet config set volumes.disk card --yes');
   home.system = 'three cards';
-  await sleep(SETTLE_MS);
+  await sleep(BURST_MS);
   await measureRunning(home);
   home.system = 'three nodes';
   await sh(home.client, 'robonet config unset volumes.disk --yes');

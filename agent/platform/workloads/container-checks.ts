@@ -21,6 +21,13 @@ const DNS_TIMING: Timing = { intervalMs: 10 * SECOND, timeoutMs: 10 * SECOND, st
 const RESPONSE_BYTES = 1_500;
 const CHECKS = ['bash', '-c', CHECKS_SCRIPT, 'bash'];
 
+export interface MonitorHost {
+  /** Reports the end of a start, and each new result of a check. */
+  onChange(service: string): void;
+  /** Whether the fence has paused the service at any time in the last `ms`. */
+  wasFrozenWithin(service: string, ms: number): boolean;
+}
+
 interface Progress {
   /** Identifies the processes that are checked. The checks start over when it changes. */
   readonly instance: string;
@@ -50,12 +57,12 @@ export class ContainerChecks {
   readonly #folder: ServiceFolder;
   readonly #progress = new Map<string, Progress>();
   readonly #service: string;
-  readonly #onChange: () => void;
+  readonly #host: MonitorHost;
 
-  constructor(service: string, folder: ServiceFolder, onChange: () => void) {
+  constructor(service: string, folder: ServiceFolder, host: MonitorHost) {
     this.#service = service;
     this.#folder = folder;
-    this.#onChange = onChange;
+    this.#host = host;
   }
 
   /**
@@ -113,18 +120,19 @@ export class ContainerChecks {
     });
   }
 
-  /** A check that throws has failed. One that times out while an image loads says nothing about the container. */
+  /** A check that throws has failed. One that times out while an image loads, or fails during a pause, does not count. */
   #poll(key: string, instance: string, timing: Timing, check: (progress: Progress) => Promise<boolean>): State {
     const now = systemClock.mono();
     const known = this.#progress.get(key);
     const progress: Progress =
       known?.instance === instance ? known : { instance, since: now, dueAt: now, failures: 0, state: 'starting' };
     this.#progress.set(key, progress);
-    if (progress.dueAt > now) return progress.state;
+    if (progress.dueAt > now || this.#host.wasFrozenWithin(this.#service, 0)) return progress.state;
     progress.dueAt = Infinity;
     const record = (hasPassed: boolean): void => {
       const hasTimedOut = !hasPassed && systemClock.mono() - now >= timing.timeoutMs;
-      if (hasTimedOut && hasLoadedSince(now)) {
+      const wasPaused = !hasPassed && this.#host.wasFrozenWithin(this.#service, systemClock.mono() - now);
+      if (wasPaused || (hasTimedOut && hasLoadedSince(now))) {
         progress.dueAt = systemClock.mono() + timing.intervalMs;
         return;
       }
@@ -135,7 +143,7 @@ export class ContainerChecks {
       if (hasPassed || progress.failures >= timing.retries) progress.state = hasPassed ? 'healthy' : 'unhealthy';
       const delayMs = progress.state === 'healthy' ? timing.intervalMs : Math.min(timing.intervalMs, FIRST_CHECKS_MS);
       progress.dueAt = systemClock.mono() + delayMs;
-      if (progress.state !== before) this.#onChange();
+      if (progress.state !== before) this.#host.onChange(this.#service);
     };
     check(progress).then(record, () => record(false));
     return progress.state;

@@ -38,6 +38,7 @@ import {
   type ServiceWorkload,
 } from './workloads.ts';
 import { rootShells } from './root-shell.ts';
+import type { MonitorHost } from './container-checks.ts';
 
 const UNFINISHED = 'unfinished';
 const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.stringify(peers));
@@ -45,7 +46,7 @@ const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.st
 /** Every step can be interrupted: while the file `waiting` exists and no starter runs, the next `start` continues. */
 export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'> {
   readonly #root: string;
-  readonly #onChange: (service: string) => void;
+  readonly #host: MonitorHost;
   /** By service. */
   readonly #monitors = new Map<string, ContainerMonitor>();
   /** By service, what `removeLeftovers` is doing. A start waits for it. */
@@ -53,8 +54,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   #oneOffs = randomInt(ONE_OFF_HOSTS.count);
 
   /** `root` holds a folder for each service. */
-  constructor(root: string, onChange: (service: string) => void) {
-    this.#onChange = onChange;
+  constructor(root: string, host: MonitorHost) {
+    this.#host = host;
     this.#root = root;
   }
 
@@ -310,9 +311,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   }
 
   #monitorOf(service: string): ContainerMonitor {
-    const monitor =
-      this.#monitors.get(service) ??
-      new ContainerMonitor(service, this.#folderOf(service), () => this.#onChange(service));
+    const monitor = this.#monitors.get(service) ?? new ContainerMonitor(service, this.#folderOf(service), this.#host);
     this.#monitors.set(service, monitor);
     return monitor;
   }

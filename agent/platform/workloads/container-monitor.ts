@@ -1,7 +1,7 @@
 /** Observes the containers of one service, from its start until all of them are stopped. */
 import { existsSync, type FSWatcher, watch } from 'node:fs';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { ContainerChecks } from './container-checks.ts';
+import { ContainerChecks, type MonitorHost } from './container-checks.ts';
 import type { ServiceFolder } from './container-folder.ts';
 import type { Plan, PlannedContainer } from './container-plan.ts';
 import {
@@ -45,19 +45,18 @@ export class ContainerMonitor {
   readonly #service: string;
   readonly #folder: ServiceFolder;
   readonly #checks: ContainerChecks;
-  readonly #onChange: () => void;
+  readonly #host: MonitorHost;
   #shown: { readonly signs: string; readonly until: number; readonly units: readonly Unit[] } | undefined;
   /** By container: its process and socket counts when it was last seen listening. */
   readonly #listening = new Map<string, { readonly signs: string; readonly until: number }>();
   #watcher: FSWatcher | undefined;
   #uptimeTimer: NodeJS.Timeout | undefined;
 
-  /** `onChange` reports the end of a start, and each new result of a check. */
-  constructor(service: string, folder: ServiceFolder, onChange: () => void) {
+  constructor(service: string, folder: ServiceFolder, host: MonitorHost) {
     this.#service = service;
     this.#folder = folder;
-    this.#onChange = onChange;
-    this.#checks = new ContainerChecks(service, folder, onChange);
+    this.#host = host;
+    this.#checks = new ContainerChecks(service, folder, host);
   }
 
   /** Call it before the starter runs. */
@@ -71,7 +70,7 @@ export class ContainerMonitor {
             : name === 'failure' && Boolean(this.#folder.read(name));
         if (!isOver) return;
         this.close();
-        this.#onChange();
+        this.#host.onChange(this.#service);
       }).on('error', () => this.close());
     } catch {
       // The node's apps have used up inotify. The next inspection finds the end of the start.
@@ -182,7 +181,9 @@ export class ContainerMonitor {
     if (unit['SubState'] !== 'running' || !this.#isAlive(name)) return 'starting';
     if (upMs < UPTIME_MS_MIN) {
       clearTimeout(this.#uptimeTimer);
-      this.#uptimeTimer = systemClock.after(Math.ceil(UPTIME_MS_MIN - upMs), this.#onChange).unref();
+      this.#uptimeTimer = systemClock
+        .after(Math.ceil(UPTIME_MS_MIN - upMs), () => this.#host.onChange(this.#service))
+        .unref();
       return 'starting';
     }
     return check === undefined ? 'running' : this.#checks.health(name, unit['MainPID'] ?? '', check);

@@ -10,6 +10,7 @@ import type { ContainerEngine } from './containers.ts';
 import type * as Podman from './podman.ts';
 import type { Driver, Services } from './workloads.ts';
 import { KeyedLock } from '../control/concurrency.ts';
+import type { MonitorHost } from './container-checks.ts';
 
 const SYSTEMD_HOMES = '/var/lib/robonet-services';
 const PODMAN_STORAGE = '/var/lib/containers';
@@ -83,7 +84,11 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
     stop: (name) => changes.run(name, () => stop(name)),
     stopChanged: (next) => stopPart(next.name, (driver) => driver.stopChanged(next)),
     stopFailing: (name) => stopPart(name, (driver) => driver.stopFailing(name)),
-    inspect: async (name) => (await drivers.of(name)).inspect(name),
+    inspect: async (name) => {
+      const state = await (await drivers.of(name)).inspect(name);
+      const isFrozen = state !== undefined && (await drivers.monitorHost()).wasFrozenWithin(name, 0);
+      return isFrozen ? { ...state, isFrozen } : state;
+    },
     onChange: (listener) => {
       drivers.listeners.add(listener);
       return () => drivers.listeners.delete(listener);
@@ -121,6 +126,7 @@ class Drivers {
   readonly #folders: MachineFolders;
   readonly #containerFolders: string;
   #confinement: Confinement | undefined;
+  #monitorHost: Promise<MonitorHost> | undefined;
   #commands: Promise<Driver> | undefined;
   #containers: Promise<ContainerDriver> | undefined;
 
@@ -147,13 +153,23 @@ class Drivers {
   }
 
   containers(): Promise<ContainerDriver> {
-    this.#containers ??= import('./container-driver.ts').then(
-      ({ ContainerDriver }) =>
-        new ContainerDriver(this.#containerFolders, (service) => {
-          for (const listener of this.listeners) listener(service);
-        }),
+    this.#containers ??= Promise.all([import('./container-driver.ts'), this.monitorHost()]).then(
+      ([{ ContainerDriver }, host]) => new ContainerDriver(this.#containerFolders, host),
     );
     return this.#containers;
+  }
+
+  monitorHost(): Promise<MonitorHost> {
+    this.#monitorHost ??= import('./fence.ts').then(({ FENCES, sinceBoot }) => {
+      const fences = FENCES.linux(this.#folders);
+      return {
+        onChange: (service) => {
+          for (const listener of this.listeners) listener(service);
+        },
+        wasFrozenWithin: (service, ms) => fences.wasFrozenSince(service, sinceBoot() - ms),
+      };
+    });
+    return this.#monitorHost;
   }
 
   commands(): Promise<Driver> {

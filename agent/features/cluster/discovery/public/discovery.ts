@@ -2,6 +2,7 @@
  * Advertises this node by mDNS on every usable interface, browses for other agents, and follows interface changes. Sightings are unauthenticated, and
  * serve only as address hints.
  */
+import { networkInterfaces } from 'node:os';
 import type { Loop } from '#agent/platform/health/health.ts';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
@@ -22,6 +23,8 @@ import {
 
 /** The polling interval for interfaces, since Node.js has no netlink. */
 const INTERFACE_WATCH_MS: Millis = 2_000;
+/** Every container adds an interface, so their files are read only this often while no address changes. */
+const INTERFACE_FACTS_MS: Millis = 30_000;
 
 export interface DiscoveryOptions {
   /** Interfaces the configuration names; empty for all that face a LAN. */
@@ -64,6 +67,8 @@ export class Discovery {
   readonly #looped = new Set<string>();
   readonly #heard = new Map<string, Set<string>>();
   #verdicts: readonly InterfaceVerdict[] = [];
+  #factsKey = '';
+  #facts: ReturnType<typeof readInterfaceFacts> = [];
   #verdictsText = '';
   #ownFingerprint = '';
   #advertised = '';
@@ -177,7 +182,10 @@ export class Discovery {
   }
 
   async #watch(): Promise<void> {
-    const verdicts = judgeInterfaces(readInterfaceFacts(), this.#options.chosen);
+    const key = JSON.stringify([Math.floor(systemClock.mono() / INTERFACE_FACTS_MS), networkInterfaces()]);
+    if (key !== this.#factsKey) this.#facts = readInterfaceFacts();
+    this.#factsKey = key;
+    const verdicts = judgeInterfaces(this.#facts, this.#options.chosen);
     const text = JSON.stringify(verdicts);
     if (text === this.#verdictsText) return;
     const before = this.#verdicts;
