@@ -218,6 +218,15 @@ const verbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./deploy-command.ts')).change('start', invocation, context),
   },
   {
+    name: 'spread',
+    summary: 'move apps from crowded nodes to emptier ones, as after a node has returned',
+    description: 'It goes by the memory that apps and services use. They move one at a time; each restarts once and loses no data.',
+    options: [dryRunOption],
+    examples: [['robonet app spread --dry-run', 'only show the moves']],
+    exits: [[EXIT.failed, 'an app does not run after its move'], agentSilent],
+    run: async (invocation, context) => (await import('./spread-command.ts')).spread(invocation, context),
+  },
+  {
     name: 'export',
     summary: 'write the files that an app was deployed from into a folder',
     description:

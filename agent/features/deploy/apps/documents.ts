@@ -1,6 +1,6 @@
 /** What the app commands print with `--json`. */
 import * as z from 'zod';
-import { nodeLogLine, serviceView, versionView } from '#agent/features/deploy/services/contract.ts';
+import { nodeLogLine, serviceView, spreadMove, versionView } from '#agent/features/deploy/services/contract.ts';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 
 const section = z.record(z.string(), z.record(z.string(), z.unknown()));
@@ -22,6 +22,7 @@ export const documents = {
     '`app history`',
   ),
   'app-list': documentOf('app-list', { apps: z.array(serviceView) }).describe('`app list`'),
+  'app-spread': documentOf('app-spread', { moves: z.array(spreadMove) }).describe('`app spread`'),
   'app-log': documentOf('app-log', nodeLogLine.shape).describe('`app logs`, one for each line'),
   'app-exec': documentOf('app-exec', {
     stream: z.enum(['stdout', 'stderr']).optional(),

@@ -215,6 +215,20 @@ export const vocabulary: Vocabulary = {
       },
     }),
     frame({
+      method: 'services.spread',
+      isStream: true,
+      commands: ['app spread'],
+      examples: ['spread the apps'],
+      verbs: 'spread, spread out, rebalance, balance, redistribute, even out',
+      nouns: [`${APPS}, service`],
+      also: 'again, evenly, over, across, all, node',
+      input: () => ({}),
+      answer: (moves) => {
+        const moved = moves.filter(({ state }) => state !== 'moving').map(({ name, to }) => `${name} moves to ${to}.`);
+        return { text: moved.join(' ') || 'No move of a healthy app would even out the nodes.' };
+      },
+    }),
+    frame({
       method: 'services.restart-container',
       commands: ['app restart'],
       examples: ['restart the container {container} of {app}'],

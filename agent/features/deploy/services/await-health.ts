@@ -1,4 +1,4 @@
-/** Tells whether a service runs after `sentinel undo` has changed it. */
+/** Tells whether a service runs after an undo or a move. */
 import { patienceFor } from './public/rollout-progress.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';

@@ -14,30 +14,26 @@ import type { ServiceSpec } from './public/spec.ts';
 import { errors } from './public/errors.ts';
 import type { Parts } from './parts.ts';
 import { rankNodes, withoutSecret } from './rank-nodes.ts';
+import { assert } from '#core/errors/assert.ts';
 
 /** Pins each image to a digest, and a service with a host path or a device to its nodes. An image that was pinned before keeps its digest. */
-export async function withPins(
+export function completeContainers(
   parts: Parts,
   name: string,
   spec: ServiceSpec,
   before: ServiceSpec | undefined,
-  dryRun: boolean,
   pendingSecret: string | undefined,
-): Promise<ServiceSpec> {
+): ServiceSpec {
   if (spec.containers === undefined) return spec;
   check(spec);
   const containers: Record<string, ContainerSpec> = {};
   for (const [key, each] of Object.entries(spec.containers)) {
     const earlier = before?.containers?.[key];
-    const kept = each.pin ?? (earlier?.image === each.image ? earlier.pin : undefined);
+    assert(each.pin !== undefined, 'the planner has pinned each image');
     // A definition from release 0.2 keeps its version until its limits change.
     const isFromRelease = earlier?.hasGrantedUlimits === undefined && isDeepStrictEqual(earlier?.ulimits, each.ulimits);
     const granted = !isFromRelease && ulimitGrants(each).size > 0 && { hasGrantedUlimits: true };
-    containers[key] = {
-      ...each,
-      ...granted,
-      pin: kept ?? (await (await parts.platform.use('images')).pin(each.image, dryRun)),
-    };
+    containers[key] = { ...each, ...granted };
   }
   const pinned = { ...spec, containers };
   if (spec.on.length > 0 || !isBoundToNode(effectiveContainers(spec))) return pinned;

@@ -112,6 +112,15 @@ export const versionView = z.object({
 });
 export type VersionView = z.infer<typeof versionView>;
 
+export const spreadMove = z.object({
+  name: serviceName,
+  from: z.string(),
+  to: z.string(),
+  needsCopy: z.boolean().describe('its volumes are first copied whole'),
+  state: z.enum(['planned', 'moving', 'moved']),
+});
+export type SpreadMove = z.infer<typeof spreadMove>;
+
 export const changeAction = z.enum(['created', 'updated', 'scaled', 'stopped', 'restored', 'undone']);
 export type ChangeAction = z.infer<typeof changeAction>;
 export const historyEntry = z.object({
@@ -316,6 +325,16 @@ export const contract = {
         replicas: z.union([z.int(), z.string().trim().regex(/^\d+$/, { error: 'expected a whole number' })]),
       }),
       output: applied,
+    },
+    'services.spread': {
+      summary: 'Move healthy services, one at a time, until the nodes use similar shares of their memory.',
+      role: 'admin',
+      risk: 'write',
+      safeguard: 'transient',
+      timeline: 'spread the apps over the nodes',
+      input: z.strictObject({ dryRun: z.boolean().default(false) }),
+      output: spreadMove,
+      streams: 'items',
     },
     'services.versions': {
       summary: "A service's versions with the snapshots of their data, oldest first.",

@@ -35,7 +35,7 @@ export interface Draft {
   /** By its name in the Compose file, each volume that has another name in the mesh. */
   renamed?: ReadonlyMap<string, string>;
   /** The snapshot on which the new version starts. */
-  restore?: string;
+  restore?: string | undefined;
   /** Undefined keeps the present source, and null is none. A step may set it. */
   source?: SourceReference | null | undefined;
 }

@@ -3,6 +3,7 @@ import { errors } from './public/errors.ts';
 import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Draft, Step } from './deployment-draft.ts';
+import type { ServiceSpec } from './public/spec.ts';
 
 /** Pins the containers that have no pin. For those in `refreshed`, it asks the registry even if the mesh has the tag. */
 export async function planImages(
@@ -25,6 +26,16 @@ export async function planImages(
     pinned[name] = { ...container, pin: pins.get(image) };
   }
   return pinned;
+}
+
+/** A container without a pin keeps the digest that it runs, unless it names another image. */
+export function withPresentPins(spec: ServiceSpec, present: ServiceSpec | undefined): ServiceSpec {
+  if (spec.containers === undefined) return spec;
+  const containers = Object.entries(spec.containers).map(([name, each]) => {
+    const earlier = present?.containers?.[name];
+    return [name, { ...each, pin: each.pin ?? (earlier?.image === each.image ? earlier.pin : undefined) }] as const;
+  });
+  return { ...spec, containers: Object.fromEntries(containers) };
 }
 
 function pull({ acting }: Draft, query: { image: string; refresh: boolean }, planned: ImagePin): Step {

@@ -1,5 +1,5 @@
 /** The API of deployments. */
-import type { Target } from './public/deployment.ts';
+import type { DeployRequest } from './public/deployment.ts';
 import { serviceSpec } from './public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext, ApiHandlers } from '#agent/platform/contract/contract.ts';
@@ -9,10 +9,11 @@ import type { Parts } from './parts.ts';
 import type { Registry } from './registry.ts';
 import { loadSource, publicSource, wholeSource } from './stored-source.ts';
 import type { Jobs } from './deployment-jobs.ts';
-import { checkFiles, makePlan } from './deployment-planner.ts';
+import { applyNow, checkFiles, makePlan } from './deployment-planner.ts';
 import { deploymentOf } from './deployment-status.ts';
+import { withPresentPins } from './deployment-images.ts';
 
-type Method = 'plan' | 'deploy' | 'deployment' | 'cancel' | 'check' | 'source' | 'restart' | 'rollback' | 'scale';
+type Method = 'plan' | 'apply' | 'deploy' | 'deployment' | 'cancel' | 'check' | 'source' | 'restart' | 'rollback' | 'scale';
 
 export function deploymentMethods(
   parts: Parts,
@@ -20,9 +21,8 @@ export function deploymentMethods(
   jobs: Jobs,
 ): Pick<ApiHandlers, `services.${Method}`> {
   const { platform, records } = parts;
-  /** For a target that has nothing to prepare. */
-  const commitNow = async (name: string, target: Target, context: ApiContext): Promise<Applied> =>
-    (await makePlan(parts, registry, { name, target }, context)).commit();
+  const commitNow = async (request: DeployRequest, context: ApiContext): Promise<Applied> =>
+    applyNow(await makePlan(parts, registry, request, context));
 
   return {
     'services.plan': async (input, context) => (await makePlan(parts, registry, input, context)).plan,
@@ -30,12 +30,17 @@ export function deploymentMethods(
     'services.deployment': ({ name, id }) => deploymentOf(parts, name, id),
     'services.cancel': ({ id }, { principal }) => jobs.cancel(id, principal),
     'services.check': (input, context) => checkFiles(parts, input, context),
-    'services.restart': ({ name }, context) => commitNow(name, { kind: 'restart' }, context),
-    'services.rollback': ({ name }, context) => commitNow(name, { kind: 'rollback' }, context),
-    'services.scale': async ({ name, replicas }, { principal }) => {
+    'services.apply': async ({ spec: given, dryRun, ...request }, context) => {
+      const spec = withPresentPins(given, (await records.definitions.get(request.name))?.value.spec);
+      const planned = await makePlan(parts, registry, { ...request, target: { kind: 'spec', spec } }, context);
+      return dryRun ? planned.preview : applyNow(planned);
+    },
+    'services.restart': ({ name }, context) => commitNow({ name, target: { kind: 'restart' } }, context),
+    'services.rollback': ({ name }, context) => commitNow({ name, target: { kind: 'rollback' } }, context),
+    'services.scale': async ({ name, replicas }, context) => {
       const { value, revision } = (await records.definitions.get(name)) ?? records.find(name);
       const spec = validate(serviceSpec, { ...value.spec, replicas: Number(replicas) });
-      return registry.apply({ name, spec, ifRevision: revision }, principal);
+      return commitNow({ name, target: { kind: 'spec', spec }, ifRevision: revision }, context);
     },
     'services.source': async ({ name, version, withPrivate }, { principal }) => {
       const reference = records.sourceOf(name, version);

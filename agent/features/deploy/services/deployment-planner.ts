@@ -1,4 +1,4 @@
-/** Makes the plan of a deployment. A dry run and the real command both come through here. */
+/** Makes the plan of a deployment. Every requested change of a definition comes through here, and so does its dry run. */
 import { APP_LIMITS } from './public/compose/parser/limits.ts';
 import { type DeploymentPlan, type DeployRequest, deployTarget } from './public/deployment.ts';
 import { describeFields, fieldDiffs } from './public/difference.ts';
@@ -23,17 +23,20 @@ type Input = ParsedInputOf<Api['services.plan']>;
 export interface Planned {
   readonly plan: DeploymentPlan;
   readonly draft: Draft;
+  /** What `commit` would return. */
+  readonly preview: Applied;
   /** After the draft's steps. One compare-and-swap, or the request to approve it. */
   readonly commit: (id?: string) => Promise<Applied>;
 }
 
-export async function makePlan(parts: Parts, registry: Registry, input: Input, context: ApiContext): Promise<Planned> {
+/** `undo` makes it the undo of a node's change, with the source and the data that return. */
+export async function makePlan(parts: Parts, registry: Registry, input: Input | DeployRequest, context: ApiContext, undo?: Pick<Draft, 'source' | 'restore'>): Promise<Planned> {
   const { records, nodes } = parts;
   const { target, ...options } = await requestOf(input, context);
   const { name } = options;
   const existing = await records.definitions.get(name);
   const revision = existing?.revision ?? 0;
-  const draft = { ...emptyDraft(parts, name, context), current: existing?.value.spec };
+  const draft = { ...emptyDraft(parts, name, context), ...undo, current: existing?.value.spec };
   // Through JSON, because older agents refuse a field that they do not know, even an undefined one.
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(await wantedSpec(draft, target))));
   await parts.volumes.connect(wanted);
@@ -43,12 +46,14 @@ export async function makePlan(parts: Parts, registry: Registry, input: Input, c
     kind: target.kind,
     isUnattended: target.kind === 'update' && target.pins !== undefined,
     restore: draft.restore,
+    ...(undo && { action: 'undone' as const }),
     ifRevision: options.ifRevision ?? revision,
   };
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 
-  const { spec, change, version } = preview;
-  const needsApproval = preview.needsApproval || pendingSecret !== undefined;
+  const { spec, applied } = preview;
+const { change, version } = applied;
+  const needsApproval = applied.needsApproval || pendingSecret !== undefined;
   const source = target.kind === 'compose' ? target.source : undefined;
   const earlierSource = source && (await earlierSourceOf(draft));
   const planned = { spec, isUnchanged: change === 'unchanged', needsApproval, source, earlierSource };
@@ -72,11 +77,20 @@ export async function makePlan(parts: Parts, registry: Registry, input: Input, c
     spec: nodes.withNames(spec),
     fields,
     effects,
-    lines: lines.length > 0 ? lines : preview.diff,
+    lines: lines.length > 0 ? lines : applied.diff,
     imports: draft.imports.map(({ volume, path }) => ({ volume, path, on })),
     needsApproval,
   };
-  return { plan, draft, commit: (id) => registry.apply({ ...request, spec, id, source: draft.source }, by) };
+  const commit = async (id?: string): Promise<Applied> =>
+    (await registry.change({ ...request, spec, id, source: draft.source }, by)).applied;
+  return { plan, draft, preview: applied, commit };
+}
+
+/** Within the caller's request instead of a job. Only for a target without a source. */
+export async function applyNow({ draft: { steps, signal }, commit }: Planned): Promise<Applied> {
+  const awaitApproval = (): Promise<void> => Promise.reject(new Error('only a job can wait for an approval'));
+  for (const step of steps) await step({ signal, report: () => undefined, awaitApproval });
+  return commit();
 }
 
 export async function checkFiles(
@@ -114,7 +128,7 @@ async function earlierSourceOf({ parts, name }: Draft): Promise<AppSource | unde
   }
 }
 
-async function requestOf({ target, ...input }: Input, { body }: ApiContext): Promise<DeployRequest> {
+async function requestOf({ target, ...input }: Input | DeployRequest, { body }: ApiContext): Promise<DeployRequest> {
   if (target !== undefined) return { ...input, target };
   const pieces: Uint8Array[] = [];
   let bytes = 0;

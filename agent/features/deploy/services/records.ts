@@ -1,13 +1,13 @@
 /** The keys of services in the replicated store (docs/internals/services.md). Older agents ignore, and drop, the optional fields. */
 import * as z from 'zod';
-import { storedSpec } from './public/stored-spec.ts';
+import { packSpec, storedSpec } from './public/stored-spec.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
-import type { Entry } from '#mesh/store/types.ts';
+import type { Entry, Write } from '#mesh/store/types.ts';
 import { changeAction, dataFolder, type DataFolder } from './contract.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { errors } from './public/errors.ts';
@@ -66,6 +66,11 @@ export const UNPLACED: Placement = {
   failed: [],
   dismissed: [],
 };
+
+export function putPlacement(name: string, value: Placement): Write<unknown> {
+  const packed = Object.entries(value.versions).map(([version, spec]) => [version, packSpec(spec)] as const);
+  return { kind: 'put', key: KEYS.placements + name, value: { ...value, versions: Object.fromEntries(packed) } };
+}
 
 const change = z.object({
   at: z.number(),

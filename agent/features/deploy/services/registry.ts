@@ -12,7 +12,7 @@ import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
-import { checkPushers, withPins } from './container-definition.ts';
+import { checkPushers, completeContainers } from './container-definition.ts';
 import { describePrivileges, describeProgram, stopPeriodOf } from './public/containers.ts';
 import type { Applied, ChangeAction } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
@@ -53,7 +53,8 @@ interface Request extends Omit<DeployRequest, 'target'> {
   readonly pendingSecret?: string | undefined;
 }
 
-interface Changed extends Applied {
+interface Changed {
+  readonly applied: Applied;
   readonly spec: ServiceSpec;
   readonly effects: readonly Effect[];
 }
@@ -75,11 +76,7 @@ export class Registry {
     this.#parts = parts;
   }
 
-  async apply(request: Request, by: Principal): Promise<Applied> {
-    const { spec: _spec, effects: _effects, ...applied } = await this.change(request, by);
-    return applied;
-  }
-
+  /** Only the planner calls it. */
   async change(request: Request, by: Principal): Promise<Changed> {
     const { name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action } = request;
     const { restore, pendingSecret } = request;
@@ -87,14 +84,7 @@ export class Registry {
     const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
     const on = given.on.map((node) => (before?.on.includes(node) === true ? node : platform.members.find(node).aid));
-    const spec = await withPins(
-      this.#parts,
-      name,
-      { ...given, on: [...new Set(on)].sort() },
-      before,
-      dryRun,
-      pendingSecret,
-    );
+    const spec = completeContainers(this.#parts, name, { ...given, on: [...new Set(on)].sort() }, before, pendingSecret);
     const version = versionOf(spec);
     const isNewVersion = before === undefined || versionOf(before) !== version;
     const isAdoption =
@@ -120,7 +110,7 @@ export class Registry {
     const revision = existing?.revision ?? 0;
     if (diff.length === 0 && !needsGrant) {
       if (!dryRun) await this.#noteUnchanged(request, spec, revision, by);
-      return { change: 'unchanged', diff, version, needsApproval: false, request: null, spec, effects };
+      return { applied: { change: 'unchanged', diff, version, needsApproval: false, request: null }, spec, effects };
     }
     const needsApproval = needsGrant || (delegated === undefined && permissions.isClosedTo(name, by));
     if (ifRevision !== undefined && ifRevision !== revision)
@@ -163,15 +153,8 @@ export class Registry {
       this.#putDeployment(request, spec, by),
       putDefinition(name, definition),
     );
-    const result = {
-      change: before === undefined ? 'created' : 'updated',
-      diff,
-      version,
-      needsApproval,
-      request: null,
-      spec,
-      effects,
-    } as const;
+    const change = before === undefined ? 'created' : 'updated';
+    const applied: Applied = { change, diff, version, needsApproval, request: null };
     if (needsApproval && !dryRun) {
       const where = `${String(spec.replicas)} of ${nodes.withNames(spec).on.join(', ') || 'all nodes'}`;
       const summary = `on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`;
@@ -185,13 +168,13 @@ export class Registry {
       // The only voter would take a manager's request for an admin's approval.
       const needsAdmin = by.isManager === true && reachesBeyondItself(name, spec);
       const pending = await platform.store.requestApproval(transaction, reason ?? summary, needsAdmin);
-      return { ...result, request: pending.request };
+      return { applied: { ...applied, request: pending.request }, spec, effects };
     }
     const isSameProgram = before !== undefined && versionOf({ ...before, generation: spec.generation }) === version;
     const mayChangeData = !isSameProgram || restore !== undefined;
     if (mayChangeData && !dryRun) await this.#parts.volumes.keepUndoPoint(name, spec, by);
     if (!(await platform.store.transact({ checks, writes, dryRun })).succeeded) throw conflict(name);
-    return result;
+    return { applied, spec, effects };
   }
 
   /** Makes the last healthy version the definition again. It keeps its author, approval and source. */

@@ -1,13 +1,12 @@
 /** An app that is removed, changed and deployed again on the same volumes is updated like one that kept running. */
 import type { ServiceSpec } from './public/spec.ts';
-import { packSpec } from './public/stored-spec.ts';
 import { isPrivileged, versionOf, withdraws } from './public/versions.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { Ending } from './history.ts';
 import type { Parts } from './parts.ts';
 import type { Approved } from './permissions.ts';
 import { rankNodes } from './rank-nodes.ts';
-import { KEYS, UNPLACED } from './records.ts';
+import { putPlacement, UNPLACED } from './records.ts';
 import { hasVolumes } from './volume-link.ts';
 
 /** For the history entry of a removal. */
@@ -35,9 +34,5 @@ export function removedVersion(parts: Parts, name: string, next: ServiceSpec): S
 /** Makes it the last healthy version of the new definition. */
 export function putFallback(name: string, { spec, author }: Approved): Write<unknown> {
   const version = versionOf(spec);
-  return {
-    kind: 'put',
-    key: KEYS.placements + name,
-    value: { ...UNPLACED, proven: [version], versions: { [version]: packSpec(spec) }, authors: { [version]: author } },
-  };
+return putPlacement(name, { ...UNPLACED, proven: [version], versions: { [version]: spec }, authors: { [version]: author } });
 }

@@ -12,6 +12,7 @@ import type { Parts } from './parts.ts';
 import type { Registry } from './registry.ts';
 import { sourceBefore } from './replaced-sources.ts';
 import { hasVolumes } from './volume-link.ts';
+import { applyNow, makePlan } from './deployment-planner.ts';
 
 export class Revert {
   readonly #parts: Parts;
@@ -89,21 +90,17 @@ export class Revert {
     // The earlier version may fail on the present data, and the present version may damage the earlier data again.
     const isNewVersion = current === undefined || versionOf(current.value.spec) !== version;
     const restores = isNewVersion && hasVolumes(spec) && volumes.holderOf(name, spec)?.canMove === true;
-    const request = {
-      name,
-      spec,
+    const request = { name, target: { kind: 'spec', spec }, ifRevision: current?.revision ?? 0, skipPlacement: true } as const;
+    const planned = await makePlan(this.#parts, this.#registry, request, this.#context, {
       source: sourceBefore(records.deploymentsOf(name), version, this.#request),
       restore: restores ? steps[0]?.snapshot : undefined,
-      ifRevision: current?.revision ?? 0,
-      skipPlacement: true,
-      action: 'undone',
-    } as const;
-    const { change, needsApproval } = await this.#registry.apply({ ...request, dryRun: true }, by);
+    });
+    const { change, needsApproval } = planned.preview;
     const command =
       current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
     if (needsApproval) return void this.#skips.push({ name, reason: `it needs approval again; run \`${command}\`` });
     if (change === 'unchanged' && !this.#hasOtherSource(name, spec)) return;
-    if (!dryRun) this.#written.set(name, (await this.#registry.apply(request, by)).version);
+    if (!dryRun) this.#written.set(name, (await applyNow(planned)).version);
     const fields = current && fieldDiffs(current.value.spec, spec).map(labelOf).join(', ');
     this.#changes.push({ name, action: fields === undefined ? 'restore it' : `change ${fields || 'its source'} back` });
   }

@@ -1,6 +1,5 @@
 /** The leader's controller: it assigns replicas and ends deployments. Every write is a compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
-import { packSpec } from './public/stored-spec.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
@@ -8,7 +7,7 @@ import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { conditionOf, type ObservedReplica, type Plan, plan, type Standing } from './plan.ts';
 import { rankNodes } from './rank-nodes.ts';
-import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
+import { type Assignment, type Definition, KEYS, type Placement, putPlacement } from './records.ts';
 import { versionOf } from './public/versions.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -141,15 +140,12 @@ export class Scheduler {
   async #write({ key: name, revision }: Entry<Definition>, before: Placement, next: Placement): Promise<void> {
     const { platform, records } = this.#parts;
     const stored = records.placements.local.get(name);
-    const packed = Object.fromEntries(
-      Object.entries(next.versions).map(([version, spec]) => [version, packSpec(spec)]),
-    );
     const { succeeded } = await platform.store.transact({
       checks: [
         { kind: 'revision', key: KEYS.definitions + name, equals: revision },
         { kind: 'revision', key: KEYS.placements + name, equals: stored?.revision ?? 0 },
       ],
-      writes: [{ kind: 'put', key: KEYS.placements + name, value: { ...next, versions: packed } }],
+writes: [putPlacement(name, next)],
     });
     if (succeeded && this.#describe(next) !== this.#describe(before))
       platform.node.record({

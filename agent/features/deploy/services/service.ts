@@ -42,6 +42,7 @@ import { delegateUpdates, witnessUpdate } from './delegate-updates.ts';
 import { Drills } from './backup-drill.ts';
 import { fillHostPath } from './backup-host-paths.ts';
 import { Layouts } from './layouts.ts';
+import { spreadApps } from './spread.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -159,7 +160,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
             .rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
         return null;
       },
-      'services.apply': (input, { principal }) => registry.apply(input, principal),
+      'services.spread': ({ dryRun }, context) => spreadApps(parts, dryRun, context),
       ...deploymentMethods(parts, registry, jobs),
       'services.stop': async ({ name }, { principal, signal }) => ({
         unconfirmed: await registry.stop(name, principal, signal),
