@@ -220,7 +220,8 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'spread',
     summary: 'move apps from crowded nodes to emptier ones, as after a node has returned',
-    description: 'It goes by the memory that apps and services use. They move one at a time; each restarts once and loses no data.',
+    description:
+      'It goes by the memory that apps and services use. They move one at a time; each restarts once and loses no data.',
     options: [dryRunOption],
     examples: [['robonet app spread --dry-run', 'only show the moves']],
     exits: [[EXIT.failed, 'an app does not run after its move'], agentSilent],

@@ -16,7 +16,7 @@ import type { Parts } from './parts.ts';
 import { rankNodes, withoutSecret } from './rank-nodes.ts';
 import { assert } from '#core/errors/assert.ts';
 
-/** Pins each image to a digest, and a service with a host path or a device to its nodes. An image that was pinned before keeps its digest. */
+/** Notes the grant of raised ulimits, and ties a service with a host path or a device to its nodes. */
 export function completeContainers(
   parts: Parts,
   name: string,

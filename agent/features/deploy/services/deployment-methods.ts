@@ -13,7 +13,17 @@ import { applyNow, checkFiles, makePlan } from './deployment-planner.ts';
 import { deploymentOf } from './deployment-status.ts';
 import { withPresentPins } from './deployment-images.ts';
 
-type Method = 'plan' | 'apply' | 'deploy' | 'deployment' | 'cancel' | 'check' | 'source' | 'restart' | 'rollback' | 'scale';
+type Method =
+  | 'plan'
+  | 'apply'
+  | 'deploy'
+  | 'deployment'
+  | 'cancel'
+  | 'check'
+  | 'source'
+  | 'restart'
+  | 'rollback'
+  | 'scale';
 
 export function deploymentMethods(
   parts: Parts,

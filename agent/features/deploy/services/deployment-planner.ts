@@ -30,7 +30,13 @@ export interface Planned {
 }
 
 /** `undo` makes it the undo of a node's change, with the source and the data that return. */
-export async function makePlan(parts: Parts, registry: Registry, input: Input | DeployRequest, context: ApiContext, undo?: Pick<Draft, 'source' | 'restore'>): Promise<Planned> {
+export async function makePlan(
+  parts: Parts,
+  registry: Registry,
+  input: Input | DeployRequest,
+  context: ApiContext,
+  undo?: Pick<Draft, 'source' | 'restore'>,
+): Promise<Planned> {
   const { records, nodes } = parts;
   const { target, ...options } = await requestOf(input, context);
   const { name } = options;
@@ -52,7 +58,7 @@ export async function makePlan(parts: Parts, registry: Registry, input: Input | 
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 
   const { spec, applied } = preview;
-const { change, version } = applied;
+  const { change, version } = applied;
   const needsApproval = applied.needsApproval || pendingSecret !== undefined;
   const source = target.kind === 'compose' ? target.source : undefined;
   const earlierSource = source && (await earlierSourceOf(draft));

@@ -84,7 +84,13 @@ export class Registry {
     const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
     const on = given.on.map((node) => (before?.on.includes(node) === true ? node : platform.members.find(node).aid));
-    const spec = completeContainers(this.#parts, name, { ...given, on: [...new Set(on)].sort() }, before, pendingSecret);
+    const spec = completeContainers(
+      this.#parts,
+      name,
+      { ...given, on: [...new Set(on)].sort() },
+      before,
+      pendingSecret,
+    );
     const version = versionOf(spec);
     const isNewVersion = before === undefined || versionOf(before) !== version;
     const isAdoption =

@@ -34,5 +34,10 @@ export function removedVersion(parts: Parts, name: string, next: ServiceSpec): S
 /** Makes it the last healthy version of the new definition. */
 export function putFallback(name: string, { spec, author }: Approved): Write<unknown> {
   const version = versionOf(spec);
-return putPlacement(name, { ...UNPLACED, proven: [version], versions: { [version]: spec }, authors: { [version]: author } });
+  return putPlacement(name, {
+    ...UNPLACED,
+    proven: [version],
+    versions: { [version]: spec },
+    authors: { [version]: author },
+  });
 }

@@ -90,7 +90,12 @@ export class Revert {
     // The earlier version may fail on the present data, and the present version may damage the earlier data again.
     const isNewVersion = current === undefined || versionOf(current.value.spec) !== version;
     const restores = isNewVersion && hasVolumes(spec) && volumes.holderOf(name, spec)?.canMove === true;
-    const request = { name, target: { kind: 'spec', spec }, ifRevision: current?.revision ?? 0, skipPlacement: true } as const;
+    const request = {
+      name,
+      target: { kind: 'spec', spec },
+      ifRevision: current?.revision ?? 0,
+      skipPlacement: true,
+    } as const;
     const planned = await makePlan(this.#parts, this.#registry, request, this.#context, {
       source: sourceBefore(records.deploymentsOf(name), version, this.#request),
       restore: restores ? steps[0]?.snapshot : undefined,

@@ -145,7 +145,7 @@ export class Scheduler {
         { kind: 'revision', key: KEYS.definitions + name, equals: revision },
         { kind: 'revision', key: KEYS.placements + name, equals: stored?.revision ?? 0 },
       ],
-writes: [putPlacement(name, next)],
+      writes: [putPlacement(name, next)],
     });
     if (succeeded && this.#describe(next) !== this.#describe(before))
       platform.node.record({

@@ -52,10 +52,14 @@ async function perform(parts: Parts, move: Move, { principal, signal }: ApiConte
   else await platform.as(principal).api.call('volumes.move', { volume: name, to: move.to.id }, { signal });
   const cause = await awaitHealth(parts, name, version, signal);
   if (cause !== null)
-    throw new Fault(errors['RN-SERVICE-003'], `${name} does not run after its move to ${nodes.nameOf(move.to.id)}: ${cause}`, {
-      effect: 'No further app was moved.',
-      next: `Read \`robonet service logs ${name}\`.`,
-    });
+    throw new Fault(
+      errors['RN-SERVICE-003'],
+      `${name} does not run after its move to ${nodes.nameOf(move.to.id)}: ${cause}`,
+      {
+        effect: 'No further app was moved.',
+        next: `Read \`robonet service logs ${name}\`.`,
+      },
+    );
 }
 
 /** The scheduler leaves a replica on any node that can run it. */
@@ -66,10 +70,14 @@ async function reassign({ platform, records, nodes }: Parts, { app: { name }, fr
   const hosts = stored?.value.replicas.map(({ node }) => node) ?? [];
   if (stored === undefined || !hosts.includes(from.id) || hosts.includes(to.id)) throw conflict(name);
   if (folders.some((folder) => folder.name === name))
-    throw new Fault(errors['RN-SERVICE-002'], `${name} has begun to keep data outside a volume on ${nodes.nameOf(from.id)}`, {
-      effect: 'It stays there, and no further app was moved.',
-      next: 'Run `robonet app spread` again.',
-    });
+    throw new Fault(
+      errors['RN-SERVICE-002'],
+      `${name} has begun to keep data outside a volume on ${nodes.nameOf(from.id)}`,
+      {
+        effect: 'It stays there, and no further app was moved.',
+        next: 'Run `robonet app spread` again.',
+      },
+    );
   const replicas = stored.value.replicas.map((each) => (each.node === from.id ? { ...each, node: to.id } : each));
   const { succeeded } = await platform.store.transact({
     checks: [{ kind: 'revision', key: KEYS.placements + name, equals: stored.revision }],

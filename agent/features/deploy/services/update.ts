@@ -1,6 +1,6 @@
 /**
- * The steps of one replica's change of version, which `nextStep` orders. No client reaches the service while its
- * volumes are on trial.
+ * The steps of one replica's change of version, which `nextStep` orders (docs/internals/updates.md).
+ * No client reaches the service while its volumes are on trial.
  */
 import type { Volumes } from '#agent/features/deploy/volumes/contract.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
