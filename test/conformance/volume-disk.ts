@@ -158,6 +158,18 @@ export function volumeDiskCases({ disk, folder, write }: Subject): Record<string
       await assert.rejects(read(`${local}.old`), /not there/);
     },
 
+    async 'a log is written at an offset that it has'() {
+      const path = `${folder}/db.0123456789ab.log`;
+      await disk.writeLog(path, 0, Buffer.from('an earlier log'));
+      await disk.writeLog(path, 0, Buffer.from('one?'));
+      await disk.writeLog(path, 3, Buffer.from(' two'));
+      await assert.rejects(disk.writeLog(path, 8, Buffer.from('gap')), /lost records/);
+      assert.equal(String(await disk.readLog(path)), 'one two');
+      await disk.deleteLog(path);
+      await assert.rejects(disk.writeLog(path, 7, Buffer.from('gap')));
+      assert.equal(String(await disk.readLog(path)), '');
+    },
+
     async 'a later installation finds the newest volumes'() {
       await disk.unmount();
       assert.equal(disk.mountState(), undefined);

@@ -1,8 +1,9 @@
 /** Reads disks and cards: what they are, how big, which one carries the root file system. */
+import { basename } from 'node:path';
 import type { FactsRoot } from './facts-root.ts';
 import type { Disk, StorageKind } from './facts.ts';
 import { limits } from './limits.ts';
-import { readMounts } from './mounts.ts';
+import { mountOf, readMounts } from './mounts.ts';
 import { cleanName } from './names.ts';
 
 const SECTOR_BYTES = 512;
@@ -22,7 +23,7 @@ export function readDisks(root: FactsRoot): readonly Disk[] {
       bytes,
       model: diskModel(root, name),
       id: diskId(root, name),
-      root: isRoot(mounted, name),
+      root: isOnDisk(mounted, name),
     });
   }
   const only = disks.length === 1 ? disks[0] : undefined;
@@ -63,8 +64,29 @@ function rootDevice(root: FactsRoot): string | null {
   return mount.source.slice('/dev/'.length);
 }
 
-function isRoot(mounted: string | null, disk: string): boolean {
+function isOnDisk(mounted: string | null, disk: string): boolean {
   if (mounted === null) return false;
   const rest = mounted.startsWith(disk) ? mounted.slice(disk.length) : null;
   return rest !== null && (/\d$/.test(disk) ? /^(p\d+)?$/ : /^\d*$/).test(rest);
+}
+
+/** The whole disks that hold a path, also through encryption, LVM or RAID. */
+export function disksUnder(root: FactsRoot, path: string): readonly string[] {
+  const mount = mountOf(readMounts(root), root.target(path) ?? path);
+  if (mount === undefined) return [];
+  const device = basename(root.target(`/sys/dev/block/${mount.device}`) ?? root.target(mount.source) ?? mount.source);
+  const disksOf = (name: string | null): readonly string[] =>
+    root
+      .list('/sys/block')
+      .filter((disk) => isOnDisk(name, disk))
+      .flatMap((disk) => {
+        const parts = root.list(`/sys/block/${disk}/slaves`);
+        return parts.length === 0 ? [disk] : parts.flatMap(disksOf);
+      });
+  return disksOf(device === 'root' ? rootDevice(root) : device);
+}
+
+/** An SD card, eMMC or USB stick. Sticks and card readers report removable media; SSDs and hard disks on USB do not. */
+export function isCard(root: FactsRoot, disk: string): boolean {
+  return disk.startsWith('mmcblk') || root.text(`/sys/block/${disk}/removable`) === '1';
 }

@@ -77,6 +77,13 @@ export class SimMachine implements NetworkHost, FakeHost {
     });
   }
 
+  bootFromSsd(): void {
+    stageFacts(join(this.root, 'facts'), {
+      '/proc/mounts': '/dev/sda2 / ext4 rw 0 0\n',
+      '/sys/block/sda/size': '500000000\n',
+    });
+  }
+
   /** Those that can write now. */
   programs(service?: string): AppProgram[] {
     const running = this.workloads.manager.processes().flatMap(({ program }) => program ?? []);

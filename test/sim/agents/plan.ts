@@ -32,6 +32,8 @@ export async function playPlan(world: World, only: readonly number[] | undefined
   const faultShare = pick(planRng, FAULT_SHARES);
   // A run with few kinds repeats them, and so reaches states that a mix of all rarely does.
   const faultKinds = Array.from({ length: pick(planRng, [1, 2, 4, 20]) }, () => pick(planRng, WEIGHTED_FAULTS));
+  const diskRng = world.rng.fork('disks');
+  world.hasCard = () => pick(diskRng, [true, false]);
   const owner = await Owner.setUp(world, pick(planRng, NODE_COUNTS), 2);
   world.apps[1]!.intervalMs = 15_000;
   void watchStatus(world);

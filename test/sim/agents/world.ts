@@ -33,6 +33,8 @@ export class World {
   readonly apps: App[] = [];
   readonly faults = new FaultLog();
   readonly data = new DataCheck(this);
+  /** Asked for each new machine. On a card, a busy app is copied less often. */
+  hasCard = (): boolean => false;
   readonly #folder: string;
 
   constructor(seed: number, folder: string, isVerbose: boolean) {
@@ -61,6 +63,7 @@ export class World {
   /** It is on, and belongs to no mesh. */
   async addMachine(): Promise<SimMachine> {
     const machine = new SimMachine(this.machines.length, this.#folder, this.rng, this.history);
+    if (!this.hasCard()) machine.bootFromSsd();
     machine.onProgramStart = (program) => {
       const app = this.apps.find(({ name }) => name === program.context.service);
       if (app !== undefined) this.data.onStart(app, machine, program);

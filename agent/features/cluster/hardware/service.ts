@@ -4,6 +4,9 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { HardwareWatch } from './hardware-watch.ts';
 import { diskProblems } from './judge/disk-problems.ts';
+import { DiskWriteHistory } from './disk-writes.ts';
+
+const RESPONSE_MS_MAX = 3_000;
 
 export async function start({
   node,
@@ -13,9 +16,14 @@ export async function start({
   announce,
   log,
   health,
+  clock,
+  dataDisk,
+  metrics,
+  rpc,
 }: Platform): Promise<Service<'hardware'>> {
   const facts = openFacts(settings.facts ?? null);
-  const listeners: (() => void)[] = [];
+  const writes = new DiskWriteHistory(facts, metrics);
+  const listeners = [(): void => writes.poll(clock.mono())];
   const watch = await HardwareWatch.open({
     facts,
     stateDirectory,
@@ -34,6 +42,11 @@ export async function start({
     if (code === 'JOINED') watch.acknowledge();
   });
   return {
+    api: {
+      'hardware.disk-writes': (input, { signal }) =>
+        rpc.call(input.node, 'hardware.own-disk-writes', {}, { signal, timeoutMs: RESPONSE_MS_MAX }),
+    },
+    rpc: { 'hardware.own-disk-writes': () => writes.perDay(clock.mono(), dataDisk.folder('volumes')) },
     provides: { facts, watch, onPoll: (listener) => void listeners.push(listener) },
     problems: () => facts.filesystems().flatMap(diskProblems),
     stop: () => {

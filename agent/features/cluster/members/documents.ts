@@ -18,6 +18,7 @@ import {
 } from '#agent/platform/documents/shared.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
+import { diskWrites } from '#agent/features/cluster/hardware/contract.ts';
 
 const tokenFields = {
   tokenId: text,
@@ -50,6 +51,7 @@ const ping = z.strictObject({ count, minMs: z.number(), medianMs: z.number(), ma
 export const documents = {
   node: documentOf('node', {
     ...node.shape,
+    diskWrites: z.array(diskWrites).optional().describe('`node NAME`, if the node responds'),
     ping: ping.optional().describe('with `--ping`'),
     leftBehind: z.array(holdingSchema).optional().describe('`node forget`: folders with data that stay on the node'),
   }).describe('`node NAME`, `node forget`'),

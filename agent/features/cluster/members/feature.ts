@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const members: Feature = {
   name: 'members',
-  requires: ['approvals', 'discovery', 'status', 'voters'],
+  requires: ['approvals', 'discovery', 'hardware', 'status', 'voters'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -19,7 +19,7 @@ import { approved, dryRun } from '#agent/features/cluster/approvals/public/appro
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
@@ -34,6 +34,7 @@ import { spanText } from '#mesh/trust/span-text.ts';
 import { closeForGood } from './public/close-node.ts';
 import { confirmDeparture } from './public/only-copies.ts';
 import { holdingLine, holdingsOn, wouldLeave } from './public/holdings.ts';
+import type { DiskWrites } from '#agent/features/cluster/hardware/contract.ts';
 
 /** Finds a closed identity. A current node takes precedence, because a successor may have the same name. */
 function findClosed(status: StatusAnswer, text: string): ClosedView | undefined {
@@ -55,7 +56,8 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
   }
   const node = findNode(status, invocation.argument(0) ?? '');
   const ping = await measure(client, node, invocation.number('ping') ?? 0, signal);
-  output.document('node', ping === null ? node : { ...node, ping });
+  const diskWrites = await diskWritesOf(client, node, signal);
+  output.document('node', { ...node, ...(ping && { ping }), ...(diskWrites && { diskWrites }) });
   const now = systemClock.wall();
   const { capabilities } = node;
   output.line(
@@ -102,11 +104,33 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
             ['skills', printable(capabilities.skills.join(', ')) || '-'],
             ['MAC', printable(capabilities.macs.join(', ')) || '-'],
           ] as const)),
+      ...(diskWrites ?? []).map((each) => ['writes', printable(writesWords(each))] as const),
       ['condition', conditionWords(node, output.palette)],
     ]),
     ...node.conditions.map((condition) => `  ${conditionLine(condition, now)}`),
   );
   return undefined;
+}
+
+/** Undefined if the node does not respond, or runs release 0.3. */
+async function diskWritesOf(
+  client: AgentClient,
+  node: NodeView,
+  signal: AbortSignal,
+): Promise<DiskWrites[] | undefined> {
+  if (!node.self && node.liveness !== 'up') return undefined;
+  return client
+    .call('hardware.disk-writes', { node: node.aid }, { signal })
+    .catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
+}
+
+const WRITERS_SHOWN = 3;
+
+function writesWords({ disk, bytesPerDay, measuredMs, apps }: DiskWrites): string {
+  const total = `${disk}: ${formatBytes(bytesPerDay)} a day, at the rate of the last ${formatDuration(measuredMs)}`;
+  const writers = apps.slice(0, WRITERS_SHOWN).map((app) => `${app.name} ${formatBytes(app.bytesPerDay)}`);
+  if (apps.length > WRITERS_SHOWN) writers.push(`${String(apps.length - WRITERS_SHOWN)} more`);
+  return writers.length === 0 ? total : `${total} (${writers.join(', ')})`;
 }
 
 const RIGHT_WORDS = [

@@ -43,7 +43,7 @@ const specOptions: readonly OptionSpec[] = [
   { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
   {
     flags: '--volume <name>',
-    text: 'a folder in its home that follows it; NAME:/path in a container; add ,copies=1 to keep no copies (repeatable)',
+    text: 'a folder in its home that follows it; NAME:/path in a container; add ,copies=1 to keep no copies, or ,window=2s to copy often even on a card (repeatable)',
     repeatable: true,
   },
   ...publishOptions,

@@ -8,6 +8,8 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Draft } from './deployment-draft.ts';
 import type { PlannedChange } from './deployment-effects.ts';
 import { removedVersion } from './removed-version.ts';
+import { describeWindow } from '#agent/features/deploy/volumes/public/describe-copies.ts';
+import { isSelected } from './nodes.ts';
 
 type Existing = ReadonlyMap<string, 'local' | 'replicated'>;
 
@@ -32,6 +34,21 @@ export async function dataEffects(draft: Draft, change: PlannedChange): Promise<
     ...changedVolumes(draft, change, existing),
     ...(current === undefined ? afterRemoval(draft, spec, existing) : withoutSnapshots(spec, existing)),
   ];
+}
+
+export async function windowEffects(
+  { parts: { platform }, name }: Draft,
+  { spec, isUnchanged }: PlannedChange,
+): Promise<readonly Effect[]> {
+  const replicated = Object.entries(spec.volumes ?? {}).filter(([, { copies }]) => copies !== 1);
+  if (isUnchanged || replicated.length === 0) return [];
+  const nodes = platform.members.online().flatMap((node) => (isSelected(node, spec) ? [node.aid] : []));
+  const afforded = await (await platform.use('volumes')).windowOn(name, nodes);
+  if (afforded === undefined) return [];
+  const windowMs = Math.min(afforded, ...replicated.flatMap(([, volume]) => volume.windowMs ?? []));
+  const wear = windowMs < afforded ? ' Its own window may exceed the write budget of a card.' : '';
+  const text = `The data in ${replicated.map(([volume]) => volume).join(', ')} is ${describeWindow(windowMs)}.${wear}`;
+  return [{ kind: 'volume-window', level: 'notice', subject: name, text }];
 }
 
 const lastSpecOf = ({ name, parts }: Draft): ServiceSpec | undefined =>

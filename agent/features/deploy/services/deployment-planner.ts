@@ -13,7 +13,7 @@ import type { Parts } from './parts.ts';
 import { preferredNodes, withoutSecret } from './rank-nodes.ts';
 import type { Registry } from './registry.ts';
 import { loadSource } from './stored-source.ts';
-import { dataEffects } from './deployment-data-effects.ts';
+import { dataEffects, windowEffects } from './deployment-data-effects.ts';
 import type { Draft } from './deployment-draft.ts';
 import { effectsOf } from './deployment-effects.ts';
 import { sourceOf, wantedSpec } from './deployment-targets.ts';
@@ -67,6 +67,7 @@ export async function makePlan(
     ...draft.effects,
     ...preview.effects,
     ...(await dataEffects(draft, planned)),
+    ...(await windowEffects(draft, planned)),
     ...(await effectsOf(draft, planned)),
   ];
   const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec));

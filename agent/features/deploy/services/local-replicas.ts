@@ -101,7 +101,7 @@ export class LocalReplicas {
     return {
       refusal: workloads.refusal(),
       supportsVolumes: true,
-      specFormat: 2,
+      specFormat: 3,
       replicas: [...this.#replicas].map(([name, { status }]) => ({
         name,
         ...status,

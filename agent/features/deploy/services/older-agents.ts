@@ -1,4 +1,4 @@
-/** Refuses what a reachable agent of release 0.2 would get wrong. */
+/** Refuses what a reachable agent of an earlier release would get wrong. */
 import { errors } from './public/errors.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { packSpec } from './public/stored-spec.ts';
@@ -11,12 +11,13 @@ import type { Parts } from './parts.ts';
 
 /** It cannot read a definition with later options, and would stop the service. */
 export async function checkAgents(parts: Parts, name: string, spec: ServiceSpec): Promise<void> {
-  const option = laterOptionOf(spec);
+  const hasWindow = Object.values(spec.volumes ?? {}).some(({ windowMs }) => windowMs !== undefined);
+  const option = hasWindow ? 'a `window`' : laterOptionOf(spec);
   if (option === undefined) return;
   const readers = parts.platform.members
     .online()
     .filter((node) => !node.self && (node.voter || isSelected(node, spec)));
-  await refuseOlder(parts, readers, `${name} has ${option}`);
+  await refuseOlder(parts, readers, `${name} has ${option}`, hasWindow ? 3 : 2);
 }
 
 /** It ignores these options, and would run a one-off command in the live container. */
@@ -26,12 +27,17 @@ export async function checkExec(parts: Parts, node: string, { oneOff, archive }:
   await refuseOlder(parts, [parts.platform.members.find(node)], need);
 }
 
-async function refuseOlder({ nodes }: Parts, members: readonly NodeView[], need: string): Promise<void> {
+async function refuseOlder(
+  { nodes }: Parts,
+  members: readonly NodeView[],
+  need: string,
+  specFormat = 2,
+): Promise<void> {
   const reportOf = nodes.reports();
   const reports = await Promise.all(members.map(({ aid }) => reportOf(aid)));
   const older = members.filter((_node, index) => {
     const report = reports[index];
-    return report !== undefined && report.specFormat === undefined;
+    return report !== undefined && (report.specFormat ?? 1) < specFormat;
   });
   if (older.length === 0) return;
   const names = older.map((node) => node.name).join(', ');

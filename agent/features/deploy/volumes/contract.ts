@@ -26,6 +26,12 @@ const dryRun = z.boolean().default(false);
 const ageMs = z.number().min(0).nullable().describe('time since the holder had the same contents; null if unknown');
 const wall = z.number().min(0).max(8e15).optional().describe("the holder's clock");
 const snapshots = z.array(snapshotId).max(1_000).readonly();
+const windowMs = z
+  .number()
+  .min(LIMITS.roundMs)
+  .max(LIMITS.windowMsMax)
+  .optional()
+  .describe('the longest wait of a change for its copy, while the volume keeps changing');
 const entryPath = z
   .string()
   .max(4_096)
@@ -51,9 +57,11 @@ export const volumeView = z.object({
         ageMs,
         snapshotAt: z.number().nullable(),
         isDamaged: z.boolean().optional(),
+        windowMs,
       }),
     )
     .describe('the standbys'),
+  windowMs,
   loss: loss.nullable().describe('changes that the last failover lost'),
   earlierLosses: z.array(loss).describe('the same for earlier failovers that were not dismissed, oldest first'),
 });
@@ -105,8 +113,7 @@ export const imported = z.object({
 const report = z.object({
   snapshots,
   ageMs,
-  /** How long the holder may leave a change uncopied. Absent for one round. */
-  windowMs: z.number().optional(),
+  windowMs,
   missesHolder: z.boolean().optional(),
   isDiskFull: z.boolean().optional(),
   damage: z.string().optional(),
@@ -115,6 +122,7 @@ const report = z.object({
   activity: z.string().nullable(),
   failure: z.string().nullable(),
   standbyAges: z.record(z.string(), ageMs),
+  standbyWindows: z.record(z.string(), windowMs).optional(),
 });
 export type Report = z.infer<typeof report>;
 
@@ -126,6 +134,7 @@ const renewalRequest = z.object({
   ageMs,
   wall,
   isBroken: z.boolean(),
+  windowMs,
 });
 export type RenewalRequest = z.infer<typeof renewalRequest>;
 
@@ -136,6 +145,10 @@ const renewal = z.object({
   isSuperseded: z.boolean().optional(),
   ticket: z.object({ port: z.int().min(1).max(65_535), seed: z.string().max(64) }).optional(),
   snapshots: snapshots.nullable(),
+  /** Later ones, of which it has only the streams. */
+  logged: snapshots.optional(),
+  /** What its disk can afford. Release 0.3 states none, and has no log. */
+  windowMs,
   failure: z.string().nullable(),
   wall: z.number().optional(),
 });
@@ -205,7 +218,9 @@ export interface VolumeLayout {
 
 /** What the services feature has decided for a service's volumes. */
 export interface VolumePlan {
-  readonly volumes: Readonly<Record<string, { readonly copies?: number | undefined }>>;
+  readonly volumes: Readonly<
+    Record<string, { readonly copies?: number | undefined; readonly windowMs?: number | undefined }>
+  >;
   /** `stopped`: scaled to 0. `removed`: no service asks for these volumes. */
   readonly use: 'running' | 'stopped' | 'removed';
   /** Identities of the only nodes that may run it; empty for all. */
@@ -245,6 +260,8 @@ export interface VolumeUndo {
 }
 
 export interface Volumes {
+  /** For a plan: the window of the service's volumes on these nodes, unless it demands one. Undefined without standbys. */
+  windowOn(service: string, nodes: readonly string[]): Promise<number | undefined>;
   /** Call before `by` can change the service's data. Throws if `sentinel undo` needs a snapshot and none can be taken. */
   keepUndoPoint(service: string, by: Principal): Promise<void>;
   /** What returns all volumes to their state before a node's changes. */
@@ -275,7 +292,17 @@ export interface Volumes {
   attach(service: string, volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait>;
 }
 
+export const settings = z.object({
+  disk: z
+    .enum(['auto', 'card', 'other'])
+    .default('auto')
+    .describe(
+      'what holds the volumes; a card has a daily write budget, and auto recognizes SD cards, eMMC and USB sticks',
+    ),
+});
+
 export const contract = {
+  settings,
   api: {
     'volumes.list': {
       summary: 'Volumes with their holders and the age of each copy. Needs no quorum.',
@@ -477,6 +504,12 @@ export const contract = {
     },
   },
   rpc: {
+    'volumes.window-here': {
+      summary: "The window that this node's disk can afford for a further volume.",
+      access: 'read',
+      input: z.object({}),
+      output: z.object({ windowMs }),
+    },
     'volumes.sizes-here': {
       summary: 'The disk space of volumes that this node holds.',
       access: 'read',
@@ -566,9 +599,9 @@ export const contract = {
   },
   streams: {
     'volumes.receive': {
-      summary: 'Store a btrfs stream from the holder as a snapshot.',
+      summary: 'Store a btrfs stream from the holder as a snapshot, or log it after its parent.',
       access: 'member',
-      input: ofService.extend({ epoch: z.int(), snapshot: snapshotId, ageMs, wall }),
+      input: ofService.extend({ epoch: z.int(), snapshot: snapshotId, logAfter: snapshotId.optional(), ageMs, wall }),
       upload: 'bytes',
       output: progress,
     },

@@ -3,6 +3,7 @@
  * `snapshots/` has read-only subvolumes, and a link in `partial/` marks one that is not complete. `replaced-ID` keeps a snapshot while it is received again.
  */
 import { basename, join } from 'node:path';
+import { Readable } from 'node:stream';
 import type { Usage } from './contract.ts';
 import { POOL, type VolumeDisk } from './disk/calls.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -17,6 +18,10 @@ import {
   SNAPSHOT_ID,
   surplusSnapshots,
 } from './snapshots.ts';
+import { type LoggedStream, StreamLog } from './stream-log.ts';
+
+/** With less free space, a failed replay is blamed on the disk. */
+const REPLAY_BYTES = 4 * LIMITS.loggedStreamsMax * LIMITS.loggedBytesMax;
 
 const liveName = (epoch: number): string => `live-${String(epoch)}`;
 const stagedName = (id: number): string => `import-${String(id)}`;
@@ -38,8 +43,11 @@ interface Policy {
   readonly marked: readonly string[];
 }
 
+type MountedPool = Pick<Pool, 'disk' | 'folder' | 'mounts' | 'open'>;
+
 /** Calls that change it must not overlap. */
 export class Copy {
+  /** Those that exist as subvolumes. */
   snapshots: readonly string[] = [];
   /** The epochs in which this node was the holder, and whose subvolume it still has. */
   lives: readonly number[] = [];
@@ -47,14 +55,15 @@ export class Copy {
   #staged: readonly string[] = [];
   /** The mount of the pool from which the lists were read. */
   #loadedFrom: number | undefined;
-  readonly #pool: Pool;
+  #log: StreamLog | undefined;
+  readonly #pool: MountedPool;
   readonly #path: string;
   readonly #policy: () => Policy;
 
-  constructor(pool: Pool, folderName: string, policy: () => Policy = () => ({ marked: [] })) {
+  constructor(pool: MountedPool, folderName: string, policy: () => Policy = () => ({ marked: [] }), mountPoint = POOL) {
     this.#policy = policy;
     this.#pool = pool;
-    this.#path = join(POOL, folderName);
+    this.#path = join(mountPoint, folderName);
   }
 
   get isLoaded(): boolean {
@@ -69,13 +78,31 @@ export class Copy {
     return join(this.#path, 'snapshots', id);
   }
 
-  async load(): Promise<void> {
+  /** The later snapshots, oldest first, of which a standby has only the streams. */
+  get logged(): readonly string[] {
+    return this.#log?.idsAfter(newestOf(this.snapshots)?.id) ?? [];
+  }
+
+  /** Also replays the log, so that `snapshots` has all that this node can offer. `wanted` is kept if it is logged. */
+  async load(wanted?: string): Promise<void> {
+    await this.loadLists();
+    if (this.logged.length === 0) return;
+    const entries = (await this.#log?.readAfter(newestOf(this.snapshots)?.id)) ?? [];
+    if (!(await this.#replay(entries, wanted)))
+      for (const entry of entries) if (!(await this.#replay([entry], wanted))) break;
+    await this.#log?.clear();
+  }
+
+  async loadLists(): Promise<void> {
     await this.#pool.open();
     if (this.isLoaded) return;
     const names = await this.#disk.load(this.#path);
     this.snapshots = names.filter((name) => SNAPSHOT_ID.test(name));
     this.lives = names.flatMap((name) => (/^live-\d+$/.test(name) ? [Number(name.slice('live-'.length))] : []));
     this.#staged = names.filter((name) => /^import-\d+$/.test(name));
+    const log = new StreamLog(this.#disk, this.#logPath());
+    await log.readAfter(undefined);
+    this.#log = log;
     this.#loadedFrom = this.#pool.mounts;
   }
 
@@ -191,17 +218,26 @@ export class Copy {
     confirm: () => void,
     needed: readonly (string | null)[],
   ): Promise<void> {
-    const earlier = this.snapshots.filter((other) => other !== id);
-    const kept = [...earlier, id];
-    const surplus = this.#surplus(kept, [...needed, id]);
-    const { mounts } = this.#pool;
-    this.#loadedFrom = undefined; // after a failure, loading deletes what was received
-    await this.#disk.receive(this.#path, id, earlier, input);
-    confirm();
-    const remaining = kept.filter((other) => !surplus.includes(other));
-    await this.#disk.commit(this.#path, id, remaining);
-    this.snapshots = remaining;
-    this.#loadedFrom = mounts;
+    const all = [...this.snapshots.filter((other) => other !== id), id];
+    const surplus = this.#surplus(all, [...needed, id]);
+    await this.#apply(
+      id,
+      input,
+      confirm,
+      all.filter((other) => !surplus.includes(other)),
+    );
+    if (this.logged.length === 0) await this.#log?.clear();
+  }
+
+  /** Keeps the stream without applying it. */
+  async log(entry: LoggedStream): Promise<void> {
+    const { logged } = this;
+    const newest = logged.at(-1) ?? newestOf(this.snapshots)?.id;
+    const isNext = entry.parent === newest && newestOf([entry.id, newest])?.id !== newest;
+    if (this.#log === undefined || !isNext)
+      throw new Error(`${entry.id} does not follow the standby's newest snapshot`);
+    if (logged.length >= LIMITS.loggedStreamsMax) throw new Error("the standby's log is full");
+    await this.#change(this.#log.append(entry));
   }
 
   /** Makes the snapshot that `unreadable` reads, which thinning leaves alone. */
@@ -217,6 +253,50 @@ export class Copy {
   async remove(): Promise<void> {
     await this.#pool.open();
     await this.#change(this.#disk.removeCopy(this.#path));
+    await this.#disk.deleteLog(this.#logPath());
+  }
+
+  async #apply(
+    id: string,
+    input: AsyncIterable<Uint8Array>,
+    confirm: () => void,
+    kept: readonly string[],
+  ): Promise<void> {
+    const earlier = this.snapshots.filter((other) => other !== id);
+    const { mounts } = this.#pool;
+    this.#loadedFrom = undefined; // after a failure, loading deletes what was received
+    await this.#disk.receive(this.#path, id, earlier, input);
+    confirm();
+    await this.#disk.commit(this.#path, id, kept);
+    this.snapshots = kept;
+    this.#loadedFrom = mounts;
+  }
+
+  /** Returns false if the streams do not apply. Throws if the disk is the cause, so that they stay in the log. */
+  async #replay(entries: readonly LoggedStream[], wanted: string | undefined): Promise<boolean> {
+    const ids = entries.map(({ id }) => id);
+    const last = ids.at(-1);
+    if (last === undefined) return true;
+    // Another standby may be one snapshot behind, and needs a parent in common.
+    const needed = [...ids.slice(-LIMITS.latestSnapshots), wanted, ...this.#policy().marked];
+    const kept = [...this.snapshots, ...ids.filter((id) => needed.includes(id))];
+    try {
+      await this.#apply(
+        last,
+        Readable.from([Buffer.concat(entries.map(({ stream }) => stream))]),
+        () => undefined,
+        kept,
+      );
+    } catch (error) {
+      const { freeBytes, poolFreeBytes } = await this.#disk.measure(this.#pool.folder());
+      if (Math.min(freeBytes, poolFreeBytes) < REPLAY_BYTES) throw error;
+      await this.loadLists();
+    }
+    return this.snapshots.includes(last);
+  }
+
+  #logPath(): string {
+    return join(this.#pool.folder(), `${basename(this.#path)}.log`);
   }
 
   #surplus(ids: readonly string[], needed: SnapshotRequest['needed']): readonly string[] {
@@ -225,7 +305,7 @@ export class Copy {
   }
 
   #lastOf(epoch: number): string | undefined {
-    return newestOf(historyOf(this.snapshots).flatMap((each) => (each.epoch === epoch ? [each.id] : [])))?.id;
+    return newestOf(this.snapshots.filter((id) => Number.parseInt(id, 10) === epoch))?.id;
   }
 
   /** After a failure, the lists may be wrong until the next `load`. */

@@ -6,8 +6,21 @@ const MIB = 1_024 * 1_024;
 export const VOLUME_LIMITS = {
   /** Time between snapshots of a volume that changes, and between renewals of the lease. */
   roundMs: 2 * SECOND,
-  /** Time between snapshots of a volume that has no standby, and between full checks of an idle one. */
+  /** Time between snapshots of a volume that has no standby. */
   quietCheckMs: MINUTE,
+  /** What snapshots and their transfer may write to an SD card, eMMC or USB stick, beyond the apps' own data. */
+  cardBytesPerDay: 1_500_000_000,
+  /** Changes in a row that are copied at once after a quiet time, also on a card. */
+  burstChanges: 5,
+  /** The longest that the budget of a card delays a change, and the same while a standby runs release 0.3. */
+  windowMsMax: 15 * MINUTE,
+  olderStandbyWindowMsMax: 20 * SECOND,
+  /** A standby logs this many streams of at most this size, which a takeover must first replay. */
+  loggedStreamsMax: 24,
+  loggedBytesMax: MIB / 4,
+  /** Time after which a standby gets its logged changes again as one stream to apply. It grows with the window. */
+  checkpointMsMin: 2 * MINUTE,
+  checkpointMsMax: 15 * MINUTE,
   /** A service is frozen this long after its node last confirmed that it holds the volumes. */
   leaseMs: 10 * SECOND,
   /** The same after the agent has stopped in order, as for an upgrade. */
@@ -44,7 +57,7 @@ export const VOLUME_LIMITS = {
   fenceMarginMs: 2 * SECOND,
   /** Added to a stated loss, because the holder's report of a copy's age takes time to arrive. */
   transitMs: SECOND,
-  /** A standby takes over by itself only if its copy is at most this old. */
+  /** A standby takes over by itself only if its copy is at most this old, plus any delay by the budget of a card. */
   takeoverAgeMsMax: MINUTE,
   /** A call to another node fails after this time. */
   responseMsMax: 3 * SECOND,

@@ -110,6 +110,7 @@ export class LocalVolumes {
       failure: holder?.failure?.text ?? null,
       standbyAges: Object.fromEntries(ages),
       ...(isDiskHung(this.#parts) && { ageMs: null, failure: 'the disk that holds volumes does not respond' }),
+      standbyWindows: holder?.replicator.windows(),
     };
   }
 

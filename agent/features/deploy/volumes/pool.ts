@@ -9,6 +9,7 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { DiskSpace, VolumeDisk } from './disk/calls.ts';
 import { volumeDisk } from './disk/port.ts';
+import { WriteBudget } from './write-budget.ts';
 
 /** ext4 allows no file of 16 TiB. */
 const IMAGE_BYTES_MAX = 15 * 2 ** 40;
@@ -26,6 +27,7 @@ export class Pool {
   /** Counts the mounts. What was read from an earlier one may be wrong. */
   mounts = 0;
   readonly disk: VolumeDisk;
+  readonly budget: WriteBudget;
   space: Space | undefined;
   readonly #platform: Platform;
   readonly #location: StateFile;
@@ -39,6 +41,7 @@ export class Pool {
   constructor(platform: Platform) {
     this.#platform = platform;
     this.disk = platform.machine.use(volumeDisk);
+    this.budget = new WriteBudget(platform, () => this.#opened ?? platform.dataDisk.folder('volumes'));
     this.#location = platform.state.file({ name: 'location.json', isCache: true });
   }
 

@@ -11,8 +11,10 @@ import type { LocalSet } from './local-set.ts';
 import { nameOf } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { newestOf, parseSnapshot, type Snapshot } from './snapshots.ts';
+import { readIfSmall } from './stream-log.ts';
 
 const SPACE_CHECK_BYTES = 16 * 1_024 * 1_024;
+const LOG_AGE_MS_MAX = LIMITS.checkpointMsMax + LIMITS.stallMsMax;
 
 interface Announced {
   readonly epoch: number;
@@ -22,8 +24,14 @@ interface Announced {
 
 export class Receiver {
   readonly #set: LocalSet;
-  /** When the holder of that epoch last had the contents of the newest snapshot. `wall` is by the holder's clock. */
-  #matched: { readonly epoch: number; readonly at: number; readonly wall: number | undefined } | undefined;
+  /** When the holder of that epoch last had the contents of that snapshot. `wall` is by the holder's clock. */
+  #matched:
+    | { readonly snapshot: string; readonly epoch: number; readonly at: number; readonly wall: number | undefined }
+    | undefined;
+  /** The holder's last renewal. One of release 0.3 states no window, and knows nothing of the log. */
+  #renewal: { readonly at: number; readonly windowMs: number | undefined } | undefined;
+  /** When the log must be replayed, unless a checkpoint has replaced it. */
+  #replayAt = sinceBoot() + LOG_AGE_MS_MAX;
   #receiving: AbortController | undefined;
   /** Why this node's copy cannot be used. */
   #failure: string | null = null;
@@ -33,13 +41,17 @@ export class Receiver {
   }
 
   get ageMs(): number | null {
-    return this.#failure === null && this.#set.damage.length === 0 && this.#matched?.epoch === this.#set.record.epoch
-      ? Math.max(0, sinceBoot() - this.#matched.at)
-      : null;
+    const { damage, record } = this.#set;
+    const matched = this.#matched;
+    const isIntact = this.#failure === null && damage.length === 0;
+    // A logged snapshot is gone if its stream did not apply.
+    const isKnown = matched?.epoch === record.epoch && matched.snapshot === this.#newest();
+    return isIntact && isKnown ? Math.max(0, sinceBoot() - matched.at) : null;
   }
 
-  report(): Pick<Report, 'ageMs' | 'snapshots'> {
-    return { snapshots: this.#set.copy.snapshots, ageMs: this.ageMs };
+  report(): Pick<Report, 'ageMs' | 'snapshots' | 'windowMs'> {
+    const { snapshots, logged } = this.#set.copy;
+    return { snapshots: [...snapshots, ...logged.slice(-1)], ageMs: this.ageMs, windowMs: this.#renewal?.windowMs };
   }
 
   /** What a takeover from the newest snapshot lacks: at most `ageMs` of changes, those after `since` by the holder's clock. */
@@ -52,15 +64,19 @@ export class Receiver {
 
   /** Returns the copy's part of the response. */
   onRenewal(
-    request: Announced & { readonly newest: string | null },
+    request: Announced & { readonly newest: string | null; readonly windowMs?: number | undefined },
     isFromHolder: boolean,
-  ): Pick<Renewal, 'failure' | 'snapshots'> {
-    const { copy, damage } = this.#set;
-    const failure = this.#failure;
-    if (isFromHolder && request.newest === newestOf(copy.snapshots)?.id) this.#match(request, sinceBoot());
-    if (!isFromHolder || !copy.isLoaded || failure !== null) return { snapshots: null, failure };
+  ): Pick<Renewal, 'failure' | 'logged' | 'snapshots' | 'windowMs'> {
+    const { copy, damage, parts } = this.#set;
+    const untold = { snapshots: null, failure: this.#failure, windowMs: parts.pool.budget.windowMs() };
+    if (!isFromHolder) return untold;
+    this.#renewal = { at: sinceBoot(), windowMs: request.windowMs };
+    this.#match(request.newest, request, sinceBoot());
+    if (!copy.isLoaded || this.#failure !== null || this.#isReplayDue()) return untold;
     // A damaged copy offers no parent, and so gets a whole snapshot.
-    return { snapshots: damage.length === 0 ? copy.snapshots : [], failure };
+    return damage.length > 0
+      ? { ...untold, snapshots: [] }
+      : { ...untold, snapshots: copy.snapshots, logged: copy.logged };
   }
 
   /** Ends the transfer in progress, which frees the disk queue. */
@@ -74,19 +90,21 @@ export class Receiver {
     const { standbys } = this.#set.record;
     if (!standbys.includes(self) && !parts.pool.exists) return;
     await disk.run(async () => {
-      await copy.load().catch((error: unknown) => {
+      const noteFailure = (error: unknown): never => {
         this.#failure = messageOf(error);
         throw error;
-      });
-      this.#failure = null;
+      };
+      await copy.loadLists().catch(noteFailure);
       await this.#set.makeRoom([]);
+      if (this.#isReplayDue()) await this.#replay().catch(noteFailure);
+      this.#failure = null;
       await this.#set.retireLives();
     });
   }
 
   async receive(
     from: string,
-    request: Announced & { readonly snapshot: string },
+    request: Announced & { readonly snapshot: string; readonly logAfter?: string | undefined },
     upload: AsyncIterable<Uint8Array>,
   ): Promise<void> {
     const { parts, copy, disk, service, self } = this.#set;
@@ -108,12 +126,13 @@ export class Receiver {
     this.#receiving = new AbortController();
     const { signal } = this.#receiving;
     await disk.run(async () => {
-      await copy.load();
+      const { snapshot, logAfter } = request;
+      await copy.loadLists();
+      if (this.#isReplayDue()) await this.#replay();
       await this.#requireSpace();
-      const stream = this.#whileSpaceLasts(until(signal, upload));
-      if (this.#set.damage.length > 0 || !copy.snapshots.includes(request.snapshot))
-        await copy.receive(request.snapshot, stream, confirm, [this.#set.record.base]);
-      if (newestOf(copy.snapshots)?.id === request.snapshot) this.#match(request, startedAt);
+      if (logAfter === undefined) await this.#apply(snapshot, until(signal, upload), confirm);
+      else await this.#log(snapshot, logAfter, until(signal, upload), confirm);
+      this.#match(snapshot, request, startedAt);
     });
     await this.#set.recheckDamage();
   }
@@ -122,21 +141,81 @@ export class Receiver {
   send(to: string, snapshot: string, parent: string | undefined): AsyncIterable<Uint8Array> {
     const { parts, copy, record, service } = this.#set;
     if (record.holder !== to) throw refused(`${nameOf(parts, to)} does not hold the volumes of ${service}`);
-    return copy.send(snapshot, parent);
+    return this.#afterReplay(snapshot, () =>
+      copy.send(
+        snapshot,
+        copy.snapshots.find((id) => id === parent),
+      ),
+    );
   }
 
   pack(volume: string, snapshot: string, entry: string | undefined): AsyncIterable<Uint8Array> {
     const { parts, copy } = this.#set;
-    return packFolder(parts.pool.disk, join(copy.snapshotPath(snapshot), volume), entry);
+    const path = join(copy.snapshotPath(snapshot), volume);
+    return this.#afterReplay(snapshot, () => packFolder(parts.pool.disk, path, entry));
+  }
+
+  async *#afterReplay(snapshot: string, read: () => AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const { copy, disk } = this.#set;
+    if (copy.logged.includes(snapshot)) await disk.run(() => this.#replay(snapshot));
+    yield* read();
+  }
+
+  async #log(id: string, parent: string, upload: AsyncIterable<Uint8Array>, confirm: () => void): Promise<void> {
+    const { copy, parts, service } = this.#set;
+    const stream = await readIfSmall(upload);
+    if (stream === undefined) throw refused(`the snapshot ${id} is too large to be logged`);
+    confirm();
+    if (copy.logged.length === 0) this.#replayAt = sinceBoot() + LOG_AGE_MS_MAX;
+    await copy.log({ parent, id, stream });
+    parts.pool.budget.charge(service, 'logged', stream.length);
+  }
+
+  async #apply(id: string, upload: AsyncIterable<Uint8Array>, confirm: () => void): Promise<void> {
+    const { copy, damage, parts, record, service } = this.#set;
+    if (damage.length === 0 && copy.snapshots.includes(id)) return;
+    const hadLog = copy.logged.length > 0;
+    const received = { bytes: 0 };
+    await copy.receive(id, this.#whileSpaceLasts(upload, received), confirm, [record.base]).catch((error: unknown) => {
+      // The logged streams have the same changes, and may not apply either.
+      this.#replayAt = 0;
+      throw error;
+    });
+    const isLarge = !hadLog && received.bytes > LIMITS.loggedBytesMax;
+    parts.pool.budget.charge(service, isLarge ? 'large' : 'checkpoint', received.bytes);
+  }
+
+  #isReplayDue(): boolean {
+    const { copy, record, self } = this.#set;
+    const [first] = copy.logged;
+    if (first === undefined) return false;
+    const getsCheckpoint = parseSnapshot(first).epoch === record.epoch && record.standbys.includes(self);
+    if (!getsCheckpoint || sinceBoot() >= this.#replayAt) return true;
+    if (this.#renewal === undefined) return false;
+    // The replay then overlaps the wait for the holder's lease.
+    const mayTakeOver = !record.isPinned && !record.isPaused && sinceBoot() - this.#renewal.at >= LIMITS.silenceMsMin;
+    return mayTakeOver || this.#renewal.windowMs === undefined;
+  }
+
+  async #replay(wanted?: string): Promise<void> {
+    const { copy, parts, service, self } = this.#set;
+    const newest = this.#newest();
+    await copy.load(wanted);
+    if (this.#newest() === newest) return;
+    const text = `${nameOf(parts, self)} could not apply the last changes to its copy of ${service}'s volumes, and needs them again`;
+    parts.platform.node.record({ code: 'VOLUME_DAMAGED', severity: 'warning', text });
+  }
+
+  #newest(): string | undefined {
+    const { logged, snapshots } = this.#set.copy;
+    return logged.at(-1) ?? newestOf(snapshots)?.id;
   }
 
   /** A copy must not fill the disk that this node's own services write to. */
-  async *#whileSpaceLasts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    let bytes = 0;
+  async *#whileSpaceLasts(stream: AsyncIterable<Uint8Array>, received: { bytes: number }): AsyncGenerator<Uint8Array> {
     for await (const piece of stream) {
-      bytes += piece.length;
-      if (bytes >= SPACE_CHECK_BYTES) await this.#requireSpace();
-      bytes %= SPACE_CHECK_BYTES;
+      if ((received.bytes % SPACE_CHECK_BYTES) + piece.length >= SPACE_CHECK_BYTES) await this.#requireSpace();
+      received.bytes += piece.length;
       yield handOver(piece);
     }
   }
@@ -147,8 +226,9 @@ export class Receiver {
     if (freeBytes < reserveBytes) throw refused(`${nameOf(parts, self)} has only ${formatBytes(freeBytes)} free`);
   }
 
-  #match({ epoch, ageMs, wall }: Announced, now: number): void {
-    if (ageMs !== null) this.#matched = { epoch, at: now - ageMs, wall: wall === undefined ? undefined : wall - ageMs };
+  #match(snapshot: string | null, { epoch, ageMs, wall }: Announced, now: number): void {
+    if (ageMs === null || snapshot !== this.#newest()) return;
+    this.#matched = { snapshot, epoch, at: now - ageMs, wall: wall === undefined ? undefined : wall - ageMs };
   }
 }
 

@@ -14,6 +14,8 @@ import { describeOldFolder, findOldFolders } from './old-folders.ts';
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, KEYS, serviceName, volumeName } from './records.ts';
 import { EARLIER_POOL } from './disk/calls.ts';
+import { Copy } from './copy.ts';
+import { folderNameOf } from './local-set.ts';
 
 const VOLUME_PATH = /\/([^/]+)\.([0-9a-f]{12})\/(?:live-\d+\/|snapshots\/[^/]+\/)?([^/]+)$/;
 
@@ -91,10 +93,19 @@ export class Recovery {
     for (const [service, volumes] of Map.groupBy(kept, (volume) => volume.service)) {
       if (named !== undefined && named !== service) continue;
       const skipped = this.#whySkipped(service, named !== undefined);
-      if (skipped === null && !dryRun) await this.#import(service, volumes);
+      if (skipped === null && !dryRun) await this.#import(service, await this.#withLoggedChanges(folder, volumes));
       found.push({ service, volumes: volumes.map(({ name }) => name), folder, skipped });
     }
     return found;
+  }
+
+  /** A standby's newest changes are in its log. */
+  async #withLoggedChanges(folder: string, volumes: readonly OldVolume[]): Promise<readonly OldVolume[]> {
+    const { disk } = this.#parts.pool;
+    const pool = { disk, mounts: 0, folder: () => folder, open: () => Promise.resolve() };
+    const copies = volumes.filter(({ isLocal }) => !isLocal).map(({ service, id }) => folderNameOf(service, id));
+    for (const name of new Set(copies)) await new Copy(pool, name, undefined, EARLIER_POOL).load();
+    return parseVolumes(await disk.listEarlier(folder)).filter(({ id }) => volumes.some((each) => each.id === id));
   }
 
   #whySkipped(service: string, isNamed: boolean): string | null {

@@ -3,28 +3,32 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { majorityWall } from '#core/time/majority.ts';
-import { SECOND } from '#core/time/time.ts';
+import { HOUR, SECOND } from '#core/time/time.ts';
 import { missing } from './contents.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { isOnline, nameOf } from './parts.ts';
 import { volumesOfKind } from './records.ts';
-import { historyOf, isAhead, type Label, newestOf } from './snapshots.ts';
+import { isAhead, type Label, newestOf, parseSnapshot } from './snapshots.ts';
 import type { Renewal, RenewalRequest } from './contract.ts';
 import { refused } from './public/errors.ts';
+import { checkpointWindowMs, snapshotWindowMs, TokenBucket } from './pacing.ts';
+import { type Mark, Transfers } from './transfer.ts';
 
 const CLOCK_TOLERANCE_MS = 5 * SECOND;
-
-/** A snapshot, and the last time at which the volumes had its contents. */
-interface Mark {
-  readonly id: string;
-  readonly at: number;
-}
 
 interface Peer {
   readonly knownSince: number;
   /** Null until it has told them. */
   snapshots: readonly string[] | null;
+  /** Later ones, of which it has only the streams. */
+  logged: readonly string[];
+  /** What its disk can afford. Null for release 0.3, which has no log. */
+  windowMs?: number | null;
+  readonly transfers: TokenBucket;
+  readonly checkpoints: TokenBucket;
+  /** The last difference was too large for its log. */
+  wasLarge?: boolean;
   matchedAt?: number;
   transfer?: { readonly done: Promise<void>; readonly needs: readonly (string | undefined)[] } | undefined;
   failure?: { readonly text: string; readonly retryAt: number; readonly count: number } | undefined;
@@ -50,6 +54,9 @@ function retryDelayMs(earlierFailures: number, tookMs: number): number {
   );
 }
 
+const isSamePeriod = (a: number, b: number, periodMs: number): boolean =>
+  Math.floor(a / periodMs) === Math.floor(b / periodMs);
+
 export class Replicator {
   /** Snapshots that an export reads. */
   readonly #reading: string[] = [];
@@ -61,27 +68,43 @@ export class Replicator {
   readonly #peers = new Map<string, Peer>();
   /** The newest snapshot that each node had before this agent took or sent one. */
   readonly #found = new Map<string, string | undefined>();
+  readonly #transfers: Transfers;
+  readonly #snapshots = new TokenBucket();
   #newest: Mark | undefined;
+  /** The last snapshot that a move, an update or a backup asked for. Standbys apply it at once. */
+  #requested: string | undefined;
 
   constructor(set: LocalSet, epoch: number, renew: (node: string) => Promise<unknown>) {
     this.#renew = renew;
     this.#set = set;
     this.#epoch = epoch;
+    this.#transfers = new Transfers(set, epoch);
   }
 
-  /** `lagMs` stands in for an age that is unknown. */
+  /** `lagMs` leaves out the delay by the budget of a card, and stands in for an age that is unknown. */
   statusOf(node: string): {
     readonly ageMs: number | null;
     readonly lagMs: number;
     readonly failure: string | undefined;
   } {
     const { matchedAt, knownSince, failure, diskFailure } = this.#peer(node);
-    const lagMs = Math.max(0, sinceBoot() - (matchedAt ?? knownSince));
-    return { ageMs: matchedAt === undefined ? null : lagMs, lagMs, failure: diskFailure ?? failure?.text };
+    const ageMs = matchedAt === undefined ? null : Math.max(0, sinceBoot() - matchedAt);
+    const lagMs = ageMs === null ? sinceBoot() - knownSince : ageMs - (this.#windowOf(node) - LIMITS.roundMs);
+    return { ageMs, lagMs: Math.max(0, lagMs), failure: diskFailure ?? failure?.text };
+  }
+
+  /** By standby. */
+  windows(): Record<string, number> {
+    return Object.fromEntries(this.#set.record.standbys.map((node) => [node, this.#windowOf(node)]));
   }
 
   /** Call on the disk queue. */
-  async snapshot(label?: Label, isChanged = false): Promise<string> {
+  async snapshot(label?: Label): Promise<string> {
+    this.#requested = await this.#take(label, false);
+    return this.#requested;
+  }
+
+  async #take(label: Label | undefined, isChanged: boolean): Promise<string> {
     const { copy, parts, record } = this.#set;
     const at = sinceBoot();
     const clocks = record.standbys
@@ -109,14 +132,36 @@ export class Replicator {
   }
 
   async #refresh(): Promise<void> {
-    const { copy, record } = this.#set;
+    const { copy, record, parts, service } = this.#set;
     const newest = this.#newest;
-    await this.#set.makeRoom(this.#needed());
-    if (newest !== undefined && record.standbys.length === 0 && sinceBoot() - newest.at < LIMITS.quietCheckMs) return;
+    if (parts.pool.space?.isCrowded === true) await this.#set.makeRoom(this.#needed());
+    if (newest === undefined) return void (await this.#take(undefined, false));
     const at = sinceBoot();
-    const isChanged = newest && (await copy.wasWritten(this.#epoch, newest.id));
-    if (newest !== undefined && isChanged === false) this.#newest = { id: newest.id, at };
-    else await this.snapshot(undefined, isChanged);
+    // All volumes without a standby are due in the same round, and share its transactions.
+    if (record.standbys.length === 0 && isSamePeriod(at, newest.at, LIMITS.quietCheckMs)) return;
+    const isChanged = await copy.wasWritten(this.#epoch, newest.id);
+    if (isChanged === false) {
+      this.#newest = { id: newest.id, at };
+      return;
+    }
+    // A full disk is about to fail over.
+    if (!this.#snapshots.hasToken(at, this.#windowOf()) && !parts.pool.isDiskFull) return;
+    if ((await this.#take(undefined, isChanged === true)) === newest.id) return;
+    this.#snapshots.take();
+    parts.pool.budget.charge(service, 'snapshot');
+  }
+
+  /** Of a standby's copy, or else of the snapshots. */
+  #windowOf(standby?: string): number {
+    const { parts, record, service } = this.#set;
+    const affordedBy = (node: string): number => this.#peer(node).windowMs ?? LIMITS.roundMs;
+    const ofSnapshots = snapshotWindowMs(parts.pool.budget.windowMs(), record.standbys.map(affordedBy));
+    const afforded = standby === undefined ? ofSnapshots : Math.max(ofSnapshots, affordedBy(standby));
+    if (afforded === LIMITS.roundMs) return afforded;
+    const demanded = Object.values(parts.plans.get(service)?.volumes ?? {}).flatMap(({ windowMs }) => windowMs ?? []);
+    // Release 0.3 takes over only with a copy from the last minute.
+    const hasOlder = record.standbys.some((node) => this.#peer(node).windowMs === null);
+    return Math.min(afforded, ...demanded, hasOlder ? LIMITS.olderStandbyWindowMsMax : Infinity);
   }
 
   /** Call once the copy is loaded. A standby whose copy is newer than this node's shows that this node's disk has lost data. */
@@ -147,19 +192,22 @@ export class Replicator {
   announce(node: string): Announcement {
     const newest = this.#newest;
     const peer = this.#peer(node);
-    const before = peer.snapshots;
-    const onResponse = ({ snapshots, failure, wall }: Renewal): void => {
+    const before = { ...peer };
+    const onResponse = ({ snapshots, logged = [], windowMs, failure, wall }: Renewal): void => {
+      peer.windowMs = windowMs ?? null;
       peer.diskFailure = failure;
       peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();
-      if (snapshots !== null) this.#note(node, snapshots);
+      if (snapshots === null) return;
+      const all = [...snapshots, ...logged];
+      this.#note(node, all);
       // A transfer that has ended meanwhile knows better.
-      if (snapshots !== null && peer.snapshots === before) peer.snapshots = snapshots;
-      if (newest !== undefined && snapshots?.includes(newest.id) === true)
-        peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
+      if (peer.snapshots === before.snapshots && peer.logged === before.logged)
+        Object.assign(peer, { snapshots, logged });
+      if (newest !== undefined && all.includes(newest.id)) peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
     };
     const ageMs = newest === undefined ? null : sinceBoot() - newest.at;
     const { wall } = this.#set.parts.platform.clock.now();
-    return { fields: { newest: newest?.id ?? null, ageMs, wall }, onResponse };
+    return { fields: { newest: newest?.id ?? null, ageMs, wall, windowMs: this.#windowOf(node) }, onResponse };
   }
 
   /** Starts the transfers that are due. Their failures show in `statusOf`. */
@@ -181,7 +229,11 @@ export class Replicator {
     const peer = this.#peer(node);
     await peer.transfer?.done;
     await this.#renew(node);
+    await peer.transfer?.done;
+    this.#requested = this.#newest?.id;
     await (peer.transfer?.done ?? this.#start(node));
+    // The other standbys need a parent in common with a new holder.
+    this.sendAll();
     if (peer.snapshots?.includes(this.#newest?.id ?? '') !== true)
       throw new Error(peer.failure?.text ?? 'the standby lacks the newest snapshot');
   }
@@ -214,14 +266,12 @@ export class Replicator {
     const startedAt = sinceBoot();
     const parent =
       failures % (INCREMENTAL_FAILURES_MAX + 1) === INCREMENTAL_FAILURES_MAX ? undefined : this.#parentFor(peer);
-    const done = this.#send(node, newest, parent)
+    const kind = this.#dueTransfer(node, newest.id, parent);
+    if (kind === undefined) return Promise.resolve();
+    const logAfter = kind === 'log' ? (peer.logged.at(-1) ?? parent) : undefined;
+    const done = this.#send(node, newest, parent, logAfter)
       .then(
-        () =>
-          void Object.assign(peer, {
-            snapshots: [...(peer.snapshots ?? []), newest.id],
-            matchedAt: newest.at,
-            failure: undefined,
-          }),
+        () => void Object.assign(peer, { matchedAt: newest.at, failure: undefined }),
         (error: unknown) => {
           peer.failure = {
             text: messageOf(error),
@@ -233,31 +283,43 @@ export class Replicator {
       .finally(() => {
         peer.transfer = undefined;
       });
-    peer.transfer = { done, needs: [newest.id, parent] };
+    peer.transfer = { done, needs: [newest.id, parent, logAfter] };
     return done;
   }
 
-  async #send(node: string, { id, at }: Mark, parent: string | undefined): Promise<void> {
-    const { parts, copy, service } = this.#set;
-    const stalled = new AbortController();
-    const timer = systemClock.after(LIMITS.stallMsMax, () => stalled.abort());
-    async function* upload(): AsyncGenerator<Uint8Array> {
-      for await (const block of copy.send(id, parent)) {
-        timer.refresh();
-        yield block;
-      }
+  /** For a snapshot that the standby has not applied. Takes the tokens. */
+  #dueTransfer(node: string, id: string, parent: string | undefined): 'apply' | 'log' | undefined {
+    const peer = this.#peer(node);
+    if (parent === undefined || id === this.#requested || peer.failure !== undefined) return 'apply';
+    // Thinning keeps the first snapshot of each hour, so all nodes have those in common.
+    const applied = parseSnapshot(parent);
+    if (applied.epoch !== this.#epoch || !isSamePeriod(applied.at, parseSnapshot(id).at, HOUR)) return 'apply';
+    const now = sinceBoot();
+    const windowMs = this.#windowOf(node);
+    if (peer.checkpoints.hasToken(now, checkpointWindowMs(windowMs))) {
+      peer.checkpoints.take();
+      return 'apply';
     }
-    const request = {
-      service,
-      epoch: this.#epoch,
-      snapshot: id,
-      ageMs: sinceBoot() - at,
-      wall: parts.platform.clock.now().wall,
-    };
-    const signal = AbortSignal.any([stalled.signal, parts.platform.signal]);
-    await Array.fromAsync(
-      parts.platform.streams.open(node, 'volumes.receive', request, { upload: upload(), signal }),
-    ).finally(() => clearTimeout(timer));
+    const isPacedBySnapshots = windowMs === this.#windowOf();
+    if (peer.logged.includes(id) || !(isPacedBySnapshots || peer.transfers.hasToken(now, windowMs))) return undefined;
+    peer.transfers.take();
+    const hasRoom = peer.windowMs !== null && peer.logged.length < LIMITS.loggedStreamsMax;
+    const canContinue = this.#set.copy.snapshots.includes(peer.logged.at(-1) ?? parent);
+    return hasRoom && canContinue && peer.wasLarge !== true ? 'log' : 'apply';
+  }
+
+  async #send(node: string, mark: Mark, parent: string | undefined, logAfter: string | undefined): Promise<void> {
+    const peer = this.#peer(node);
+    const { logged } = peer;
+    if (logAfter !== undefined && (await this.#transfers.sendToLog(node, mark, logAfter))) {
+      peer.logged = [...logged, mark.id];
+      return;
+    }
+    const bytes = await this.#transfers.sendToApply(node, mark, parent);
+    const isOneChange = logged.length === 0 || logAfter !== undefined;
+    peer.wasLarge = isOneChange && bytes > LIMITS.loggedBytesMax;
+    peer.snapshots = [...(peer.snapshots ?? []), mark.id];
+    peer.logged = [];
   }
 
   #note(node: string, snapshots: readonly string[]): void {
@@ -274,17 +336,26 @@ export class Replicator {
     const parents = peers.map((peer) =>
       peer.snapshots === null ? this.#found.get(this.#set.self) : this.#parentFor(peer),
     );
-    return [...parents, ...peers.flatMap(({ transfer }) => transfer?.needs ?? []), ...this.#reading];
+    return [
+      ...parents,
+      ...peers.flatMap(({ transfer, logged }) => [logged.at(-1), ...(transfer?.needs ?? [])]),
+      ...this.#reading,
+    ];
   }
 
   #parentFor({ snapshots }: Peer): string | undefined {
-    return newestOf(
-      historyOf(this.#set.copy.snapshots).flatMap(({ id }) => (snapshots?.includes(id) === true ? [id] : [])),
-    )?.id;
+    const theirs = new Set(snapshots);
+    return newestOf(this.#set.copy.snapshots.filter((id) => theirs.has(id)))?.id;
   }
 
   #peer(node: string): Peer {
-    const peer = this.#peers.get(node) ?? { knownSince: sinceBoot(), snapshots: null };
+    const peer = this.#peers.get(node) ?? {
+      knownSince: sinceBoot(),
+      snapshots: null,
+      logged: [],
+      transfers: new TokenBucket(),
+      checkpoints: new TokenBucket(),
+    };
     this.#peers.set(node, peer);
     return peer;
   }

@@ -25,7 +25,7 @@ import { Removals } from './removals.ts';
 import { Requests } from './requests.ts';
 import { checkRights, protectImport } from './rights.ts';
 import { Sizes } from './sizes.ts';
-import { find, inventoryOf, listSnapshots, listVolumes, measureSnapshots, whyNoFailover } from './views.ts';
+import { find, inventoryOf, listSnapshots, listVolumes, measureSnapshots, whyNoFailover, windowOn } from './views.ts';
 import { PromiseServer } from './promise-server.ts';
 import { Recovery } from './recovery.ts';
 import { takeOverFrom } from './takeover.ts';
@@ -144,6 +144,7 @@ export function start(platform: Platform): Service<'volumes'> {
       },
     },
     rpc: {
+      'volumes.window-here': () => ({ windowMs: pool.budget.windowMs(true) }),
       'volumes.sizes-here': ({ service }) => sizes.of(local.get(service).set),
       'volumes.report': ({ service }) => local.report(service),
       'volumes.measure': ({ service, timeoutMs }) => {
@@ -206,6 +207,7 @@ export function start(platform: Platform): Service<'volumes'> {
       },
     },
     provides: {
+      windowOn: (service, nodes) => windowOn(parts, service, nodes),
       keepUndoPoint: (service, by) => keepUndoPoint(parts, service, by, 'data'),
       planUndo: (span, caller) => planUndo(parts, span, caller),
       states: () => local.states(),
@@ -242,7 +244,7 @@ export function start(platform: Platform): Service<'volumes'> {
     drain: (node) => holdingsOn(parts, node),
     problems: () => [...problems.list(), ...recovery.problems()],
     obligations: () => problems.obligations(),
-    metrics: () => samples(parts, local),
+    metrics: () => [...samples(parts, local), ...pool.budget.samples()],
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();
       const paused = Promise.all(local.all().map(async ({ holder }) => holder?.pause())).catch((error: unknown) =>
@@ -259,7 +261,8 @@ function samples(parts: Parts, local: LocalVolumes): readonly Sample[] {
     holder === undefined
       ? []
       : record.standbys.map((node): Sample => {
-          const value = holder.replicator.statusOf(node).lagMs / 1_000;
+          const { ageMs, lagMs } = holder.replicator.statusOf(node);
+          const value = (ageMs ?? lagMs) / 1_000;
           return {
             name: 'robonet_volume_copy_age_seconds',
             help,

@@ -37,7 +37,15 @@ export function historyOf(ids: readonly string[]): readonly Snapshot[] {
     .sort(compareSnapshots);
 }
 
-export const newestOf = (ids: readonly string[]): Snapshot | undefined => historyOf(ids).at(-1);
+/** Every round asks several times for each volume, so it neither parses nor sorts all of them. */
+export function newestOf(ids: readonly string[]): Snapshot | undefined {
+  const sequenceOf = (id: string): number => Number.parseInt(id.slice(id.indexOf('-') + 1), 10);
+  const isBefore = (a: string, b: string): boolean =>
+    (Number.parseInt(a, 10) - Number.parseInt(b, 10) || sequenceOf(a) - sequenceOf(b)) < 0;
+  const history = ids.filter((id) => !id.endsWith('-unreplicated'));
+  if (history.length === 0) return undefined;
+  return parseSnapshot(history.reduce((newest, id) => (isBefore(id, newest) ? newest : id)));
+}
 
 /** Whether a standby's newest snapshot is from this epoch, and one that the holder no longer knows of. */
 export function isAhead(theirs: string | undefined, own: string | undefined, epoch: number): boolean {

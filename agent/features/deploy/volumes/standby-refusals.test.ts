@@ -46,14 +46,17 @@ function standbyOf(
       },
       sets: { local: new Map([['db', entry]]) },
       promises: { issue },
-      pool: { measure: async () => ({ freeBytes, reserveBytes: 100 }) },
+      pool: {
+        budget: { windowMs: () => 2_000, charge: vi.fn() },
+        measure: async () => ({ freeBytes, reserveBytes: 100 }),
+      },
     },
     lease: {
       beforeTakeover: () => 0,
       promiseToFence: Lease.prototype.promiseToFence,
       promise: (own, _, revision) => own.revision === revision,
     },
-    copy: { snapshots, load: vi.fn(), receive },
+    copy: { snapshots, logged: [], load: vi.fn(), loadLists: vi.fn(), receive },
     disk: { run: (work) => work() },
   };
   return { standby: new Standby(set), set, record, snapshots, swap, entry, issue };

@@ -31,11 +31,12 @@ test.each([
     guard: { confirm: vi.fn() },
     parts: {
       sets: { local: new Map([['db', entry]]) },
+      pool: { budget: { windowMs: () => 2_000, charge: vi.fn() } },
       promises: { issue: vi.fn() },
       platform: { members: { list: () => members }, clock: { now: () => ({ wall: 9e9 }) }, node: { record: vi.fn() } },
     },
     lease: { promise: () => true, beforeTakeover: () => 0 },
-    copy: { snapshots: ['1-1-0'], load: vi.fn() },
+    copy: { snapshots: ['1-1-0'], logged: [], load: vi.fn() },
     disk: { run: (work) => work() },
   });
   standby.renew('a', { epoch: 1, revision: 1, newest: '1-1-0', ageMs: 500, wall: 70_000, isBroken: false });

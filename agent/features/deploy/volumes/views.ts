@@ -17,6 +17,7 @@ import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from
 import { compareSnapshots, isAbandoned, newestOf, parseSnapshot } from './snapshots.ts';
 import { hasVotersForFailover, usableCopies } from './placement.ts';
 import { isRecent } from './choices.ts';
+import { snapshotWindowMs } from './pacing.ts';
 
 const TOO_FEW_VOTERS = 'too few voters are online for an automatic failover';
 
@@ -91,6 +92,21 @@ export async function listVolumes(parts: Parts, reference: string | undefined): 
   return (await Promise.all(found.map((each) => viewsOf(parts, each)))).flat();
 }
 
+/** See `Volumes.windowOn`. Until the holder is chosen, it assumes the one with the longest window. */
+export async function windowOn(parts: Parts, service: string, allowed: readonly string[]): Promise<number | undefined> {
+  const ask = (node: string): Promise<number | undefined> =>
+    parts.platform.rpc.call(node, 'volumes.window-here', {}, { timeoutMs: LIMITS.responseMsMax }).then(
+      ({ windowMs }) => windowMs,
+      (error: unknown) => (isFault(error) ? undefined : Promise.reject(error)),
+    );
+  const nodes = allowed.filter((node) => isOnline(parts, node) && canReplicate(parts, node));
+  if (nodes.length < 2) return undefined;
+  const windows = await Promise.all(nodes.map(async (node) => (await ask(node)) ?? LIMITS.roundMs));
+  const holder = nodes.indexOf(parts.sets.local.get(service)?.value.holder ?? '');
+  const own = windows[holder];
+  return own === undefined ? Math.max(...windows) : snapshotWindowMs(own, windows.toSpliced(holder, 1));
+}
+
 export async function inventoryOf(parts: Parts): Promise<Inventory> {
   // A backup must also work without a quorum.
   await parts.sets
@@ -121,7 +137,12 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     ageMs: reports[index]?.ageMs ?? own?.standbyAges[node] ?? null,
     snapshotAt: newestOf(reports[index]?.snapshots ?? [])?.at ?? null,
     isDamaged: reports[index]?.damage !== undefined,
+    windowMs: own === undefined ? reports[index]?.windowMs : (own.standbyWindows?.[node] ?? LIMITS.roundMs),
   }));
+  const [windowMs] = copies
+    .filter((copy) => copy.isOnline)
+    .flatMap((copy) => copy.windowMs ?? [])
+    .sort((a, b) => a - b);
   const holder = nameOf(parts, record.holder);
   const absence = memberOf(parts, record.holder) === undefined ? 'is no longer a member' : 'does not respond';
   const trouble = own === undefined ? `${holder} ${absence}` : own.failure;
@@ -137,6 +158,7 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     detail: trouble ?? activity ?? own?.damage ?? null,
     pinned: whyPinned(parts, service, record),
     copies: record.volumes[name] === 'local' ? [] : copies.toSorted((a, b) => a.node.localeCompare(b.node)),
+    windowMs: record.volumes[name] === 'local' ? undefined : windowMs,
     loss: record.loss && named(record.loss),
     earlierLosses: record.earlierLosses?.map(named) ?? [],
   }));

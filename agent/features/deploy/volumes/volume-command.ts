@@ -2,7 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
-import { describeCopies } from './public/describe-copies.ts';
+import { describeCopies, describeWindow } from './public/describe-copies.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -16,6 +16,7 @@ import type { SnapshotView } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { describeLoss, describeRetention, describeState, lossesOf } from './describe.ts';
 import type { Output } from './requests.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
 
 type Exit = Promise<number | undefined>;
 
@@ -44,11 +45,16 @@ export async function listVolumes(invocation: Invocation, context: VerbContext):
     `${each.service}/${each.name}`,
     each.holder,
     describeCopies(each),
+    each.windowMs === undefined ? '-' : formatDuration(each.windowMs),
     describeState(each),
   ]);
   if (rows.length === 0)
     output.note('No volumes. Give a service one with `robonet service run NAME --volume data -- COMMAND`.');
-  else printTable(context, ['VOLUME', 'HOLDER', 'COPIES', 'STATE'], rows);
+  else printTable(context, ['VOLUME', 'HOLDER', 'COPIES', 'WINDOW', 'STATE'], rows);
+  if (volumes.some(({ windowMs = 0 }) => windowMs > LIMITS.roundMs))
+    output.note(
+      'To spare a card, a volume that keeps changing is copied once in its WINDOW. Rare changes are copied within 2 s.',
+    );
   output.line(
     ...new Set(
       volumes.flatMap((each) => lossesOf(each).map((loss) => printable(`${each.service} ${describeLoss(loss)}`))),
@@ -71,6 +77,7 @@ export async function showVolume(invocation: Invocation, { output, signal }: Ver
       ['state', describeState(each)],
       ['copies', describeCopies(each)],
     ];
+    if (each.windowMs !== undefined) pairs.push(['window', describeWindow(each.windowMs)]);
     for (const loss of lossesOf(each)) pairs.push(['failover', describeLoss(loss)]);
     output.line(`${each.service}/${each.name}`, ...renderPairs(pairs, '  ').map((line) => printable(line)));
   }

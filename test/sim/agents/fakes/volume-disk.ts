@@ -4,6 +4,7 @@ import {
   type CopyCalls,
   EARLIER_POOL,
   type FolderCalls,
+  type LogCalls,
   POOL,
   type PoolCalls,
   STAGING,
@@ -38,6 +39,10 @@ export class FakeVolumeDisk {
   missingSupport: string | null = null;
   /** While this is true, the pool cannot be unmounted. */
   isInUse = (): boolean => false;
+  /** The standby's logs, by path. A test may damage them. */
+  readonly logs = new Map<string, Buffer>();
+  /** A power cut brings these back. */
+  readonly #deletedLogs = new Map<string, Buffer>();
   readonly #host: FakeHost;
   readonly #medium: Medium;
   #snapshotCount = 0;
@@ -49,7 +54,7 @@ export class FakeVolumeDisk {
 
   /** The port for one run of the agent. */
   connect(): VolumeDisk {
-    return inOrder({ ...this.#poolCalls(), ...this.#copyCalls(), ...this.#folderCalls() });
+    return inOrder({ ...this.#poolCalls(), ...this.#copyCalls(), ...this.#folderCalls(), ...this.#logCalls() });
   }
 
   volumeAt(path: string): VolumeFiles | undefined {
@@ -87,6 +92,8 @@ export class FakeVolumeDisk {
   powerCut(): void {
     const medium = this.#medium;
     medium.loseUnsynced();
+    for (const [path, bytes] of this.#deletedLogs) this.logs.set(path, bytes);
+    this.#deletedLogs.clear();
     medium.mounts.clear();
     medium.isReadOnly = false;
     medium.hang &&= Promise.withResolvers();
@@ -118,7 +125,7 @@ export class FakeVolumeDisk {
   replaceWithBlank(): void {
     const { trees, folders, transfers } = this.#medium;
     this.setMissing(true);
-    for (const contents of [trees, folders, transfers]) contents.clear();
+    for (const contents of [trees, folders, transfers, this.logs, this.#deletedLogs]) contents.clear();
     this.setMissing(false);
   }
 
@@ -304,6 +311,29 @@ export class FakeVolumeDisk {
       medium.transfers.delete(medium.locate(path));
       medium.syncLater();
     });
+  }
+
+  #logCalls(): LogCalls {
+    const medium = this.#medium;
+    const read = (path: string): Buffer => this.logs.get(path) ?? Buffer.alloc(0);
+    const write = (path: string, offset: number, bytes: Uint8Array): void => {
+      medium.requireWritable(path);
+      if (read(path).length < offset) throw new Error(`${path} has lost records`);
+      this.logs.set(path, Buffer.concat([read(path).subarray(0, offset), bytes]));
+      this.#deletedLogs.clear();
+    };
+    return {
+      readLog: (path) => medium.read('readLog', 2, () => Buffer.from(read(path))),
+      writeLog: async (path, offset, bytes) => {
+        await medium.read('beginWriteLog', 1, () => write(path, offset, bytes.subarray(0, bytes.length / 2)));
+        await medium.read('writeLog', 10, () => write(path, offset, bytes));
+      },
+      deleteLog: (path) =>
+        medium.read('deleteLog', 1, () => {
+          this.#deletedLogs.set(path, read(path));
+          this.logs.delete(path);
+        }),
+    };
   }
 
   #folderCalls(): FolderCalls {

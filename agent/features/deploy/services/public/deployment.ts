@@ -74,6 +74,7 @@ const effect = z.object({
     'fallback',
     'no-fallback',
     'no-snapshots',
+    'volume-window',
     'other-origin',
     'outside-file',
     'shell-variable',

@@ -5,21 +5,27 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ServiceSpec } from './spec.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
 
 export interface VolumeOption {
   readonly name: string;
   /** Where a container sees it. */
   readonly target: string | undefined;
   readonly copies: number | undefined;
+  readonly windowMs?: number | undefined;
 }
 
 export function parseVolume(text: string): VolumeOption {
-  const [, name, target, copies] = /^([a-zA-Z0-9][\w.-]*)(?::(\/[^,:]*))?(?:,copies=([1-3]))?$/.exec(text) ?? [];
-  if (name === undefined)
+  const [, name, target, options = ''] =
+    /^([a-zA-Z0-9][\w.-]*)(?::(\/[^,:]*))?((?:,copies=[1-3]|,window=[^,]+)*)$/.exec(text) ?? [];
+  const copies = /,copies=(\d)/.exec(options)?.[1];
+  const windowText = /,window=([^,]+)/.exec(options)?.[1];
+  const window = windowText === undefined ? undefined : parseDuration(windowText);
+  if (name === undefined || window?.kind === 'problem')
     throw new Fault('RN-CLI-001', printable(`'${text}' is not a volume`), {
-      next: 'Write NAME, or NAME:/path for a container, and optionally ,copies=1 to 3. For a folder of the node, use --write.',
+      next: 'Write NAME, or NAME:/path for a container, and optionally ,copies=1 to 3 and ,window=10s. For a folder of the node, use --write.',
     });
-  return { name, target, copies: copies === undefined ? undefined : Number(copies) };
+  return { name, target, copies: copies === undefined ? undefined : Number(copies), windowMs: window?.value };
 }
 
 export function withVolumes(base: ServiceSpec['volumes'], options: readonly VolumeOption[]): ServiceSpec['volumes'] {
@@ -27,7 +33,10 @@ export function withVolumes(base: ServiceSpec['volumes'], options: readonly Volu
   return {
     ...base,
     ...Object.fromEntries(
-      options.map(({ name, copies }) => [name, copies === undefined ? (base?.[name] ?? {}) : { copies }]),
+      options.map(({ name, copies, windowMs }) => [
+        name,
+        { ...base?.[name], ...(copies !== undefined && { copies }), ...(windowMs !== undefined && { windowMs }) },
+      ]),
     ),
   };
 }

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 
 const VOLUMES_MAX = 32;
+const WINDOW_RANGE = { error: 'expected a window from 2s to 15m' };
 
 const volumeName = z
   .string()
@@ -17,6 +18,12 @@ export const volumesSpec = z
         .max(3)
         .optional()
         .describe('nodes that keep it, 3 by default; with 1 the service stays on its node'),
+      windowMs: z
+        .int()
+        .min(2_000, WINDOW_RANGE)
+        .max(900_000, WINDOW_RANGE)
+        .optional()
+        .describe('a change is copied within this time, even if that exceeds the write budget of a card'),
     }),
   )
   .refine((volumes) => Object.keys(volumes).length <= VOLUMES_MAX, {

@@ -120,4 +120,14 @@ export interface FolderCalls {
   size: (path: string) => Promise<number | null>;
 }
 
-export interface VolumeDisk extends PoolCalls, CopyCalls, FolderCalls {}
+/** On a standby's log, a plain file in `folder`. */
+export interface LogCalls {
+  /** Empty if there is none. */
+  readLog: (path: string) => Promise<Buffer>;
+  /** Durable when it returns. Offset 0 begins a new file; any other fails if the file is shorter. */
+  writeLog: (path: string, offset: number, bytes: Uint8Array) => Promise<void>;
+  /** A power cut may bring it back. */
+  deleteLog: (path: string) => Promise<void>;
+}
+
+export interface VolumeDisk extends PoolCalls, CopyCalls, FolderCalls, LogCalls {}

@@ -7,7 +7,7 @@ import type { PoolHelpers } from './pool-helpers.ts';
 import { linesOf, outputOf, run } from './run.ts';
 import * as scripts from './shell/scripts.ts';
 
-const IDS_PER_LINK = 100;
+const IDS_PER_LINK = 50;
 
 export function linuxCopies(helpers: PoolHelpers): CopyCalls {
   const takeSnapshot = batched(takeSnapshots);

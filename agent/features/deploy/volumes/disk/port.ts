@@ -7,6 +7,7 @@ import { linuxCopies } from './linux-copies.ts';
 import { linuxFolders } from './linux-folders.ts';
 import { linuxPool } from './linux-pool.ts';
 import { PoolHelpers } from './pool-helpers.ts';
+import { linuxLogs } from './linux-logs.ts';
 
 const LOOKUP_MS = 2 * MINUTE;
 /** A sync may have to write a gigabyte of cached data to a card. */
@@ -47,10 +48,13 @@ export const volumeDisk: Port<VolumeDisk> = {
     pack: SYNC_MS,
     fingerprint: WALK_MS,
     size: LOOKUP_MS,
+    readLog: SYNC_MS,
+    writeLog: SYNC_MS,
+    deleteLog: SYNC_MS,
   },
   linux: () => {
     const helpers = new PoolHelpers();
-    return inOrder({ ...linuxPool(helpers), ...linuxCopies(helpers), ...linuxFolders });
+    return inOrder({ ...linuxPool(helpers), ...linuxCopies(helpers), ...linuxFolders, ...linuxLogs() });
   },
 };
 
@@ -64,7 +68,7 @@ export function inOrder(disk: VolumeDisk): VolumeDisk {
   const onService =
     <Input extends unknown[], Result>(call: (path: string, ...input: Input) => Promise<Result>) =>
     (path: string, ...input: Input): Promise<Result> =>
-      lock.run(/\/[a-z0-9-]+\.[0-9a-f]{12}(?=\/|$)/.exec(path)?.[0] ?? dirname(path), () => call(path, ...input));
+      lock.run(/\/[a-z0-9-]+\.[0-9a-f]{12}\b/.exec(path)?.[0] ?? dirname(path), () => call(path, ...input));
   return {
     ...disk,
     convert: onMounts(disk.convert),
@@ -84,5 +88,8 @@ export function inOrder(disk: VolumeDisk): VolumeDisk {
     setAside: onService(disk.setAside),
     deleteFolder: onService(disk.deleteFolder),
     unpack: onService(disk.unpack),
+    readLog: onService(disk.readLog),
+    writeLog: onService(disk.writeLog),
+    deleteLog: onService(disk.deleteLog),
   };
 }

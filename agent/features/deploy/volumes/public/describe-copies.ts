@@ -13,3 +13,13 @@ export function describeCopies({ copies }: VolumeView): string {
   };
   return copies.map(describe).join(', ') || 'none';
 }
+
+/** The window without a card. */
+const WINDOW_MS_MIN = 2_000;
+
+export function describeWindow(windowMs: number): string {
+  const usual = `copied within ${formatDuration(WINDOW_MS_MIN)}`;
+  return windowMs <= WINDOW_MS_MIN
+    ? usual
+    : `${usual}, but to spare a card only every ${formatDuration(windowMs)} while it keeps changing`;
+}

@@ -3,12 +3,10 @@
 
 # btrfs-progs before 6.7 default to the page size, 16 KiB on a Pi 5. Such a pool refuses clones of smaller extents.
 sector_bytes=4096
-# Each fsync writes several tree nodes. This is half the default, and still holds every extended attribute that ext4 can.
-node_bytes=8192
 
+# Each fsync and each snapshot writes several tree nodes, so they are as small as every kernel allows.
 format_image() {
-  page_bytes=$(getconf PAGESIZE)
-  mkfs.btrfs -q -m single -s "$sector_bytes" -n $((page_bytes > node_bytes ? page_bytes : node_bytes)) "$1" >/dev/null
+  mkfs.btrfs -q -m single -s "$sector_bytes" -n "$(getconf PAGESIZE)" "$1" >/dev/null
 }
 
 has_large_sectors() {

@@ -86,9 +86,10 @@ export function appOf(
   const name = appName(textOf(child(model, 'name')));
   if (!serviceName.safeParse(name).success)
     findings.error(model.at, `the name ${name} is longer than 40 characters; choose another with --name`);
-  const volumes = [...mounts.volumes].map(
-    (volume) => [volume, { copies: settings.volumes.get(volume)?.copies ?? settings.copies }] as const,
-  );
+  const volumes = [...mounts.volumes].map((volume) => {
+    const { copies = settings.copies, windowMs = settings.windowMs } = settings.volumes.get(volume) ?? {};
+    return [volume, { copies, ...(windowMs !== undefined && { windowMs }) }] as const;
+  });
   const { on, needs, fields } = settings;
   const publish = child(settings.field, 'publish');
   const published = publishApp(name, publish && toJson(publish), containers, ports);

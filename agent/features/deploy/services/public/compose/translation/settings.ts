@@ -45,14 +45,16 @@ const form = record({
   needs: oneOrMore(text),
   ...Object.fromEntries(APP_FIELDS.map((each) => [fileKeyOf(each), KINDS[each.kind].form])),
   copies: integer,
+  window: duration,
   publish: anything,
   renamed: dictionary(text),
-  volumes: dictionary(record({ copies: integer, empty: flag })),
+  volumes: dictionary(record({ copies: integer, window: duration, empty: flag })),
 });
 
 export interface VolumeSettings {
   readonly field: Field;
   readonly copies: number | undefined;
+  readonly windowMs: number | undefined;
   /** Do not fill it from the folder beside the file. */
   readonly isEmpty: boolean;
 }
@@ -63,6 +65,7 @@ export interface Settings {
   readonly needs: string;
   readonly fields: Partial<ServiceSpec>;
   readonly copies: number | undefined;
+  readonly windowMs: number | undefined;
   /** By the name that a volume would get, the earlier name under which it keeps its data. */
   readonly renamed: ReadonlyMap<string, Field>;
   readonly volumes: ReadonlyMap<string, VolumeSettings>;
@@ -82,6 +85,7 @@ export function readSettings(model: Field, findings: Findings): Settings {
   const volume = (entry: Field): VolumeSettings => ({
     field: entry,
     copies: numberOf(child(entry, 'copies')),
+    windowMs: millisecondsOf(child(entry, 'window')),
     isEmpty: child(entry, 'empty')?.value === true,
   });
   return {
@@ -93,6 +97,7 @@ export function readSettings(model: Field, findings: Findings): Settings {
       return given && KINDS[each.kind].read(given);
     }),
     copies: numberOf(child(field, 'copies')),
+    windowMs: millisecondsOf(child(field, 'window')),
     renamed: new Map(entriesOf(child(field, 'renamed'))),
     volumes: new Map(entriesOf(child(field, 'volumes')).map(([name, entry]) => [name, volume(entry)])),
   };

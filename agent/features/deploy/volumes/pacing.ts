@@ -1,0 +1,95 @@
+/** How often a volume that keeps changing is copied. A window is the longest time that a change waits for that. Pure. */
+import { DAY, HOUR, SECOND } from '#core/time/time.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+
+export class TokenBucket {
+  #tokens: number = LIMITS.burstChanges;
+  #countedAt = -Infinity;
+
+  /** Asked in every round, it has a token at least once in each window. */
+  hasToken(now: number, windowMs: number): boolean {
+    const refillMs = windowMs - LIMITS.roundMs;
+    const gained = refillMs > 0 ? (now - this.#countedAt) / refillMs : Infinity;
+    this.#tokens = Math.min(LIMITS.burstChanges, this.#tokens + gained);
+    this.#countedAt = now;
+    return this.#tokens >= 1;
+  }
+
+  take(): void {
+    this.#tokens = Math.max(0, this.#tokens - 1);
+  }
+}
+
+/** From the windows that the disks can afford. A standby on a card does not slow down a holder and a standby without one. */
+export function snapshotWindowMs(holder: number, standbys: readonly number[]): number {
+  const hasFastPair = holder === LIMITS.roundMs && standbys.includes(LIMITS.roundMs);
+  return hasFastPair ? LIMITS.roundMs : Math.max(holder, ...standbys);
+}
+
+const WINDOWS_PER_CHECKPOINT = 12;
+
+export const checkpointWindowMs = (windowMs: number): number =>
+  Math.min(LIMITS.checkpointMsMax, Math.max(LIMITS.checkpointMsMin, WINDOWS_PER_CHECKPOINT * windowMs));
+
+/** Bytes that reach the disk beyond the changed data. A checkpoint applies what was logged; `large` cannot be logged. */
+export const OVERHEAD_BYTES = { snapshot: 200_000, logged: 25_000, checkpoint: 450_000, large: 450_000 } as const;
+export type Operation = keyof typeof OVERHEAD_BYTES;
+
+const averageBytesOf = (operation: Operation): number =>
+  operation === 'logged' || operation === 'checkpoint'
+    ? OVERHEAD_BYTES.logged + OVERHEAD_BYTES.checkpoint / WINDOWS_PER_CHECKPOINT
+    : OVERHEAD_BYTES[operation];
+
+/** A volume is busy from this many operations within this many windows, until it has been quiet for as long. */
+const BUSY_OPERATIONS = 3;
+const BUSY_WINDOWS = 4;
+/** The period over which the cost of the other volumes is averaged. */
+const AVERAGING_MS = 3 * HOUR;
+const BUSY_SHARE_MIN = 0.1;
+const WINDOW_STEP_MS = 10 * SECOND;
+
+/** Divides a card's daily budget: the volumes that rarely change get what they need, and the busy ones share the rest. */
+export class BudgetShares {
+  /** By service, the times of its last operations. */
+  readonly #recent = new Map<string, readonly number[]>();
+  /** By service, the last operation of a busy one. */
+  readonly #busy = new Map<string, { readonly operation: Operation; readonly at: number }>();
+  /** Spent by volumes that were not busy. It decays over `AVERAGING_MS`. */
+  #rareBytes = 0;
+  #decayedAt = 0;
+  #windowMs = WINDOW_STEP_MS;
+
+  charge(service: string, operation: Operation, now: number): void {
+    const times = [...(this.#recent.get(service) ?? []), now].slice(-BUSY_OPERATIONS);
+    this.#recent.set(service, times);
+    this.#busy.delete(service);
+    this.#decay(now);
+    if (this.#isRecent(times.at(-BUSY_OPERATIONS) ?? -Infinity, now)) this.#busy.set(service, { operation, at: now });
+    else this.#rareBytes += OVERHEAD_BYTES[operation];
+  }
+
+  /** Of a busy volume. With `isAdded`, of a further one that this node would hold. */
+  windowMs(now: number, isAdded = false): number {
+    this.#decay(now);
+    for (const [service, { at }] of this.#busy) if (!this.#isRecent(at, now)) this.#busy.delete(service);
+    const busyBytes = this.#busy.values().reduce((sum, { operation }) => sum + averageBytesOf(operation), 0);
+    this.#windowMs = this.#timeFor(Math.max(busyBytes, OVERHEAD_BYTES.snapshot));
+    return isAdded ? this.#timeFor(busyBytes + OVERHEAD_BYTES.snapshot) : this.#windowMs;
+  }
+
+  #timeFor(bytes: number): number {
+    const rate = LIMITS.cardBytesPerDay / DAY;
+    const rateLeft = Math.max(BUSY_SHARE_MIN * rate, rate - this.#rareBytes / AVERAGING_MS);
+    const steps = Math.ceil((bytes / rateLeft + LIMITS.roundMs) / WINDOW_STEP_MS);
+    return Math.min(LIMITS.windowMsMax, steps * WINDOW_STEP_MS);
+  }
+
+  #isRecent(at: number, now: number): boolean {
+    return now - at <= BUSY_WINDOWS * this.#windowMs;
+  }
+
+  #decay(now: number): void {
+    this.#rareBytes *= Math.exp((this.#decayedAt - now) / AVERAGING_MS);
+    this.#decayedAt = now;
+  }
+}

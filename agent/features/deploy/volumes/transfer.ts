@@ -1,0 +1,71 @@
+/** Sends a snapshot from the holder to a standby. */
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { LocalSet } from './local-set.ts';
+import { readIfSmall } from './stream-log.ts';
+
+/** A snapshot, and the last time at which the volumes had its contents. */
+export interface Mark {
+  readonly id: string;
+  readonly at: number;
+}
+
+export class Transfers {
+  readonly #set: LocalSet;
+  readonly #epoch: number;
+  /** The streams that are being read, so that the standbys of one round share a `btrfs send`. */
+  readonly #reading = new Map<string, Promise<Uint8Array | undefined>>();
+
+  constructor(set: LocalSet, epoch: number) {
+    this.#set = set;
+    this.#epoch = epoch;
+  }
+
+  /** Returns false, and sends nothing, if the difference is too large for the standby's log. */
+  async sendToLog(node: string, mark: Mark, parent: string): Promise<boolean> {
+    const key = `${parent} ${mark.id}`;
+    const reading = this.#reading.get(key) ?? readIfSmall(this.#set.copy.send(mark.id, parent));
+    this.#reading.set(key, reading);
+    const stream = await reading.finally(() => this.#reading.delete(key));
+    if (stream !== undefined) await this.#upload(node, mark, [new Uint8Array(stream)], parent);
+    return stream !== undefined;
+  }
+
+  /** Returns the size of the stream. */
+  sendToApply(node: string, mark: Mark, parent: string | undefined): Promise<number> {
+    return this.#upload(node, mark, this.#set.copy.send(mark.id, parent));
+  }
+
+  async #upload(
+    node: string,
+    { id, at }: Mark,
+    blocks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+    logAfter?: string,
+  ): Promise<number> {
+    const { parts, service } = this.#set;
+    const stalled = new AbortController();
+    const timer = systemClock.after(LIMITS.stallMsMax, () => stalled.abort());
+    let bytes = 0;
+    async function* upload(): AsyncGenerator<Uint8Array> {
+      for await (const block of blocks) {
+        timer.refresh();
+        bytes += block.length;
+        yield block;
+      }
+    }
+    const request = {
+      service,
+      epoch: this.#epoch,
+      snapshot: id,
+      logAfter,
+      ageMs: sinceBoot() - at,
+      wall: parts.platform.clock.now().wall,
+    };
+    const signal = AbortSignal.any([stalled.signal, parts.platform.signal]);
+    await Array.fromAsync(
+      parts.platform.streams.open(node, 'volumes.receive', request, { upload: upload(), signal }),
+    ).finally(() => clearTimeout(timer));
+    return bytes;
+  }
+}
