@@ -15,8 +15,13 @@ export async function holdingsOn(
   const isDraining = store.cluster.reachable().some((each) => each.id === node && each.isDraining);
   const awaitsAudit = (): boolean => !isDraining && !store.repair.isCounted;
   for (let waitedMs = 0; awaitsAudit() && waitedMs < AUDIT_WAIT_MS; waitedMs += POLL_MS) await clock.sleep(POLL_MS);
-  if (!mayHaveOnlyCopy(store, node)) return [];
-  const text = 'some stored files have no known copy on another node';
+  const offline = store.cluster.unreachable().flatMap((each) => (each.isDraining ? [] : [each.name]));
+  const isOnlyCopy = mayHaveOnlyCopy(store, node);
+  const leavesFewer = isDraining && offline.length > 0 && (store.cluster.peer(node).report?.usedBytes ?? 0) > 0;
+  if (!isOnlyCopy && !leavesFewer) return [];
+  const text = isOnlyCopy
+    ? 'some stored files have no known copy on another node'
+    : `without it, stored files have fewer copies until ${offline.join(' or ')} returns`;
   // A drain waits for stored files by its own count.
   return [{ kind: 'objects', name: 'store', text, blocks: false, next: 'Run `robonet store status`.' }];
 }

@@ -80,7 +80,7 @@ export function storedWords(stored: DrainAccount['stored']): readonly string[] {
   return [
     ...(stored.bytes > 0
       ? [
-          `${formatBytes(stored.bytes)} of stored data has not moved to other nodes yet (it may wait for one that is offline)`,
+          `${formatBytes(stored.bytes)} of stored data has not moved to other nodes yet`,
         ]
       : []),
     ...(stored.hasRecords ? ["too few other nodes have the store's index"] : []),

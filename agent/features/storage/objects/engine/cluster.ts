@@ -122,6 +122,11 @@ export class Cluster {
     );
   }
 
+  /** The copies that a drain must leave on other nodes. It does not wait for nodes that are offline. */
+  copiesForDrain(): number {
+    return Math.max(1, Math.min(this.copiesWanted(), this.reachable().filter(({ isDraining }) => !isDraining).length));
+  }
+
   copiesNeeded(acceptRisk: boolean): number {
     return acceptRisk ? 1 : Math.min(COPIES_MIN, this.copiesWanted());
   }

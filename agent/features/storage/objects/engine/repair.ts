@@ -49,6 +49,8 @@ export class Repair {
   #countedTopology = '';
   #auditedAt = 0;
   #auditedSeq = 0;
+  /** With these nodes, the others have confirmed this draining node's chunks of all versions up to `seq`. */
+  #handedOver = { topology: '', seq: 0 };
   #retry = { at: Number.POSITIVE_INFINITY, delay: 0 };
 
   constructor(context: Context, reader: Reader) {
@@ -65,6 +67,12 @@ export class Repair {
   /** Whether the copies have been counted since the nodes last changed. */
   get isCounted(): boolean {
     return this.#countedTopology === this.#currentTopology();
+  }
+
+  /** Whether this draining node keeps its chunks only because other nodes are offline. */
+  get isHandedOver(): boolean {
+    const { topology, seq } = this.#handedOver;
+    return topology === this.#currentTopology() && seq === this.#context.log.durableSeq;
   }
 
   /** Reachable copies of the version's record or of its least replicated chunk, whichever is fewer. */
@@ -98,7 +106,7 @@ export class Repair {
 
   /** Audits everything after a change of the nodes, and otherwise only new and unsettled versions. */
   async step(): Promise<void> {
-    const { env, log } = this.#context;
+    const { env, log, cluster } = this.#context;
     const topology = this.#currentTopology();
     const isFull = topology !== this.#topology || env.elapsed() - this.#auditedAt > LIMITS.auditMs;
     const isRetry = env.elapsed() >= this.#retry.at;
@@ -107,6 +115,7 @@ export class Repair {
     if (!isFull && !isRetry && known === until) return;
     const isChosen = ({ seq }: Entry): boolean => isFull || seq > known || (this.#health[seq] ?? 0) >= UNSETTLED;
     const after = isFull || isRetry ? 0 : known;
+    if (topology !== this.#topology) this.#handedOver = { topology: '', seq: 0 };
     if (isFull) {
       this.#topology = topology;
       this.#auditedAt = env.elapsed();
@@ -120,15 +129,22 @@ export class Repair {
     const isUnsettled = (): boolean => this.#health.some((value) => value >= UNSETTLED);
     if (isUnsettled()) {
       this.#retry.at = env.elapsed();
-      if (this.#context.cluster.inGrace().length === 0)
+      // Repair waits for an absent node to return, but a drain does not.
+      const isInGrace = cluster.inGrace().length > 0;
+      const draining = cluster.reachable().filter(({ isDraining, report }) => isDraining && report.usedBytes > 0);
+      const mayMove = ({ holders }: Placement): boolean => !isInGrace || draining.some(({ id }) => holders.has(id));
+      if (!isInGrace || draining.length > 0)
         await this.#audit(
           after,
           ({ seq }) => (this.#health[seq] ?? 0) >= UNSETTLED && topology === this.#topology,
-          (placements) => this.#move(placements),
+          (placements) => this.#move(placements.filter(mayMove)),
         );
     }
+    const keepsChunks = cluster.isDraining() && cluster.copiesForDrain() < cluster.copiesWanted();
+    if (keepsChunks) await this.#confirmHandOver(topology, until);
+    const isPending = isUnsettled() || (keepsChunks && !this.isHandedOver);
     const delay = Math.min(RETRY_MS_MAX, this.#retry.delay + LIMITS.syncMs / 2);
-    this.#retry = isUnsettled() ? { at: env.elapsed() + delay, delay } : { at: Number.POSITIVE_INFINITY, delay: 0 };
+    this.#retry = isPending ? { at: env.elapsed() + delay, delay } : { at: Number.POSITIVE_INFINITY, delay: 0 };
   }
 
   /** Verifies this node's records and chunks, and its share of the chunks on nodes without the key. */
@@ -200,6 +216,27 @@ export class Repair {
       }
     }
     return { bytes, copies: this.copiesOf(entry, cluster.reachable(), copies) };
+  }
+
+  /** Too few nodes are online to release a chunk. They read their copies all the same, once they have them all. */
+  async #confirmHandOver(topology: string, until: number): Promise<void> {
+    const { env, cluster } = this.#context;
+    const keepers = cluster.reachable().filter(({ isDraining }) => !isDraining);
+    const after = this.#handedOver.topology === topology ? this.#handedOver.seq : 0;
+    if (keepers.length === 0) return;
+    for (const method of ['probe', 'confirm'] as const) {
+      let lacking = 0;
+      const check = async (placements: readonly Placement[]): Promise<void> => {
+        const own = placements.filter(({ holders }) => holders.has(env.self)).map(({ claim }) => claim);
+        for (const claims of batchesOf(own, CLAIMS_PER_RELEASE)) {
+          const responses = await Promise.all(keepers.map(({ id }) => cluster.call(id, method, { claims })));
+          lacking += responses.filter((response) => claims.some((_, index) => response?.value[index] !== true)).length;
+        }
+      };
+      await this.#audit(after, () => lacking === 0, check);
+      if (lacking > 0) return;
+    }
+    this.#handedOver = { topology, seq: until };
   }
 
   /** Probes the chosen versions, lets `act` change their holders, and records their health. Returns the bytes left to copy. */

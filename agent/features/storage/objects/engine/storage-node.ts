@@ -291,12 +291,12 @@ export class StorageNode {
     const others = this.cluster.reachable().filter(({ id, isDraining }) => id !== this.#env.self && !isDraining);
     const upToDate = others.filter(({ id }) => this.cluster.peer(id).copiedSeq >= this.#inServiceSeq);
     const isEmpty = this.#log.durableSeq === 0;
+    const openWrites = [...this.#openWrites, ...others.flatMap(({ id }) => this.cluster.peer(id).openWrites)];
+    const handedOverBytes = this.unlocked?.repair.isHandedOver === true ? this.holder.neededBytes([]) : 0;
+    const indexCopies = Math.min(this.cluster.copiesNeeded(false), this.cluster.copiesForDrain());
     return {
-      bytes: this.holder.neededBytes([
-        ...this.#openWrites,
-        ...others.flatMap(({ id }) => this.cluster.peer(id).openWrites),
-      ]),
-      hasRecords: !isEmpty && upToDate.length < this.cluster.copiesNeeded(false),
+      bytes: this.holder.neededBytes(openWrites) - handedOverBytes,
+      hasRecords: !isEmpty && upToDate.length < indexCopies,
       hasKey: !isEmpty && this.unlocked !== undefined && !others.some(({ report }) => report.hasKey),
     };
   }

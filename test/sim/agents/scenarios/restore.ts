@@ -1,0 +1,97 @@
+/** Restores from a backup. The world checks all the time that no app serves empty volumes, or ones from two times. */
+import assert from 'node:assert/strict';
+import { HEAD_FILE } from '../app.ts';
+import { sleep } from '../os/time.ts';
+import { BACKUP, Owner } from '../owner.ts';
+import type { Scenario, World } from '../world.ts';
+
+const LOCAL_FILES = 'x-robonet: {volumes: {files: {copies: 1}}}\n';
+
+/** An app that has changed since its backup. */
+async function backedUp(world: World, nodes: number, extras = '') {
+  const owner = await Owner.setUp(world, nodes, 0);
+  const app = world.addApp();
+  app.extras = extras;
+  assert(await owner.deploy(app));
+  await sleep(2_000);
+  app.intervalMs = Infinity;
+  assert(await owner.backUp());
+  app.intervalMs = 500;
+  await sleep(5_000);
+  const restore = async (from = BACKUP, machine = world.terminal()) => {
+    const line = `store restore --from ${from} --app ${app.name} --yes`;
+    assert(await owner.rewind(app, line, owner.backups.get(app), machine));
+    assert(await world.until(() => world.serves(app) && app.rewinds.size === 0, 10_000));
+  };
+  return { owner, app, restore };
+}
+
+/** Breaks one restore after another, each at the next call that changes the disk, until one gets through. */
+async function breakEachStep(world: World, isPowerCut: boolean): Promise<void> {
+  const { owner, app } = await backedUp(world, 1, LOCAL_FILES);
+  const [machine] = world.machines;
+  world.faults.begin([machine]);
+  for (let step = 1; ; step += 1) {
+    let calls = 0;
+    machine.callFaults.add((name, effect) => {
+      if (!/^volumeDisk\.(unpack|drop|setAside)$/.test(name)) return undefined;
+      calls += 1;
+      if (calls !== step) return undefined;
+      effect();
+      if (!isPowerCut) return Promise.reject(new Error(`${name} failed`));
+      void world.main.run(() => sleep(0).then(() => machine.powerCut()));
+      return new Promise(() => undefined);
+    });
+    const isDone = await owner.restoreBackup(app);
+    machine.callFaults.clear();
+    await sleep(1_000);
+    machine.powerOn();
+    assert(await world.until(() => world.serves(app)), `no start after step ${step}`);
+    await sleep(1_000);
+    if (calls < step) return assert(isDone && step > 6);
+  }
+}
+
+export const scenarios: Record<string, Scenario> = {
+  'a restore survives a power cut after each step': (world) => breakEachStep(world, true),
+  'a restore survives a failure of each step': (world) => breakEachStep(world, false),
+
+  async 'a restore fills the blank disk of the only node, and replaces no app that has its data'(world) {
+    const { app, restore } = await backedUp(world, 1, LOCAL_FILES);
+    const [machine] = world.machines;
+    assert.match((await world.robonet(`store restore --from ${BACKUP} --app app1 --yes`)).err, /does not replace it/);
+    machine.powerCut();
+    machine.disk.replaceWithBlank();
+    machine.powerOn();
+    await sleep(15_000);
+    assert(!world.serves(app));
+    await restore();
+  },
+
+  async "a restore replaces a holder that has left, and the standby's newer copy stays"(world) {
+    const { owner, app, restore } = await backedUp(world, 3, LOCAL_FILES);
+    const { holder } = app;
+    const newest = String(app.head.id);
+    app.intervalMs = Infinity;
+    await sleep(10_000);
+    owner.discard(holder);
+    await sleep(20_000);
+    await world.must(`node forget ${holder.name} --yes`);
+    await restore();
+    const hasNewest = ({ volumes }) => volumes.get('database')?.get(HEAD_FILE) === newest;
+    assert(world.members.some(({ disk }) => disk.stored(app.name).some(hasNewest)));
+  },
+
+  async "a restore from a node's disk moves an app that is tied to a dead node"(world) {
+    const { owner, app, restore } = await backedUp(world, 3, 'x-robonet: {on: [c]}\n');
+    const [a, b, c] = world.machines;
+    await world.must('store backup /var/backup --system-disk', b);
+    owner.backups.delete(app);
+    c.killAgent();
+    await sleep(20_000);
+    const refused = await world.robonet('store restore --from /var/backup --app app1 --yes', a);
+    assert.match(refused.err, /a machine still answers/);
+    owner.discard(c);
+    await restore('/var/backup', a);
+  },
+};
