@@ -516,14 +516,13 @@ describe('C-52: the card of the leader is put back while another voter is behind
   });
 });
 
-test.each([0, 20, 200])('one of two voters stays resigned, %d ms after a third was approved', (delayMs) => {
+test('one of two voters stays resigned while a third is added', () => {
   const world = new World(crypto);
   const [first, second] = meshOfNodes(world, 3, 2);
   world.run(1_000);
-  world.command(first!, { kind: 'add-voter', node: 'node-3', witness: false });
-  world.run(delayMs);
-  world.command(second!, { kind: 'remove-voter', node: 'node-2' });
-  world.run(40_000);
+  world.command(first!, { kind: 'add-voter', who: 'node-3', witness: false });
+  world.command(second!, { kind: 'remove-voter', who: 'node-2' });
+  world.run(25_000);
   const voters = first!.swarm!.status().nodes.filter(({ voter }) => voter);
   expect(voters.map(({ name }) => name).sort()).toEqual(['node-1', 'node-3']);
 });

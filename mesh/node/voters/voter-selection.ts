@@ -68,9 +68,11 @@ export class VoterSelection {
     if (mesh === null || !mesh.isVoter(self.text)) return;
     const members = [...mesh.registry.members.values()];
     this.#trackLiveness(members);
-    if (!(mesh.log.decides || this.#resigns(self.text)) || this.#node.options.choosesVoters === false) return;
     // Wait until pending voter requests have finished.
     if (openRequests(mesh.approvals).some(({ order }) => order.operation.startsWith('voter-'))) return;
+    const { declined, granted, heard } = mesh.ledger.approvers;
+    if (declined.has(self.text) && granted.has(self.text) && heard.size > 1) return this.#resignAgain();
+    if (!(mesh.log.decides || this.#resigns(self.text)) || this.#node.options.choosesVoters === false) return;
     const { voters, quorum } = mesh.log.config;
     if (voters.some((text) => !mesh.ledger.approvers.granted.has(text))) return;
     const standards = this.#criteria(mesh);
@@ -100,6 +102,16 @@ export class VoterSelection {
       const done = (failed: Refusal | undefined): void => this.#reportChange(member, step, failed, standards.dayMs);
       this.#deps.requests.propose(order, step.why, { person: false, untilSettled: true, done });
     }
+  }
+
+  /**
+   * When one of two voters is removed, a configuration that was already under way grants its vote again (`followVoters`).
+   * Every version must apply the log alike, so that rule stays, and the voter repeats the removal.
+   */
+  #resignAgain(): void {
+    const order = { operation: 'voter-remove', args: writeVoteArgs(true), targets: [this.#node.self.aid] } as const;
+    const options = { person: false, untilSettled: true, done: (): void => undefined } as const;
+    this.#deps.requests.propose(order, 'another voter change undid its removal', options);
   }
 
   #resigns(text: AidText): boolean {
