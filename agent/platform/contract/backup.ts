@@ -79,6 +79,8 @@ export interface StateKindOn<Host, Value> {
   readBlob?(platform: Host, id: string): AsyncIterable<Uint8Array>;
   /** `private` text is sealed to the recovery key before it leaves its node. `host` files are read in every run. */
   blobAccess?(id: string): 'private' | 'host' | undefined;
+  /** Whether the mesh's item is of no use with only these nodes. It then returns with an app that was lost. */
+  isLost?(value: Value, nodes: Restore['nodes']): boolean;
   /** For an item that the mesh lacks. It changes nothing. */
   plan(item: StateItem<Value>, restore: Restore): Promise<ItemPlan> | ItemPlan;
 }

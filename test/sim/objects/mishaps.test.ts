@@ -374,3 +374,19 @@ test('a gateway reads from a former storage node until its chunks have moved', a
   expect(fileCounts()).toEqual([0, 0, 0, 3, 0]);
   expect(contactsOf(gateway)).toEqual(['n3', 'n4']);
 });
+
+test('while a node is offline, a draining one keeps its chunks, and is needed until another has them', async () => {
+  const [a, b, c] = await mesh(true, true, true);
+  b.isFull = true;
+  await world.run(3_000);
+  await put(a, 'photo', 'one');
+  const chunks = a.files.size;
+  c.side = 1;
+  a.isDraining = true;
+  await world.run(20_000);
+  expect(a.node.soleHoldings().bytes).toBeGreaterThan(0);
+  b.isFull = false;
+  await world.run(60_000);
+  expect(a.node.soleHoldings()).toEqual({ bytes: 0, hasRecords: false, hasKey: false });
+  expect(fileCounts()).toEqual([chunks, chunks, chunks]);
+});

@@ -153,3 +153,9 @@ test('a long series of imports keeps the data from before it, and a bounded numb
   expect(ids).toContain('1-3-2-undo');
   expect(ids.length).toBeLessThan(60);
 });
+
+test("a standby's last snapshot outlasts thinning after a backup has replaced it", () => {
+  const ids = (epoch) => ['1-1-0', '1-2-2', ...Array.from({ length: 50 }, (_, index) => `${epoch}-${index + 1}-4`)];
+  expect(surplusSnapshots(ids(2), [])).toContain('1-2-2');
+  expect(surplusSnapshots(ids(1_001), [])).not.toContain('1-2-2');
+});

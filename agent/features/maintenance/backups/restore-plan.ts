@@ -65,19 +65,7 @@ export async function planRestore(
   const wanted = manifest.items.filter((item) => item.isOnDemand !== true || needed.has(keyOf(item)));
   const items = app === undefined ? wanted : withNeeds(findApp(app, manifest.items), manifest.items);
   const restore = await restoreContext(sources, invocation, context);
-  if (app !== undefined) {
-    const scope = await scopeOfApp(app, sources.volumes, restore);
-    if (scope === 'volumes') {
-      const step = sources.volumes.planService(app, [], app, invocation.text('on'));
-      const verify = (): Promise<void> => awaitHealthy(app, restore.api);
-      return {
-        steps: [{ item: findApp(app, items), step: { ...step, verify }, isLast: false }],
-        failed: [],
-        notes: [],
-      };
-    }
-    existing.delete(keyOf({ kind: SERVICE, name: restore.copy?.to ?? app }));
-  }
+  const loss = app === undefined ? undefined : await lossOf(app, sources.volumes, restore);
   const omitted = omissionsOf({ items, omitted: app === undefined ? manifest.omitted : [] });
   omitted.push(...manifest.outdated.map((name) => `the latest changes of ${name}, which that run could not read`));
   const plan: RestorePlan = { steps: [], failed: [], notes: omitted.map((text) => `not in the backup: ${text}`) };
@@ -87,16 +75,27 @@ export async function planRestore(
     const { kind } = item;
     const name = kind === SERVICE ? (restore.copy?.to ?? item.name) : renamedSecret(item.name, restore.copy);
     const current = existing.get(keyOf({ kind, name }));
-    if (current !== undefined) {
+    const { state } = kinds.get(kind) ?? {};
+    const isReplaced =
+      loss !== undefined &&
+      current !== undefined &&
+      (kind === SERVICE || state?.isLost?.(current.value, restore.nodes) === true);
+    // The app keeps its present version, which does not need what the mesh has dropped since.
+    if (loss === 'volumes' && current === undefined) continue;
+    if (current !== undefined && !isReplaced) {
       if (!isDeepStrictEqual(current.value, item.value)) plan.notes.push(`${titleOf(item)} exists, and stays as it is`);
       continue;
     }
     try {
-      const { state } = kinds.get(kind) ?? {};
       if (state === undefined) throw new Error('a newer version wrote it; upgrade with `robonet update`');
       const unlisted = listing.unlisted.find((each) => each.kind === kind);
       if (unlisted !== undefined) throw new Error(`the mesh cannot tell whether it exists: ${unlisted.error}`);
       requireNeeds(item, lost);
+      if (kind === SERVICE && loss === 'volumes') {
+        const volumes = sources.volumes.planService(name, [], name, invocation.text('on'));
+        plan.steps.push({ item, step: { ...volumes, verify: () => awaitHealthy(name, restore.api) }, isLast: false });
+        continue;
+      }
       const step = await state.plan(
         { ...item, value: validate(state.schema, item.value) },
         {
@@ -194,16 +193,16 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
   });
 }
 
-/** An app that exists gets only its lost volumes back. If it is tied to nodes that are gone, it is also deployed again. */
-async function scopeOfApp(
+/** What the restore replaces. An app that is tied to lost nodes is deployed again. Throws if it exists and is intact. */
+async function lossOf(
   app: string,
   volumes: VolumeRestore,
   { api, copy, nodes, nodeFor }: Omit<Restore, 'read' | 'readPrivate'>,
-): Promise<'all' | 'volumes'> {
+): Promise<'all' | 'volumes' | undefined> {
   const name = copy?.to ?? app;
   const spec = (await api.call('services.definitions', {})).find((each) => each.name === name)?.spec;
   const isLost = copy === undefined && (await volumes.findLoss(app, nodeFor('')));
-  if (spec === undefined) return 'all';
+  if (spec === undefined) return isLost ? 'all' : undefined;
   const hasNode =
     spec.on.length === 0 || nodes.some((node) => spec.on.includes(node.aid) || spec.on.includes(node.name));
   if (copy === undefined && spec.volumes !== undefined && !hasNode) return 'all';

@@ -100,7 +100,7 @@ test("a large file's new date changes only a small chunk", async () => {
 test('a restore fails for a volume whose holder has left, and leaves the other one as it is', async () => {
   await run();
   const volumes = ['data', 'files'].map((name) => ({ service: 'db', name, isOrphaned: name === 'data' }));
-  const invocation = { client: { call: async () => ({ volumes }) } };
+  const invocation = { client: { call: async () => ({ volumes }) }, text: vi.fn() };
   const context = { signal: new AbortController().signal, output: { note: vi.fn() } };
   const failed = [];
   const restore = new VolumeRestore(folder, invocation, context, failed);

@@ -38,6 +38,7 @@ const secrets: StateKind<z.infer<typeof saved>> = {
       throw new Fault(errors['RN-SECRET-001'], `${platform.members.self().name} has another version of it`);
     yield Buffer.from(await service.read(name, 'the backup', { allowStale: true, isUse: false }));
   },
+  isLost: ({ nodes: readers }, nodes) => readers !== null && !nodes.some(({ name }) => readers.includes(name)),
   plan: async ({ name: original, value, blobs = [] }, { api, approve, copy, nodes: all, nodeFor, readPrivate }) => {
     const text = await readPrivate(blobs[0]?.id ?? '');
     const name = renamedSecret(original, copy);

@@ -78,11 +78,7 @@ export function stageOf({ vote, running, results, stored, held = [] }: DrainAcco
 export function storedWords(stored: DrainAccount['stored']): readonly string[] {
   if (stored === undefined) return [];
   return [
-    ...(stored.bytes > 0
-      ? [
-          `${formatBytes(stored.bytes)} of stored data has not moved to other nodes yet`,
-        ]
-      : []),
+    ...(stored.bytes > 0 ? [`${formatBytes(stored.bytes)} of stored data has not moved to other nodes yet`] : []),
     ...(stored.hasRecords ? ["too few other nodes have the store's index"] : []),
     ...(stored.hasKey ? ["no other reachable node has the store's key"] : []),
   ];

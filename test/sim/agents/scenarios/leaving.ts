@@ -8,7 +8,7 @@ import { Owner } from '../owner.ts';
 import type { Scenario } from '../world.ts';
 
 export const scenarios: Record<string, Scenario> = {
-  async 'a drain hands over stored files while a storage node is offline'(world) {
+  async 'a drain finishes while a storage node is offline'(world) {
     const owner = await Owner.setUp(world, 4, 0);
     const [a, b, c, d] = world.machines;
     const photo = randomBytes(50_000);

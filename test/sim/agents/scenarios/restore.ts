@@ -1,6 +1,9 @@
 /** Restores from a backup. The world checks all the time that no app serves empty volumes, or ones from two times. */
 import assert from 'node:assert/strict';
+import { volumes } from '#agent/features/deploy/volumes/feature.ts';
+import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { HEAD_FILE } from '../app.ts';
+import { archiveOf } from '../fakes/volume-archives.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
@@ -56,6 +59,22 @@ export const scenarios: Record<string, Scenario> = {
   'a restore survives a power cut after each step': (world) => breakEachStep(world, true),
   'a restore survives a failure of each step': (world) => breakEachStep(world, false),
 
+  async 'a restore that is interrupted, or lacks a volume, changes nothing'(world) {
+    const { app } = await backedUp(world, 1);
+    const [machine] = world.machines;
+    const archive = await archiveOf(new Map([[HEAD_FILE, '0']]));
+    const importing = (...names) =>
+      machine.inAgent(({ host }) => {
+        const input = { service: app.name, volumes: names.map((name) => ({ name })) };
+        return host.platformFor(volumes).api.call('volumes.import-all', input, { body: joinParts([[archive]]) });
+      });
+    await assert.rejects(importing('files'), /database, which would be from another time/);
+    await assert.rejects(importing('files', 'database'), /ended early/);
+    await sleep(1_000);
+    assert(await world.until(() => world.serves(app)));
+    assert.doesNotMatch(await world.must('volume snapshots app1'), /-undo/);
+  },
+
   async 'a restore fills the blank disk of the only node, and replaces no app that has its data'(world) {
     const { app, restore } = await backedUp(world, 1, LOCAL_FILES);
     const [machine] = world.machines;
@@ -68,7 +87,7 @@ export const scenarios: Record<string, Scenario> = {
     await restore();
   },
 
-  async "a restore replaces a holder that has left, and the standby's newer copy stays"(world) {
+  async 'a restore replaces a holder that has left, and a newer copy stays'(world) {
     const { owner, app, restore } = await backedUp(world, 3, LOCAL_FILES);
     const { holder } = app;
     const newest = String(app.head.id);
@@ -78,11 +97,12 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(20_000);
     await world.must(`node forget ${holder.name} --yes`);
     await restore();
-    const hasNewest = ({ volumes }) => volumes.get('database')?.get(HEAD_FILE) === newest;
+    const hasNewest = (stored) => stored.volumes.get('database')?.get(HEAD_FILE) === newest;
+    assert.match(await world.must('volume snapshots app1'), /\b100\d-1-/);
     assert(world.members.some(({ disk }) => disk.stored(app.name).some(hasNewest)));
   },
 
-  async "a restore from a node's disk moves an app that is tied to a dead node"(world) {
+  async 'a restore from the disk of a node moves an app that is tied to a dead node'(world) {
     const { owner, app, restore } = await backedUp(world, 3, 'x-robonet: {on: [c]}\n');
     const [a, b, c] = world.machines;
     await world.must('store backup /var/backup --system-disk', b);
