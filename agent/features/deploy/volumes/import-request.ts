@@ -63,7 +63,9 @@ function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferre
     memberOf(parts, node)?.access?.rights.work !== false &&
     (!needsPool || canReplicate(parts, node));
   if (preferred !== undefined && isAble(preferred)) return preferred;
-  const chosen = parts.plans.get(service)?.candidates.find(isAble);
+  // A node becomes a candidate only some time after the restore has given it the secrets.
+  const { candidates = record.standbys, allowed = [] } = parts.plans.get(service) ?? {};
+  const chosen = [...candidates, ...allowed].find(isAble);
   if (chosen !== undefined) return chosen;
   throw refused(
     `no online node can run ${service} and hold its volumes`,

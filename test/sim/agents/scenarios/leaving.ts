@@ -1,8 +1,8 @@
 /** Nodes that drain. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { SHARED_FOLDER } from '../os/files.ts';
+import { objects } from '#agent/features/storage/objects/feature.ts';
+import { bytesOf } from '../fakes/volume-archives.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario } from '../world.ts';
@@ -12,16 +12,16 @@ export const scenarios: Record<string, Scenario> = {
     const owner = await Owner.setUp(world, 4, 0);
     const [a, b, c, d] = world.machines;
     const photo = randomBytes(50_000);
-    writeFileSync(`${SHARED_FOLDER}/photo`, photo);
+    const apiOf = ({ host }) => host.platformFor(objects).api;
     b.powerCut();
     await sleep(15_000);
-    await world.must(`store put ${SHARED_FOLDER}/photo photo`);
+    await a.inAgent((agent) => apiOf(agent).call('objects.put', { name: 'photo' }, { body: [Buffer.from(photo)] }));
     c.powerCut();
     b.powerOn();
     await sleep(15_000);
     assert.match(await world.must('node drain d', d), /fewer copies until c returns/);
     for (const machine of [a, d]) owner.discard(machine);
-    await world.must(`store get photo ${SHARED_FOLDER}/copy`, b);
-    assert(readFileSync(`${SHARED_FOLDER}/copy`).equals(photo));
+    const copy = await b.inAgent((agent) => bytesOf(apiOf(agent).stream('objects.get', { name: 'photo' })));
+    assert(copy.equals(photo));
   },
 };
