@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { stagedFence } from '#test/kit/staged-fence.ts';
 import { LinuxFences } from './linux-fences.ts';
@@ -76,4 +76,18 @@ test.each([
   write('robonet-fence-db.service.lease', `${ticks}\n`);
   await run();
   expect(read(FREEZER)).toBe(frozen);
+});
+
+test('a deadline that could not be written fails until it is', async () => {
+  const { fences, folder, read, write, run } = withService(Infinity);
+  await run();
+  write('fence/leases.new/obstacle', '');
+  fences.setDeadline('other', 110_000);
+  await run();
+  const shorten = () => fences.setDeadline('db', 110_000);
+  expect(shorten).toThrow('EISDIR');
+  expect(shorten).toThrow('EISDIR');
+  rmSync(`${folder}/fence/leases.new`, { recursive: true });
+  shorten();
+  expect(read('fence/leases')).toContain('db 11000');
 });

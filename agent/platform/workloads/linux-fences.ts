@@ -1,6 +1,7 @@
 /** The agent's side of shell/fence.sh, which describes the files. */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { refusalOf } from '../sandbox/group-places.ts';
 import { KeyedLock } from '../control/concurrency.ts';
 import { outputOf } from '../sandbox/execution.ts';
 import { listUnits, systemdRun, type TransientUnit } from '../sandbox/systemd-run.ts';
@@ -23,6 +24,8 @@ export class LinuxFences implements Fences {
   readonly #deadlines: Map<string, number>;
   readonly #lock = new KeyedLock();
   #flush: NodeJS.Immediate | undefined;
+  /** The last write of the table failed, as when /run is full. */
+  #isTableStale = false;
   #starting: Promise<void> | undefined;
 
   constructor(runDirectory: string) {
@@ -53,14 +56,14 @@ export class LinuxFences implements Fences {
   setDeadline(service: string, sinceBootMs: number): void {
     const ticks = Math.floor(Math.min(sinceBootMs, Number.MAX_SAFE_INTEGER) / TICK_MS);
     const earlier = this.#deadlines.get(service) ?? 0;
-    if (this.#hasOwnFile(service)) replaceFile(this.#leaseOf(service), String(ticks));
-    if (ticks === earlier) return;
-    if (ticks === 0) {
-      this.#deadlines.delete(service);
-      if (existsSync(this.#markerOf(service))) writeFileSync(this.#markerOf(service), 'revoked');
-    } else this.#deadlines.set(service, ticks);
-    if (ticks < earlier) this.#writeTable();
-    else this.#flush ??= setImmediate(() => this.#writeTable());
+    if ((this.#ownDeadline(service) ?? ticks) !== ticks) replaceFile(this.#leaseOf(service), String(ticks));
+    if (ticks === earlier && !this.#isTableStale) return;
+    if (ticks === 0 && existsSync(this.#markerOf(service))) writeFileSync(this.#markerOf(service), 'revoked');
+    if (ticks === 0) this.#deadlines.delete(service);
+    else this.#deadlines.set(service, ticks);
+    if (ticks < earlier || this.#isTableStale) this.#writeTable();
+    // The renewals of a round share one write. If that fails, the next call throws.
+    else this.#flush ??= setImmediate(() => refusalOf(() => this.#writeTable()));
   }
 
   renewedUntil(service: string): number {
@@ -112,10 +115,10 @@ export class LinuxFences implements Fences {
 
   /** The process of the earlier fence must stay, because the service is bound to it. It gets a deadline that never comes. */
   async #adopt(service: string, mount: string): Promise<void> {
-    if (!this.#hasOwnFile(service)) return;
+    if (this.#ownDeadline(service) === undefined) return;
     if (!(await this.isActive(service))) return rmSync(this.#leaseOf(service), { force: true });
     await this.#startProcess(mount);
-    const ticks = Number(readProc(this.#leaseOf(service)));
+    const ticks = this.#ownDeadline(service) ?? 0;
     this.setDeadline(service, TICK_MS * ticks);
     this.#writeTable();
     writeFileSync(this.#markerOf(service), '', { flag: 'a' });
@@ -168,13 +171,16 @@ export class LinuxFences implements Fences {
   #writeTable(): void {
     clearImmediate(this.#flush);
     this.#flush = undefined;
+    this.#isTableStale = true;
     mkdirSync(this.#folder, { recursive: true });
     replaceFile(join(this.#folder, 'leases'), String(process.pid), ...[...this.#deadlines].map((row) => row.join(' ')));
+    this.#isTableStale = false;
   }
 
-  /** Up to 0.3, each service had a fence process of its own, which read this file. */
-  #hasOwnFile(service: string): boolean {
-    return existsSync(this.#leaseOf(service)) && readProc(this.#leaseOf(service)).trim() !== NEVER;
+  /** Up to 0.3, each service had a fence process of its own, with a file for its deadline. Undefined once that is adopted. */
+  #ownDeadline(service: string): number | undefined {
+    const text = existsSync(this.#leaseOf(service)) ? readProc(this.#leaseOf(service)).trim() : NEVER;
+    return text === NEVER ? undefined : Number(text);
   }
 
   #leaseOf(service: string): string {

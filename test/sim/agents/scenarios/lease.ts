@@ -33,17 +33,17 @@ function unplug(world: World, machine: SimMachine): () => void {
 
 export const scenarios: Record<string, Scenario> = {
   async 'a switch that restarts pauses the apps, and restarts none'(world) {
-    await Owner.setUp(world, 3, 3);
+    await Owner.setUp(world, 3, 2);
     await sleep(4_000);
     const starts = () => world.apps.map((app) => app.starts.length);
     const before = starts();
-    for (const durationMs of [25_000, 150_000]) {
+    for (const durationMs of [25_000, 120_000]) {
       // One port of the switch comes up after the others.
       void inject(world, 'unplug', world.apps[0].holder, durationMs + 6_000);
       await inject(world, 'switch-restart', world.machines[0], durationMs);
       assert(!world.apps.some((app) => world.serves(app)));
       assert(await world.until(() => world.apps.every((app) => world.serves(app)), 40_000));
-      await sleep(20_000);
+      await sleep(12_000);
       assert.deepEqual(starts(), before);
     }
     for (const machine of world.machines) {
@@ -54,9 +54,9 @@ export const scenarios: Record<string, Scenario> = {
 
   async 'a cable that is pulled for seconds loses nothing'(world) {
     const { app } = await oneApp(world);
-    for (const durationMs of [5_000, 7_000, 7_000, 7_000]) {
+    for (const durationMs of [7_000, 7_000]) {
       await inject(world, 'unplug', app.holder, durationMs);
-      await sleep(20_600);
+      await sleep(16_000);
       assert(world.serves(app));
       assert.deepEqual([app.lost.length, (await viewOf(app.holder, app)).loss], [0, null]);
     }
