@@ -49,6 +49,8 @@ export class App {
   servedAt = -Infinity;
   /** The release that a client last reached. */
   release = 0;
+  /** The last that `app up` has called healthy, or 0 if the owner has since asked for an older one. */
+  confirmedRelease = 0;
   #releases = 0;
 
   constructor(index: number) {

@@ -78,6 +78,8 @@ export class DataCheck {
     app.holder = machine;
     app.servedAt = now();
     app.release = Number(web.context.environment['RELEASE']);
+    if (app.release < app.confirmedRelease)
+      history.fail('update-stays', `${subject} serves release ${app.release} after ${app.confirmedRelease} was healthy`);
     if (now() - (app.writes.at(-1)?.at ?? -Infinity) < app.intervalMs) return;
     const id = app.writes.length;
     for (const volume of volumes) volume.write(HEAD_FILE, String(id));
@@ -104,7 +106,7 @@ export class DataCheck {
     // A fault in an app's first moments can lose all its writes.
     if (found === undefined && !faults.wasActiveBy(lost.at(-1)!.at + FIRST_COPY_MS))
       history.fail('never-empty', `${app.name} starts empty`);
-    if (!faults.explains(app.servedAt, app.holder))
+    if (!faults.explainsLoss(app.servedAt, app.holder!))
       history.fail('loss-needs-fault', `${app.name} lost ${describe(lost)}, although its holder had no fault`);
     void this.checkStated(app, machine, lost);
   }

@@ -6,6 +6,7 @@ import { now, sleep } from './os/time.ts';
 import type { World } from './world.ts';
 
 const BOOT_MS = 8_000;
+const SHUTDOWN_MS_MAX = 15_000;
 /** They would draw nearly every fault. */
 const FREQUENT_CALLS = /\.(?:inspect|probe|ownsPort|measure|wasWritten|kernelKills|isActive)$/;
 
@@ -56,8 +57,11 @@ const FAULTS = {
   'power-cut': ({ machine, durationMs }) => powerCycle(machine, durationMs),
   blackout: ({ world, durationMs, rng }) =>
     Promise.all(world.members.map((each) => powerCycle(each, durationMs * rng.next()))),
-  async reboot({ machine, durationMs }) {
+  async reboot({ world, machine, durationMs }) {
+    const startedAt = now();
     await machine.shutDown();
+    const isUndisturbed = world.faults.recent(startedAt).length === 1 && world.ownerActiveAt < startedAt;
+    if (isUndisturbed && now() - startedAt > SHUTDOWN_MS_MAX) world.history.fail('shuts-down', `${machine.name} took ${now() - startedAt} ms`);
     await powerCycle(machine, durationMs);
   },
   async 'agent-crash'({ machine, durationMs }) {
@@ -86,11 +90,11 @@ const FAULTS = {
   'disk-hung': (incident) => switchDisk(incident, 'setHung'),
   'disk-missing': (incident) => switchDisk(incident, 'setMissing'),
   async 'clock-jump'({ world, machine, durationMs, rng }) {
-    world.faults.hasClockJumped = true;
-    machine.wallOffsetMs = Math.round(Math.sign(rng.next() - 0.5) * 10 ** (4 + 6.5 * rng.next()));
-    world.history.note(`  by ${machine.wallOffsetMs / 1_000} s`);
+    const jumpMs = Math.round(Math.sign(rng.next() - 0.5) * 10 ** (4 + 6.5 * rng.next()));
+    machine.wallOffsetMs += jumpMs;
+    world.history.note(`  by ${jumpMs / 1_000} s`);
     await sleep(durationMs);
-    machine.wallOffsetMs = 0;
+    machine.wallOffsetMs -= jumpMs;
   },
   'calls-fail': (incident) =>
     disturbCalls(incident, async (name, effect) => {
@@ -133,7 +137,7 @@ export async function inject(
   const incident = { world, machine, durationMs, rng };
   const affected = affectedBy(kind, incident);
   const title = `${kind} on ${affected.map(({ name }) => name).join(', ')}`;
-  const end = world.faults.begin(affected);
+  const end = world.faults.begin(affected, kind);
   world.history.note(title);
   await FAULTS[kind](incident);
   world.history.note(`${title} ends`);

@@ -26,6 +26,7 @@ import { quickCrypto } from './quick-crypto.ts';
 const FOLDERS = { stateDirectory: '/var/lib/robonet', runDirectory: '/run/robonet' };
 /** systemd's `TimeoutStopSec`. */
 const STOP_MS = 30_000;
+const SKEW_MS_MAX = 10_000;
 
 /** Makes a call to a port in its own way, or returns undefined to leave it alone. */
 export type CallFault = (name: string, effect: () => unknown) => Promise<unknown> | undefined;
@@ -41,7 +42,7 @@ export class SimMachine implements NetworkHost, FakeHost {
   /** It was retired or destroyed, and never starts again. */
   isGone = false;
   bootedAt = 0;
-  wallOffsetMs = 0;
+  wallOffsetMs: number;
   /** Undefined until it has started, and once it stops. */
   agent: Agent | undefined;
   agentProcess: Process | undefined;
@@ -57,6 +58,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     this.address = `10.77.0.${11 + index}`;
     this.root = join(folder, this.name);
     this.#rng = rng.fork(this.name);
+    this.wallOffsetMs = Math.round(SKEW_MS_MAX * this.#rng.next());
     this.#history = history;
     const startProgram = (context): AppProgram => {
       const program = new AppProgram(this, context);

@@ -59,7 +59,11 @@ export class Owner {
     mkdirSync(folder, { recursive: true });
     writeFileSync(`${folder}/compose.yaml`, app.nextCompose(behaviour));
     writeFileSync(`${folder}/.env`, `PASSWORD=${app.password}\n`);
-    if (behaviour === 'good') return this.#want(app, 'running', `app up ${folder} --yes`);
+    if (behaviour === 'good') {
+      const isDone = await this.#want(app, 'running', `app up ${folder} --yes`);
+      if (isDone) app.confirmedRelease = app.newestRelease;
+      return isDone;
+    }
     this.#world.history.note(`the next release of ${app.name} ${behaviour}`);
     const { code } = await this.#world.robonet(`app up ${folder} --yes`);
     if (code === 0) this.#world.history.fail('update-is-undone', `the bad release of ${app.name} was called healthy`);

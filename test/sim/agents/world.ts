@@ -35,6 +35,8 @@ export class World {
   readonly data = new DataCheck(this);
   /** Asked for each new machine. On a card, a busy app is copied less often. */
   hasCard = (): boolean => false;
+  /** When the last command that changes something ended. Infinity while one runs. */
+  ownerActiveAt = 0;
   readonly #folder: string;
 
   constructor(seed: number, folder: string, isVerbose: boolean) {
@@ -102,6 +104,8 @@ export class World {
     const title = `${machine.name}$ robonet ${words.join(' ')}`;
     const isQuery = words[0] === 'status' || words.includes('--json');
     this.history[isQuery ? 'detail' : 'note'](title);
+    if (words.includes('rollback')) for (const app of this.apps) if (words.includes(app.name)) app.confirmedRelease = 0;
+    if (!isQuery) this.ownerActiveAt = Infinity;
     const process = machine.spawn();
     const killed = new Promise<Printed>((resolve) => process.resources.add(() => resolve(KILLED)));
     const printed = await process.run(() => {
@@ -109,6 +113,7 @@ export class World {
       return Promise.race([killed, ended, sleep(PATIENCE_MS + 5_000).then(() => KILLED)]);
     });
     process.kill();
+    if (!isQuery) this.ownerActiveAt = now();
     const cause = /^robonet: .*/m.exec(printed.err)?.[0] ?? printed.err.trim().split('\n').at(-1);
     if (printed.code !== 0 && !isQuery) this.history.note(`${title}: exit ${printed.code}: ${cause}`);
     this.history.detail(`${title}: exit ${printed.code}\n${printed.out}${printed.err}`);

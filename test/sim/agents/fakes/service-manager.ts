@@ -90,7 +90,7 @@ export class FakeServiceManager<Running extends Program> {
         }),
       isInstalled: () => this.isInstalled,
       install: () =>
-        call('install', 30_000, () => {
+        call('install', this.isInstalled ? 1_000 : 30_000, () => {
           this.isInstalled = true;
         }),
       freeBytes: () => call('freeBytes', 1, () => this.freeBytes),
