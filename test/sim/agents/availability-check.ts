@@ -40,7 +40,8 @@ export async function watchAvailability(world: World): Promise<never> {
     const isPromised = isIntact && machines.size <= 1 && wasIdleAt(first?.from ?? now());
     for (const app of world.apps) {
       const baseline = baselines.get(app);
-      if (isPromised && baseline?.isServing === true && !machines.has(baseline.holder!)) checkUndisturbed(world, app, baseline);
+      if (isPromised && baseline?.isServing === true && !machines.has(baseline.holder!))
+        checkUndisturbed(world, app, baseline);
       else baselines.set(app, { holder: app.holder, starts: app.starts.length, isServing: world.serves(app) });
       if (isPromised && hasSpareVoter && first !== undefined) checkFailover(world, app, first, faults);
     }
@@ -49,10 +50,16 @@ export async function watchAvailability(world: World): Promise<never> {
 }
 
 function checkUndisturbed({ history }: World, app: App, { holder, starts }: Baseline): void {
-  if (app.starts.length > starts) history.fail('restart-needs-fault', `${app.name} restarted, although ${holder!.name} had no fault`);
+  if (app.starts.length > starts)
+    history.fail('restart-needs-fault', `${app.name} restarted, although ${holder!.name} had no fault`);
 }
 
-function checkFailover({ history }: World, app: App, { kind, machines, from }: Period, faults: readonly Period[]): void {
+function checkFailover(
+  { history }: World,
+  app: App,
+  { kind, machines, from }: Period,
+  faults: readonly Period[],
+): void {
   const isOneLastingFault = faults.every((fault) => fault.kind === kind && fault.until > now());
   const isStuck = app.holder === machines[0] && app.servedAt >= from - 1_000 && app.wanted === 'running';
   if (isOneLastingFault && isStuck && now() - from > FAILOVER_MS[kind])

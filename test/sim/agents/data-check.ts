@@ -79,7 +79,10 @@ export class DataCheck {
     app.servedAt = now();
     app.release = Number(web.context.environment['RELEASE']);
     if (app.release < app.confirmedRelease)
-      history.fail('update-stays', `${subject} serves release ${app.release} after ${app.confirmedRelease} was healthy`);
+      history.fail(
+        'update-stays',
+        `${subject} serves release ${app.release} after ${app.confirmedRelease} was healthy`,
+      );
     if (now() - (app.writes.at(-1)?.at ?? -Infinity) < app.intervalMs) return;
     const id = app.writes.length;
     for (const volume of volumes) volume.write(HEAD_FILE, String(id));

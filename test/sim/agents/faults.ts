@@ -61,7 +61,8 @@ const FAULTS = {
     const startedAt = now();
     await machine.shutDown();
     const isUndisturbed = world.faults.recent(startedAt).length === 1 && world.ownerActiveAt < startedAt;
-    if (isUndisturbed && now() - startedAt > SHUTDOWN_MS_MAX) world.history.fail('shuts-down', `${machine.name} took ${now() - startedAt} ms`);
+    if (isUndisturbed && now() - startedAt > SHUTDOWN_MS_MAX)
+      world.history.fail('shuts-down', `${machine.name} took ${now() - startedAt} ms`);
     await powerCycle(machine, durationMs);
   },
   async 'agent-crash'({ machine, durationMs }) {

@@ -8,7 +8,13 @@ import type { SourceChange } from '../broken-source.ts';
 import { bundleSimulator } from './bundle.ts';
 import type { Job, Outcome } from './job.ts';
 
-const NODE_OPTIONS = ['--no-warnings', '--min-semi-space-size=32', '--initial-old-space-size=500', '--no-flush-bytecode', '--single-threaded-gc'];
+const NODE_OPTIONS = [
+  '--no-warnings',
+  '--min-semi-space-size=32',
+  '--initial-old-space-size=500',
+  '--no-flush-bytecode',
+  '--single-threaded-gc',
+];
 
 export class Simulator {
   readonly #folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'robonet-sim-'));

@@ -1,6 +1,7 @@
 /** A seed's random plan. Each step has its own generator, so leaving one out changes no other. */
 import type { Rng } from '#core/random/random.ts';
 import { ACTIONS, type Choice } from './actions.ts';
+import { watchAvailability } from './availability-check.ts';
 import { FAULT_KINDS, type FaultKind, inject } from './faults.ts';
 import { sleep } from './os/time.ts';
 import { Owner } from './owner.ts';
@@ -10,10 +11,10 @@ import type { World } from './world.ts';
 
 const STEPS = 6;
 /** Of the runs: they end with the loss of a machine, as one more step. */
-const LOSS_SHARE = 0.2;
-const NODE_COUNTS = [1, 2, 2, 3, 3, 3, 3, 3, 3, 4];
+const LOSS_SHARE = 0.1;
+const NODE_COUNTS = [1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4];
 /** Of the steps. A run without faults shows that every command works. */
-const FAULT_SHARES = [0, 0.4, 0.5, 0.5, 0.6, 0.6, 0.6, 0.9];
+const FAULT_SHARES = [0, 0.4, 0.5, 0.5, 0.5, 0.5, 0.6, 0.6, 0.6, 0.7, 1, 1];
 const WEIGHTED_FAULTS: FaultKind[] = [
   ...FAULT_KINDS,
   'power-cut',
@@ -26,34 +27,64 @@ const WEIGHTED_ACTIONS = [...Object.keys(ACTIONS), 'bad-update', 'bad-update', '
 
 const pick = <Item>(rng: Rng, items: readonly Item[]): Item => items[Math.floor(rng.next() * items.length)]!;
 
-/** Adds the number of each step to `begun`. */
-export async function playPlan(world: World, only: readonly number[] | undefined, begun: number[]): Promise<void> {
-  const planRng = world.rng.fork('plan');
+interface Step {
+  readonly number: number;
+  readonly isFault: boolean;
+  readonly kind: string;
+  readonly waitMs: number;
+  readonly durationMs: number;
+  /** Otherwise it concerns any machine. */
+  readonly isOnHolder: boolean;
+  readonly rng: Rng;
+}
+
+export function planOf(seedRng: Rng): { readonly nodes: number; readonly steps: readonly Step[] } {
+  const planRng = seedRng.fork('plan');
   const faultShare = pick(planRng, FAULT_SHARES);
   // A run with few kinds repeats them, and so reaches states that a mix of all rarely does.
   const faultKinds = Array.from({ length: pick(planRng, [1, 2, 4, 20]) }, () => pick(planRng, WEIGHTED_FAULTS));
+  const steps: Step[] = [];
+  for (let number = 1; number <= STEPS; number += 1) {
+    const rng = seedRng.fork(`step ${number}`);
+    const isFault = rng.next() < faultShare;
+    // A fault after a command comes while that runs. One after a fault comes during the failover, or after it.
+    const waitMsMax = isFault && steps.at(-1)?.isFault === true ? 30_000 : 5_000;
+    steps.push({
+      number,
+      isFault,
+      kind: pick(rng, isFault ? faultKinds : WEIGHTED_ACTIONS),
+      waitMs: rng.next() ** 2 * waitMsMax,
+      durationMs: Math.round(1_000 + rng.next() * (rng.next() < 0.1 ? 100_000 : 25_000)),
+      isOnHolder: rng.next() < 0.5,
+      rng,
+    });
+  }
+  return { nodes: pick(planRng, NODE_COUNTS), steps };
+}
+
+/** Adds the number of each step to `begun`. */
+export async function playPlan(world: World, only: readonly number[] | undefined, begun: number[]): Promise<void> {
+  const { nodes, steps } = planOf(world.rng);
   const diskRng = world.rng.fork('disks');
   world.hasCard = () => pick(diskRng, [true, false]);
-  const owner = await Owner.setUp(world, pick(planRng, NODE_COUNTS), 2);
+  const owner = await Owner.setUp(world, nodes, 2);
   world.apps[1]!.intervalMs = 15_000;
   void watchStatus(world);
+  void watchAvailability(world);
   const afterwards: Choice['afterwards'] = [];
   const faults: Promise<void>[] = [];
   let action: Promise<unknown> | undefined;
-  for (let step = 1; step <= STEPS; step += 1) {
-    if (only?.includes(step) === false) continue;
-    const rng = world.rng.fork(`step ${step}`);
-    const isFault = rng.next() < faultShare;
+  for (const { number, isFault, kind, waitMs, durationMs, isOnHolder, rng } of steps) {
+    if (only?.includes(number) === false) continue;
     // The owner does one thing at a time. Faults overlap with that, and with each other.
     if (!isFault) await action;
-    await sleep(rng.next() ** 2 * (isFault ? 16_000 : 6_000));
+    await sleep(waitMs);
     const app = rng.next() < 0.6 ? world.apps[0]! : pick(rng, world.apps);
     const anyMachine = pick(rng, world.members);
-    const machine = rng.next() < 0.4 && app.holder?.isGone === false ? app.holder : anyMachine;
-    const durationMs = Math.round(1_000 + rng.next() * (rng.next() < 0.1 ? 100_000 : 30_000));
-    begun.push(step);
-    if (isFault) faults.push(inject(world, pick(rng, faultKinds), machine, durationMs, rng));
-    else action = ACTIONS[pick(rng, WEIGHTED_ACTIONS)]({ world, owner, app, machine, durationMs, rng, afterwards });
+    const machine = isOnHolder && app.holder?.isGone === false ? app.holder : anyMachine;
+    begun.push(number);
+    if (isFault) faults.push(inject(world, kind, machine, durationMs, rng));
+    else action = ACTIONS[kind]({ world, owner, app, machine, durationMs, rng, afterwards });
   }
   await Promise.all([...faults, action]);
   await checkRecovery(world, owner, afterwards);

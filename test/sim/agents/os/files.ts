@@ -2,12 +2,11 @@
 import fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Rng } from '#core/random/random.ts';
-import { currentProcess, type Host, type Process, runningProcess, systemError } from './processes.ts';
+import { currentProcess, type Host, runningProcess, systemError } from './processes.ts';
 import { wallNow } from './time.ts';
 
 /** All machines see the same files here: the owner's keys, projects and backup disk. They are always durable. */
 export const SHARED_FOLDER = '/home/owner';
-export const FACTS_FOLDER = '/facts';
 const PROJECT = resolve(import.meta.dirname, '../../../..');
 const SPACE = { type: 0xef53, bsize: 4_096, blocks: 8e6, bfree: 5e6, bavail: 5e6, files: 2e6, ffree: 1e6 };
 const TAKE_PATH =
@@ -167,28 +166,6 @@ function patchCall(name: string): void {
   };
 }
 
-/** The agent polls its hardware, which changes only between its runs. `open` repeats only its failures. */
-function rememberFacts(name: string): void {
-  const call = fs[name];
-  const known = new WeakMap<Process, Map<string, () => unknown>>();
-  fs[name] = (path, ...rest) => {
-    if (typeof path !== 'string' || !path.startsWith(FACTS_FOLDER)) return call(path, ...rest);
-    const outcomes = known.get(currentProcess()) ?? new Map();
-    known.set(currentProcess(), outcomes);
-    if (outcomes.has(path)) return outcomes.get(path)();
-    try {
-      const result = call(path, ...rest);
-      if (name !== 'openSync') outcomes.set(path, () => result);
-      return result;
-    } catch (error) {
-      outcomes.set(path, () => {
-        throw error;
-      });
-      throw error;
-    }
-  };
-}
-
 export function forgetFiles(): void {
   for (const inode of unsynced.keys()) markDurable(inode);
   modifiedAt.clear();
@@ -196,6 +173,5 @@ export function forgetFiles(): void {
 
 export function installFiles(): void {
   for (const name of FILE_CALLS) patchCall(name);
-  for (const name of ['existsSync', 'openSync', 'readdirSync', 'realpathSync']) rememberFacts(name);
   process.cwd = () => SHARED_FOLDER;
 }

@@ -5,6 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
 import os from 'node:os';
 import { installAsyncFiles } from './async-files.ts';
+import { installFacts } from './facts.ts';
 import { installFiles, SHARED_FOLDER } from './files.ts';
 import { currentProcess, systemError } from './processes.ts';
 import { installRandom } from './random.ts';
@@ -33,6 +34,7 @@ export function installOperatingSystem(): void {
   installTime();
   installRandom();
   installFiles();
+  installFacts();
   installAsyncFiles();
   installSockets();
   refuse(childProcess, 'spawn spawnSync exec execSync execFile execFileSync fork');
