@@ -40,11 +40,17 @@ export const ACTIONS = {
     if (app.wanted === 'running' && (await owner.deploy(app)))
       await sleep(3_000).then(() => owner.rollBack(app, rng.next() < 0.6));
   },
-  async stop({ owner, app, durationMs, rng }) {
+  async stop({ world, owner, app, durationMs, rng }) {
     if (app.wanted !== 'running') return;
     const command = rng.next() < 0.5 ? 'stop' : 'down';
-    await owner.stop(app, command);
-    await sleep(durationMs / 2);
+    const startedAt = now();
+    const isUndisturbed = (): boolean => !world.faults.explains(startedAt) && !world.faults.hasDestroyed;
+    const isStopped = await owner.stop(app, command);
+    if (isStopped && isUndisturbed() && world.machines.some((machine) => machine.programs(app.name).length > 0))
+      world.history.fail('stop-stops', `${app.name} still runs`);
+    await sleep(durationMs / 4);
+    // The release from before a removal also returns in place of a bad one.
+    if (isStopped && command === 'down' && rng.next() < 0.5) await owner.deploy(app, 'exits');
     await (command === 'stop' ? owner.start(app) : owner.deploy(app));
   },
   async move({ world, owner, app, rng }) {

@@ -7,6 +7,10 @@ import type { World } from './world.ts';
 
 /** The effects of a command, such as new copies, are complete after this time. */
 const SETTLE_MS = 8_000;
+/** The fence renews the leases of an agent that stalls for this long. */
+const STALL_MS = 25_000;
+/** A holder may need a new leader to renew its lease. */
+const PAUSE_MS = 8_000;
 /** By the holder's fault. */
 const FAILOVER_MS = {
   reboot: 15_000,
@@ -38,9 +42,11 @@ export async function watchAvailability(world: World): Promise<never> {
     const [first] = faults;
     const isIntact = !world.faults.hasDestroyed && world.members.length === world.machines.length;
     const isPromised = isIntact && machines.size <= 1 && wasIdleAt(first?.from ?? now());
+    const isBriefStall =
+      faults.length === 1 && first.kind === 'agent-stall' && Math.min(now(), first.until) - first.from < STALL_MS;
     for (const app of world.apps) {
       const baseline = baselines.get(app);
-      if (isPromised && baseline?.isServing === true && !machines.has(baseline.holder!))
+      if (isPromised && baseline?.isServing === true && (isBriefStall || !machines.has(baseline.holder!)))
         checkUndisturbed(world, app, baseline);
       else baselines.set(app, { holder: app.holder, starts: app.starts.length, isServing: world.serves(app) });
       if (isPromised && hasSpareVoter && first !== undefined) checkFailover(world, app, first, faults);
@@ -52,6 +58,8 @@ export async function watchAvailability(world: World): Promise<never> {
 function checkUndisturbed({ history }: World, app: App, { holder, starts }: Baseline): void {
   if (app.starts.length > starts)
     history.fail('restart-needs-fault', `${app.name} restarted, although ${holder!.name} had no fault`);
+  if (now() - app.servedAt > PAUSE_MS)
+    history.fail('restart-needs-fault', `${app.name} is paused, although ${holder!.name} had no fault`);
 }
 
 function checkFailover(

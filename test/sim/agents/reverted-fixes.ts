@@ -1,0 +1,87 @@
+/** Fixes of earlier releases, each as the change that takes it out of today's source. Random seeds must notice that. */
+import type { SourceChange } from '../broken-source.ts';
+
+interface RevertedFix {
+  readonly commit: string;
+  readonly fix: string;
+  /** Seeds that have found it. The test tries them before the others. */
+  readonly seeds: readonly number[];
+  readonly changes: readonly SourceChange[];
+}
+
+const change = (file: string, from: string, to: string): SourceChange => ({
+  file: `agent/features/deploy/${file}`,
+  from,
+  to,
+});
+
+export const REVERTED_FIXES: readonly RevertedFix[] = [
+  {
+    commit: 'f0b2a8b5',
+    fix: 'a standby that was cut off decides again before it takes over',
+    seeds: [],
+    changes: [
+      change(
+        'volumes/standby.ts',
+        'revision } = await this.#set.read();\n    const ask',
+        'revision } = this.#set.entry;\n    const ask',
+      ),
+      change('volumes/standby.ts', 'if (isDue && isRecent(', 'if (isRecent('),
+      change('volumes/lease-steps.ts', ' && !facts.isReconnecting', ''),
+    ],
+  },
+  {
+    commit: '8da99a35',
+    fix: 'an app fails over from a full disk',
+    seeds: [],
+    changes: [change('volumes/pool.ts', 'get isDiskFull(): boolean {', 'get isDiskFull(): boolean { return false;')],
+  },
+  {
+    commit: '9cfe40a3',
+    fix: 'an app fails over from a missing disk',
+    seeds: [],
+    changes: [change('volumes/standby.ts', 'request.isBroken ? request.epoch : undefined', 'undefined')],
+  },
+  {
+    commit: '2ca50e90',
+    fix: 'the notice of a loss outlasts the next failover',
+    seeds: [],
+    changes: [change('volumes/lease.ts', 'return set.loss === null', 'return true')],
+  },
+  {
+    commit: '6d00d29f',
+    fix: "a loss is dated by the former holder's clock",
+    seeds: [],
+    changes: [change('volumes/receiver.ts', 'this.#matched?.wall ?? wall - ageMs', 'wall - ageMs')],
+  },
+  {
+    commit: 'd3cdbbeb',
+    fix: 'an app keeps running when the other of two nodes fails',
+    seeds: [],
+    changes: [change('volumes/holder.ts', ' || !mayFailOver;', ';')],
+  },
+  {
+    commit: 'd3cdbbeb',
+    fix: 'the fence renews the lease of a stalled agent',
+    seeds: [],
+    changes: [change('volumes/local-set.ts', 'reachable.length === tickets.size ? reachable : []', '[]')],
+  },
+  {
+    commit: '6329c261',
+    fix: 'a bad update after `app down` is undone',
+    seeds: [],
+    changes: [change('services/removed-version.ts', 'if (!wasHealthy ||', 'if (true ||')],
+  },
+  {
+    commit: '4b0757cd',
+    fix: '`app stop` waits for the containers',
+    seeds: [],
+    changes: [change('services/public/deploy.ts', "request.target.kind === 'stop' && !isDetached", 'false')],
+  },
+  {
+    commit: 'cefb92ab',
+    fix: 'a missing disk does not count against a version',
+    seeds: [],
+    changes: [change('services/replica.ts', 'health.block(messageOf(error));', 'health.fail(messageOf(error));')],
+  },
+];
