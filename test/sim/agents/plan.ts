@@ -12,6 +12,8 @@ import type { World } from './world.ts';
 const STEPS = 6;
 /** Of the runs: they end with the loss of a machine, as one more step. */
 const LOSS_SHARE = 0.1;
+/** Of the runs: they have one long fault, and one step after it. More is promised for a fault that comes alone. */
+const LONE_FAULT_SHARE = 0.25;
 const NODE_COUNTS = [1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4];
 /** Of the steps. A run without faults shows that every command works. */
 const FAULT_SHARES = [0, 0.4, 0.5, 0.5, 0.5, 0.5, 0.6, 0.6, 0.6, 0.7, 1, 1];
@@ -59,7 +61,11 @@ export function planOf(seedRng: Rng): { readonly nodes: number; readonly steps: 
       rng,
     });
   }
-  return { nodes: pick(planRng, NODE_COUNTS), steps };
+  const nodes = pick(planRng, NODE_COUNTS);
+  if (planRng.next() >= LONE_FAULT_SHARE) return { nodes, steps };
+  const durationMs = Math.round(10_000 + planRng.next() * 40_000);
+  const fault = { ...steps[0]!, isFault: true, kind: faultKinds[0]!, durationMs };
+  return { nodes, steps: [fault, { ...steps[1]!, waitMs: durationMs + steps[1]!.waitMs }] };
 }
 
 /** Adds the number of each step to `begun`. */
