@@ -47,7 +47,8 @@ export async function windowEffects(
   if (afforded === undefined) return [];
   const windowMs = Math.min(afforded, ...replicated.flatMap(([, volume]) => volume.windowMs ?? []));
   const wear = windowMs < afforded ? ' Its own window may exceed the write budget of a card.' : '';
-  const text = `The data in ${replicated.map(([volume]) => volume).join(', ')} is ${describeWindow(windowMs)}.${wear}`;
+  const names = replicated.map(([volume]) => volume).join(', ');
+  const text = `${replicated.length === 1 ? 'The volume' : 'Each of the volumes'} ${names} is ${describeWindow(windowMs)}.${wear}`;
   return [{ kind: 'volume-window', level: 'notice', subject: name, text }];
 }
 

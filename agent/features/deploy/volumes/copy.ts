@@ -139,8 +139,9 @@ export class Copy {
   }
 
   /** Since the snapshot `latest`. Undefined if only `snapshot` can tell. */
-  async wasWritten(epoch: number, latest: string): Promise<boolean | undefined> {
-    return latest === this.#lastOf(epoch) ? this.#disk.wasWritten(this.#path, liveName(epoch), latest) : undefined;
+  async wasWritten(epoch: number, latest = this.#lastOf(epoch)): Promise<boolean | undefined> {
+    if (latest === undefined || latest !== this.#lastOf(epoch)) return undefined;
+    return this.#disk.wasWritten(this.#path, liveName(epoch), latest);
   }
 
   /** Takes one if there are changes or a label, and thins the others. Returns the newest, or undefined if a volume is missing. */

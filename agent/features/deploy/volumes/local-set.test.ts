@@ -83,27 +83,38 @@ test("the fence of a superseded holder closes despite its pin, and gets no stand
   expect(set.fence.setPromisers).toHaveBeenCalledWith([], 10_000);
 });
 
-test('a pinned holder that was replaced keeps its subvolume until it has reported its changes', async () => {
-  const platform = {
-    members: { self: () => ({ aid: 'a' }) },
-    state: { file: () => ({ isInUse: false }) },
-    clock: { now: () => ({ wall: 0 }) },
-    runDirectory: '/run/robonet',
-    workloads: { services: { hasSystemd: () => true } },
-  };
-  const value = { id: '1', holder: 'b', standbys: ['a'], epoch: 1_001, base: '1-5-100', waitMs: 12_000, loss: null };
-  const set = new LocalSet(
-    { platform, leases: { read: vi.fn() }, sets: { local: new Map([['db', { value, revision: 2 }]]) } },
-    'db',
-    '1',
-  );
-  Object.assign(set.copy, { lives: [1], snapshots: ['1-5-100', '1-6-900'], retire: vi.fn() });
-  const swap = vi.spyOn(set, 'swap').mockRejectedValueOnce(new Error('no quorum')).mockResolvedValue(3);
-  await expect(set.retireLives()).rejects.toThrow('no quorum');
-  await set.retireLives();
-  expect(swap.mock.lastCall[1].loss).toMatchObject({ node: 'a', since: 100_000, until: 903_000 });
-  expect(set.copy.retire).toHaveBeenCalledOnce();
-});
+test.each([
+  [false, 903_000],
+  [true, 960_000],
+])(
+  'a pinned holder that was replaced keeps its subvolume until it has reported its changes: %s',
+  async (wasWritten, until) => {
+    const platform = {
+      members: { self: () => ({ aid: 'a' }) },
+      state: { file: () => ({ isInUse: false }) },
+      clock: { now: () => ({ wall: 960_000 }) },
+      runDirectory: '/run/robonet',
+      workloads: { services: { hasSystemd: () => true } },
+    };
+    const value = { id: '1', holder: 'b', standbys: ['a'], epoch: 1_001, base: '1-5-100', waitMs: 12_000, loss: null };
+    const set = new LocalSet(
+      { platform, leases: { read: vi.fn() }, sets: { local: new Map([['db', { value, revision: 2 }]]) } },
+      'db',
+      '1',
+    );
+    Object.assign(set.copy, {
+      lives: [1],
+      snapshots: ['1-5-100', '1-6-900'],
+      retire: vi.fn(),
+      wasWritten: async () => wasWritten,
+    });
+    const swap = vi.spyOn(set, 'swap').mockRejectedValueOnce(new Error('no quorum')).mockResolvedValue(3);
+    await expect(set.retireLives()).rejects.toThrow('no quorum');
+    await set.retireLives();
+    expect(swap.mock.lastCall[1].loss).toMatchObject({ node: 'a', since: 100_000, until });
+    expect(set.copy.retire).toHaveBeenCalledOnce();
+  },
+);
 
 test("neither thinning nor a full disk deletes the last update's snapshot", async () => {
   const platform = {

@@ -24,6 +24,7 @@ import {
   type Succession,
   withCorrection,
   withDivergence,
+  withLastWindow,
 } from './split-brain.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 
@@ -288,8 +289,11 @@ export class LocalSet {
 
   /** Must succeed before the subvolume of that epoch is retired, which ends the retries. */
   async #reportDivergence(epoch: number): Promise<void> {
-    const loss = divergenceOf(this.record, this.self, epoch, this.copy.snapshots);
-    if (loss === undefined) return;
+    const { snapshots } = this.copy;
+    const inSnapshots = divergenceOf(this.record, this.self, epoch, snapshots);
+    if (inSnapshots === undefined) return;
+    const isComplete = (await this.copy.wasWritten(epoch)) === false;
+    const loss = isComplete ? inSnapshots : withLastWindow(inSnapshots, this.parts.platform.clock.now().wall);
     const { value, revision } = await this.read();
     await this.swap(revision, withDivergence(value, loss));
   }

@@ -30,6 +30,13 @@ export function divergenceOf(
   return { node, since, until, maxMs: Math.max(0, until - since) };
 }
 
+/** For changes after the last snapshot, which the write budget of a card may have kept waiting. */
+export function withLastWindow(loss: Loss, wall: number): Loss {
+  const known = loss.since + loss.maxMs;
+  const until = Math.max(known, Math.min(wall, known + LIMITS.windowMsMax));
+  return { ...loss, until, maxMs: until - loss.since };
+}
+
 /** Replaces the takeover's own estimate. If that was dismissed, the loss is reported again. */
 export function withDivergence(record: VolumeSet, loss: Loss): VolumeSet {
   const isReplaced = ({ node, until }: Loss): boolean => node === loss.node && (until === null || until === loss.until);

@@ -43,15 +43,10 @@ export const scenarios: Record<string, Scenario> = {
     const { app, standbys } = await withLoggedWrites(world);
     const [damaged, intact] = standbys;
     for (const log of damaged.disk.logs.values()) log[log.length - 5] ^= 1;
-    const { holder } = app;
     const failedOver = failOver(world, app);
     await sleep(8_500);
     const [{ copies }] = await damaged.api('volumes.list', {});
-    assert.equal(
-      copies.find(({ node }) => node === damaged.name).ageMs,
-      null,
-      `${holder.name}'s last write is not there`,
-    );
+    assert.equal(copies.find(({ node }) => node === damaged.name).ageMs, null);
     await failedOver;
     assert(app.holder === intact);
     assert.deepEqual(app.lost, []);
