@@ -4,6 +4,7 @@ import { systemClock } from '../time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import { quoted } from './container-arguments.ts';
 import { type RootUnit, scriptError, startRootUnit } from './root-unit.ts';
+import { Semaphore } from '../control/concurrency.ts';
 
 /** Longer than the time between two snapshots of a busy volume. */
 const IDLE_MS = 5 * SECOND;
@@ -65,6 +66,8 @@ function startOfPartialMark(bytes: Buffer, mark: string): number {
 export class RootShells {
   /** The last used comes last, so that the others expire. */
   readonly #idle: RootShell[] = [];
+  /** One shell starts at a time, so that most commands of a burst find one that has become idle. */
+  readonly #beginning = new Semaphore(1);
   readonly #lastIdleMs: number;
   readonly #limits: readonly string[];
 
@@ -113,7 +116,8 @@ export class RootShells {
     if (command.some((word) => word.includes('\0')))
       throw new Error('an argument of a script contains a NUL character');
     const mark = randomBytes(16).toString('hex');
-    const shell = await this.#begin(command, mark);
+    const begin = (): Promise<RootShell> => this.#begin(command, mark);
+    const shell = await (this.#idle.length > 0 ? begin() : this.#beginning.run(begin));
     let result: string | undefined;
     try {
       yield* shell.readUntil(mark);
