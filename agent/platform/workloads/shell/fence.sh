@@ -105,10 +105,11 @@ renew() {
   renew_at[$service]=$((asked_at + 200))
   while read -r -a words; do
     has_time_to_ask || return
-    {
-      printf %s "${words[2 * pair + 1]}" >&4 && read -r -t 0.4 -N "$token_characters" -u 4 response
-    } 4<>"/dev/udp/${words[0]}" || return
-    [ "$response" = "${words[2 * pair + 2]}" ] || return
+    # In a subshell, because a read that times out can leave the datagram in a buffer that bash shares between all files.
+    (
+      printf %s "${words[2 * pair + 1]}" >&4 && read -r -t 0.4 -N "$token_characters" -u 4 response || exit
+      [ "$response" = "${words[2 * pair + 2]}" ]
+    ) 4<>"/dev/udp/${words[0]}" || return
   done
   renew_at[$service]=$((asked_at + 100))
   renewed[$service]=$((asked_at + length))
