@@ -91,3 +91,9 @@ test('a deadline that could not be written fails until it is', async () => {
   shorten();
   expect(read('fence/leases')).toContain('db 11000');
 });
+
+test('the last deadlines hold while the table cannot be read', async () => {
+  const { read, run } = withService(110_000);
+  await run('round; : >fence/leases; round');
+  expect(read('systemctl')).toBe('');
+});

@@ -19,7 +19,7 @@ for folder in "$cgroups/systemd" "$cgroups/unified" "$cgroups"; do
 done
 
 read_clock() {
-  read -r now _ <"$proc/uptime"
+  until read -r now _ <"$proc/uptime" && [[ $now == +([0-9]).[0-9][0-9] ]]; do :; done
   now=$((10#${now/./}))
 }
 
@@ -93,10 +93,17 @@ end_service() {
   ending[$service]=$!
 }
 
+# Takes an address, a request and the expected response. It runs in a subshell, because a `read` that times out as the
+# datagram arrives leaves that in a buffer which bash shares between all files.
+responds() (
+  exec 4<>"/dev/udp/$1" || exit
+  printf %s "$2" >&4 && read -r -t 0.4 -N "$token_characters" -u 4 response && [ "$response" = "$3" ]
+)
+
 # Asks the standbys while the agent is late but neither stopped nor dead. Its state tells no more: it also waits for the
 # disk through its threads and children. A renewal counts from before the list was opened, so never from after its withdrawal.
 renew() {
-  local asked_at=$now pid length stat words response pair
+  local asked_at=$now pid length stat words pair
   read -r pid length || return
   read -r stat <"$proc/$pid/stat" || return
   [[ $stat == *') '[DRS]' '* ]] || return
@@ -105,11 +112,7 @@ renew() {
   renew_at[$service]=$((asked_at + 200))
   while read -r -a words; do
     has_time_to_ask || return
-    # In a subshell, because a read that times out can leave the datagram in a buffer that bash shares between all files.
-    (
-      printf %s "${words[2 * pair + 1]}" >&4 && read -r -t 0.4 -N "$token_characters" -u 4 response || exit
-      [ "$response" = "${words[2 * pair + 2]}" ]
-    ) 4<>"/dev/udp/${words[0]}" || return
+    responds "${words[0]}" "${words[2 * pair + 1]}" "${words[2 * pair + 2]}" || return
   done
   renew_at[$service]=$((asked_at + 100))
   renewed[$service]=$((asked_at + length))
@@ -145,6 +148,8 @@ round() {
   local markers=("$run"/fence/*.guarded) table='' file
   # The agent writes a deadline before the marker exists, so the table is read second.
   read -r -d '' table <"$run/fence/leases"
+  # A table that cannot be read must not kill the services. Their last deadlines hold.
+  [[ ${table%%$'\n'*} == +([0-9]) ]] || table=$known
   read_clock
   [ "$table" != "$known" ] || ((now >= review_at)) || return
   known=$table round_at=$now review_at=$((now + 100)) deadlines=()
