@@ -172,7 +172,7 @@ test("when the holder's disk refuses writes, the standby takes over, and the dis
   const [holder, standby] = await holderAndStandby();
   lan.host(holder).ext4.fillUp();
   await sh(`for n in $(seq 30); do head -c 1M /dev/urandom >${DATA}/fill-$n && sync -f ${DATA} || true; done`, holder);
-  await reported(`service db failed over and lost .* made on ${holder}`);
+  await eventually(`robonet events --limit 200 | grep 'of db from ${holder}, whose disk has failed'`, standby);
   await eventually(`robonet service logs db | grep '${standby} .*starts with: .*large link more note'`);
   lan.host(holder).ext4.makeRoom();
   await sh(`robonet volume dismiss db`);

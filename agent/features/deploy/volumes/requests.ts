@@ -170,6 +170,8 @@ export class Requests {
   async dismiss({ volume, dryRun }: Input<'volumes.dismiss'>): Output<'volumes.dismiss'> {
     for (;;) {
       const { service: key, record, revision } = await this.#current(volume);
+      // After a failover, the former holder can withdraw the loss at any time.
+      if (record.loss === null && record.forks !== undefined) return { service: key };
       if (record.loss === null) throw notFound(`no loss is reported for ${key}`);
       const writes = [{ kind: 'put', key, value: { ...record, loss: null, earlierLosses: [] } }] as const;
       const checks = [{ kind: 'revision', key, equals: revision }] as const;

@@ -86,6 +86,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.notEqual((await viewOf(other, app)).loss, null);
     assert(await world.until(async () => (await viewOf(other, app)).loss === null, 30_000, 2_000));
     assert.equal(app.lost.length, 0);
+    await world.must(`volume dismiss ${app.name}`);
   },
 
   async 'a former holder shortens a loss to its last change'(world) {
@@ -122,6 +123,7 @@ export const scenarios: Record<string, Scenario> = {
     void inject(world, 'disk-hung', holder, 600_000);
     assert(await world.until(() => app.holder !== holder, 75_000));
     assert.match(await world.must('events --json', app.holder), /whose disk has failed/);
+    assert.match((await world.robonet('status', app.holder)).out, /disk that holds volumes does not respond/);
   },
 
   async 'the seven apps of a dead node fail over together'(world) {
