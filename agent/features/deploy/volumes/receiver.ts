@@ -8,7 +8,7 @@ import type { Renewal, Report } from './contract.ts';
 import { packFolder } from './folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { nameOf } from './parts.ts';
+import { isAbsent, nameOf } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { newestOf, parseSnapshot, type Snapshot } from './snapshots.ts';
 import { readIfSmall } from './stream-log.ts';
@@ -186,14 +186,15 @@ export class Receiver {
   }
 
   #isReplayDue(): boolean {
-    const { copy, record, self } = this.#set;
+    const { copy, parts, record, self } = this.#set;
     const [first] = copy.logged;
     if (first === undefined) return false;
     const getsCheckpoint = parseSnapshot(first).epoch === record.epoch && record.standbys.includes(self);
     if (!getsCheckpoint || sinceBoot() >= this.#replayAt) return true;
     if (this.#renewal === undefined) return false;
     // The replay then overlaps the wait for the holder's lease.
-    const mayTakeOver = !record.isPinned && !record.isPaused && sinceBoot() - this.#renewal.at >= LIMITS.silenceMsMin;
+    const isHolderLost = sinceBoot() - this.#renewal.at >= LIMITS.silenceMsMin && isAbsent(parts, record.holder);
+    const mayTakeOver = isHolderLost && !record.isPinned && !record.isPaused;
     return mayTakeOver || this.#renewal.windowMs === undefined;
   }
 

@@ -85,12 +85,14 @@ export class Replicator {
   statusOf(node: string): {
     readonly ageMs: number | null;
     readonly lagMs: number;
+    readonly windowMs: number;
     readonly failure: string | undefined;
   } {
     const { matchedAt, knownSince, failure, diskFailure } = this.#peer(node);
     const ageMs = matchedAt === undefined ? null : Math.max(0, sinceBoot() - matchedAt);
-    const lagMs = ageMs === null ? sinceBoot() - knownSince : ageMs - (this.#windowOf(node) - LIMITS.roundMs);
-    return { ageMs, lagMs: Math.max(0, lagMs), failure: diskFailure ?? failure?.text };
+    const windowMs = this.#windowOf(node);
+    const lagMs = ageMs === null ? sinceBoot() - knownSince : ageMs - (windowMs - LIMITS.roundMs);
+    return { ageMs, lagMs: Math.max(0, lagMs), windowMs, failure: diskFailure ?? failure?.text };
   }
 
   /** By standby. */
