@@ -1,4 +1,6 @@
 /** Runs the cases on the real port, as root on a machine without an agent. The argument is a folder for the pool. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { constants, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
@@ -13,10 +15,13 @@ async function main(folder: string): Promise<void> {
     write: (volume, file, content) =>
       writeFileSync(join(volume, file), content, { flag: constants.O_WRONLY | constants.O_CREAT }),
   });
+  let usesFanotify = false;
   for (const [name, run] of Object.entries(cases)) {
     console.log(name);
     await run();
+    usesFanotify ||= spawnSync('sh', ['-c', 'grep -q "^fanotify sdev" /proc/$(pgrep -x perl)/fdinfo/*']).status === 0;
   }
+  assert(usesFanotify, 'the watcher has fallen back to syncing the pool');
   console.log('passed');
   process.exit(0);
 }

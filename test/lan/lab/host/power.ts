@@ -186,7 +186,7 @@ function fullHostWords(root: HostRoot): readonly string[] {
   return [
     ...binds,
     '--capability=CAP_NET_ADMIN',
-    '--system-call-filter=@keyring bpf',
+    '--system-call-filter=fanotify_init fanotify_mark @keyring bpf',
     '/bin/sh',
     '-ec',
     readFileSync(FULL_INIT, 'utf8'),
