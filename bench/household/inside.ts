@@ -13,7 +13,7 @@ import { figures, Household, sh } from './household.ts';
 
 const SETTLE_MS = 20 * SECOND;
 /** On a card, the first changes in a row are still copied at once. */
-const BURST_MS = 35 * SECOND;
+const BURST_MS = 40 * SECOND;
 const REJOIN_MS = 30 * SECOND;
 
 const { parts, apps, seconds } = JSON.parse(process.argv[2] ?? '') as Settings;
