@@ -597,6 +597,7 @@ export const contract = {
     SERVICE_SOURCE_READ: 'the private files of an app were exported',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',
     SERVICE_ULIMITS_UNAPPROVED: 'a service from release 0.2 has raised ulimits, which now need approval',
+    APPS_UNEVEN: 'an app could move to a node whose apps use less than half as much of its memory',
     NODE_UNPREPARED: 'a node lacks the private values or the certificate of an app that it may run',
     OUT_OF_MEMORY: 'a container or another process was killed for lack of memory',
     SERVICE_FAILING:

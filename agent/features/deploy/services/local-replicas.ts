@@ -17,6 +17,7 @@ import { Replica } from './replica.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
 import { Update } from './update.ts';
 import { portHoldOf } from '#agent/platform/workloads/port-hold.ts';
+import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
 
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
@@ -145,6 +146,7 @@ export class LocalReplicas {
       readSecrets: (each) => this.#readSecrets(each),
       attachVolumes: (each) => this.#parts.volumes.attach(each),
       lacksMemory: () => lacksMemory(this.#parts.platform),
+      wasFrozenInLast: (ms) => this.#parts.platform.machine.use(FENCES).wasFrozenSince(first.name, sinceBoot() - ms),
       onFailing: (detail) => {
         const { node, redactor } = this.#parts.platform;
         node.record({

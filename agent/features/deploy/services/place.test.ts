@@ -148,10 +148,12 @@ test('a spread fills empty nodes with the fewest moves, and leaves an even mesh 
 test('a spread leaves no data behind, and puts no two apps on one port', () => {
   const tied = [plain('x', 'a', 100, { dataOn: ['a'] }), stateful('y', 'a', { canMove: false })];
   expect(spread({ hosts: hostsOf('ab'), apps: tied })).toEqual([]);
-  const apps = 'ab'.split('').flatMap((node) => [
-    plain(`web-${node}`, node, 100, { ports: ['80'], candidates: [node, 'c'] }),
-    plain(`big-${node}`, node, 500, { candidates: [node] }),
-  ]);
+  const apps = 'ab'
+    .split('')
+    .flatMap((node) => [
+      plain(`web-${node}`, node, 100, { ports: ['80'], candidates: [node, 'c'] }),
+      plain(`big-${node}`, node, 500, { candidates: [node] }),
+    ]);
   expect(spread({ hosts: hostsOf('abc'), apps })).toHaveLength(1);
 });
 

@@ -18,6 +18,8 @@ import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 /** The agent has priority for the processor, so on a slow node frequent inspections would starve the replica. */
 const PAUSE_PER_INSPECTION = 8;
 
+const FROZEN = new Wait('lease', 'paused until this node can confirm that it still holds its volumes');
+
 interface Host {
   readonly supervisor: Supervisor;
   readonly update: Update;
@@ -27,6 +29,7 @@ interface Host {
   readSecrets(assignment: Assignment): Promise<Record<string, string>>;
   attachVolumes(assignment: Assignment): Promise<AttachedVolumes | Wait | undefined>;
   lacksMemory?(): boolean;
+  wasFrozenInLast?(ms: number): boolean;
   onFailing(detail: string): void;
   /** Its status has changed in a way on which the scheduler acts. */
   onProgress?(): void;
@@ -230,7 +233,7 @@ export class Replica {
       case 'await-lease':
         // Time without a lease does not count against a version.
         if (update.phase === 'trial') update.beginTrial();
-        return new Wait('lease', 'paused until this node can confirm that it still holds its volumes');
+        return FROZEN;
       case 'await-rollback':
         return new Wait('rollback', 'waiting for the earlier version');
     }
@@ -314,8 +317,10 @@ export class Replica {
       this.#secrets ??= await this.#host.readSecrets(assignment);
       return this.#secrets;
     };
+    const askedAt = systemClock.mono();
     const failure = running.pid === 0 ? null : (running.unready ?? (await probe(assignment, supervisor, readSecrets)));
     if (health !== this.#health) return 0;
+    if (failure !== null && this.#host.wasFrozenInLast?.(systemClock.mono() - askedAt) === true) return FROZEN;
     health.endWait();
     if (step === 'judge') {
       if (await update.judge(running, failure)) health.onPassedTrial(running, systemClock.mono());

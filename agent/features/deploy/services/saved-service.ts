@@ -41,8 +41,14 @@ export function copyOf(
   copy: { readonly from: string; readonly to: string },
   others: readonly ServiceSpec[],
 ): { readonly spec: ServiceSpec; readonly notes: string[] } {
-  const isShared = (grant: string): boolean => /^(?:device|the host's|privileged)/.test(grant);
-  const shared = containerGrants(spec.containers).find(isShared) ?? spec.grant?.write?.[0] ?? spec.grant?.devices?.[0];
+  const sharing = mapContainers(spec, ({ image, privileged, devices, hostNamespaces, network }) => ({
+    image,
+    privileged,
+    devices,
+    hostNamespaces,
+    network,
+  }));
+  const shared = containerGrants(sharing.containers)[0] ?? spec.grant?.write?.[0] ?? spec.grant?.devices?.[0];
   if (shared !== undefined)
     throw new Error(`a copy would share ${shared} with the original; restore it under its own name`);
   const taken = others.flatMap((other) => [

@@ -42,7 +42,7 @@ import { delegateUpdates, witnessUpdate } from './delegate-updates.ts';
 import { Drills } from './backup-drill.ts';
 import { fillHostPath } from './backup-host-paths.ts';
 import { Layouts } from './layouts.ts';
-import { spreadApps } from './spread.ts';
+import { offerSpread, spreadApps } from './spread.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -232,6 +232,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     problems: () => [
       ...problems.list(local.report()),
       ...preparation.problems(),
+      ...offerSpread(parts),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
     ],
     obligations: () => obligations.list(local.report()),

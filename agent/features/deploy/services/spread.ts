@@ -3,7 +3,7 @@ import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { awaitHealth } from './await-health.ts';
-import { type Move, needsCopy, spread } from './capacity.ts';
+import { isUneven, type Move, needsCopy, spread } from './capacity.ts';
 import type { SpreadMove } from './contract.ts';
 import { refusalOf } from './nodes.ts';
 import type { Parts } from './parts.ts';
@@ -13,6 +13,15 @@ import { versionOf } from './public/versions.ts';
 import { KEYS, putPlacement } from './records.ts';
 import { conflict } from './registry.ts';
 import { listServices } from './views.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
+
+export function offerSpread({ layouts }: Parts): readonly Problem[] {
+  if (!isUneven(layouts.cluster())) return [];
+  const advice = advise`Run ${remedy('repairs', 'app spread', ['services.spread', {}])}. Each app that moves restarts once.`;
+  const text = 'the apps are spread unevenly over the nodes';
+  return [{ code: 'APPS_UNEVEN', severity: 'notice', scope: 'mesh', text, ...advice }];
+}
 
 export async function* spreadApps(parts: Parts, dryRun: boolean, context: ApiContext): AsyncGenerator<SpreadMove> {
   const { nodes, permissions } = parts;

@@ -280,7 +280,7 @@ export interface Volumes {
   states(): ReadonlyMap<string, VolumeState>;
   /** Replaces all plans. Volumes without one stay where they are. */
   follow(plans: ReadonlyMap<string, VolumePlan>): void;
-  /** Sets the listener that runs after a record has changed, before this feature acts on it. */
+  /** Sets the listener that renews the plans. It runs before a move, and before this feature acts on a changed record. */
   onChange(listener: () => void): void;
   /** The only node that may run the service. Undefined until its volumes have been created. */
   holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;

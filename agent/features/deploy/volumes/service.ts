@@ -50,10 +50,10 @@ export function start(platform: Platform): Service<'volumes'> {
   const sizes = new Sizes();
   const problems = new Problems(parts, local);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
-  let onRecordChange: (() => void) | undefined;
+  let replan: (() => void) | undefined;
   // Listeners run in this order, so a round has the plan for the new record.
   const subscriptions = [
-    store.onChange(KEYS.sets, () => onRecordChange?.()),
+    store.onChange(KEYS.sets, () => replan?.()),
     store.onChange(KEYS.sets, round),
     members.onChange(round),
   ];
@@ -92,7 +92,11 @@ export function start(platform: Platform): Service<'volumes'> {
       },
       'volumes.inventory': () => inventoryOf(parts),
       'volumes.checkpoint': (input, context) => permitted('export', input.volume, context).checkpoint(input),
-      'volumes.move': (input, context) => permitted('move', input.volume, context).move(input),
+      'volumes.move': (input, context) => {
+        // No event tells that the target's drain has just ended.
+        replan?.();
+        return permitted('move', input.volume, context).move(input);
+      },
       'volumes.restore': async (input, context) => {
         const result = await permitted('replace', input.volume, context).restore(input);
         if (!input.dryRun) await supersedeUndoPoints(parts, result.service, context.principal);
@@ -215,7 +219,7 @@ export function start(platform: Platform): Service<'volumes'> {
         parts.plans = plans;
       },
       onChange: (listener) => {
-        onRecordChange = listener;
+        replan = listener;
       },
       holderOf: (service) => {
         const record = parts.sets.local.get(service)?.value;

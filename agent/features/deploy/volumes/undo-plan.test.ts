@@ -15,7 +15,7 @@ test("a flood of changes displaces neither the snapshot before it nor another no
   const dataPoints = flood.reduce((points, point) => withPoint(points, point), [pointOf(5, 'c')]);
   expect(dataPoints).toHaveLength(9);
   expect([before(dataPoints, 60).snapshot, before(dataPoints, 0, 'c').snapshot]).toEqual([idOf(100), idOf(5)]);
-  expect(before(dataPoints, 1_000)).toContain('use a longer --since');
+  expect(before(dataPoints, 1_000).whyKept).toContain('use a longer --since');
   expect(before(dataPoints, 3_000)).toBeUndefined();
   const surplus = (cutoff) => surplusSnapshots(range(1, 2_100).map(idOf), keptSnapshots({ dataPoints }, cutoff));
   expect(surplus(0)).not.toContain(idOf(100));
@@ -24,7 +24,7 @@ test("a flood of changes displaces neither the snapshot before it nor another no
 
 test('data stays, with a reason, if somebody else has replaced it since or it had no snapshot', () => {
   const replaced = { ...pointOf(1), replacedBy: 'kim' };
-  expect(before([replaced], 0)).toContain('kim replaced its data afterwards');
+  expect(before([replaced], 0).whyKept).toContain('kim replaced its data afterwards');
   expect(before([replaced, pointOf(2)], 0).snapshot).toBe(idOf(2));
-  expect(before([{ ...pointOf(1), snapshot: null }], 0)).toContain('no snapshot');
+  expect(before([{ ...pointOf(1), snapshot: null }], 0).whyKept).toContain('no snapshot');
 });

@@ -2,19 +2,21 @@
 import { isInSpan, type Span } from '#agent/platform/definitions/undo-points.ts';
 import type { VolumeSet } from './records.ts';
 
-/** A string says why the data stays. Undefined if the node did not touch it. */
+/** Undefined if the node did not touch it. */
 export function snapshotBefore(
   service: string,
   { dataPoints = [] }: Pick<VolumeSet, 'dataPoints'>,
   span: Span,
-): { readonly snapshot: string; readonly at: number } | string | undefined {
+): { readonly snapshot: string; readonly at: number } | { readonly whyKept: string } | undefined {
   const points = dataPoints.filter((point) => isInSpan(point, span));
   const first = points.find(({ replacedBy }) => replacedBy === undefined) ?? points[0];
   if (first === undefined) return undefined;
   const { snapshot, at, replacedBy } = first;
-  if (snapshot === null) return 'its volumes had no snapshot; if their data was changed, restore a backup';
+  if (snapshot === null) return { whyKept: 'its volumes had no snapshot; if their data was changed, restore a backup' };
   const next = `run \`robonet volume restore ${service} --snapshot ${snapshot}\``;
-  if (replacedBy !== undefined) return `${replacedBy} replaced its data afterwards; to discard that, ${next}`;
-  if (at < span.since) return `the node began to change its data earlier; use a longer --since, or ${next}`;
+  if (replacedBy !== undefined)
+    return { whyKept: `${replacedBy} replaced its data afterwards; to discard that, ${next}` };
+  if (at < span.since)
+    return { whyKept: `the node began to change its data earlier; use a longer --since, or ${next}` };
   return { snapshot, at };
 }

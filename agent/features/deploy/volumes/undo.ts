@@ -27,8 +27,8 @@ export function planUndo(parts: Parts, span: Span, caller: Caller): VolumeUndo {
       skip('a node needs a key to revert its own changes to volumes');
       continue;
     }
-    if (typeof data === 'string') skip(data);
-    if (typeof data === 'object') {
+    if (data !== undefined && 'whyKept' in data) skip(data.whyKept);
+    else if (data !== undefined) {
       const { snapshot, at } = data;
       const action = `return its data to ${formatDuration(clock.wall() - at)} ago, and keep the present data as a snapshot`;
       plan.steps.push({ name, action, snapshot, run: restore(parts, name, snapshot, span, caller) });

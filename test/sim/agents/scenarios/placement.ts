@@ -21,6 +21,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(15_000);
     assert.equal((await world.must('app spread --dry-run')).match(/would move app\d from [bc] to a$/gm)?.length, 2);
     assert.deepEqual(appsPerNode(world), [0, 3, 3]);
+    assert.match((await world.robonet('status')).out, /robonet app spread/);
     await world.must('app spread');
     assert.deepEqual(appsPerNode(world), [2, 2, 2]);
     assert.match(await world.must('app spread'), /No move/);
