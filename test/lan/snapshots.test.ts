@@ -52,7 +52,7 @@ test('a snapshot that only a standby has, and that is older than a volume, is re
   expect(await sh('for each in data cache; do robonet volume get notes/$each pages/home -; done')).toBe(
     'first\ncached',
   );
-  await eventually('grep first /run/robonet-volumes/pool/notes.*/snapshots/3-*/data/pages/home');
+  await eventually('grep first /run/robonet-volumes/pool/notes.*/snapshots/6-*/data/pages/home');
 }, 300_000);
 
 test('one snapshot and one unused volume are deleted, and the retention is set', async () => {
@@ -60,7 +60,7 @@ test('one snapshot and one unused volume are deleted, and the retention is set',
   await eventually(`robonet volume snapshots notes >list; ! grep ${first} list`);
   expect(await sh('! robonet volume remove notes/data --yes 2>&1')).toContain('uses data');
   await sh('robonet volume remove notes/cache --yes');
-  await eventually('[ "$(ls /run/robonet-volumes/pool/notes.*/live-3)" = data ]', 'b');
+  await eventually('[ "$(ls /run/robonet-volumes/pool/notes.*/live-6)" = data ]', 'b');
   expect(await sh('robonet volume retention notes --weekly 8 --yes')).toContain('14 daily and 8 weekly');
   await eventually('robonet service list notes | grep healthy');
 }, 300_000);
