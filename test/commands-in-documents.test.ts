@@ -47,8 +47,10 @@ function examplesOf({ examples = [], verbs = [] }: VerbSpec): readonly string[] 
 
 /** Commands in running text stand between backticks, which a template escapes, as a table does a pipe; what a template fills in is one word. */
 function quotedIn(text: string): readonly string[] {
-  const plain = text.replaceAll(/\\([`|])/g, '$1').replaceAll(/\$\{[^}]*\}/g, 'VALUE');
-  return [...plain.matchAll(/`((?:sudo )?(?:robonet|provision) [^`\n]+)`/g)].flatMap(([, line]) => line ?? []);
+  const plain = text.replaceAll(/\\([`|])/g, '$1').replaceAll(/\$\{(?!remedy\()[^}]*\}/g, 'VALUE');
+  const remedies = Array.from(plain.matchAll(/\bremedy\(\s*'\w+',\s*['`]([^'`]+)/g), ([, words]) => `robonet ${words}`);
+  const quoted = [...plain.matchAll(/`((?:sudo )?(?:robonet|provision) [^`\n]+)`/g)].flatMap(([, line]) => line ?? []);
+  return [...quoted, ...remedies];
 }
 
 /** In a block, a command is a line, behind a prompt or not. */

@@ -9,7 +9,7 @@ export const REMEDY_ROLES = ['viewer', 'user', 'admin', 'admin-key', 'local'] as
 export interface Remedy {
   /** Complete, without placeholders. */
   readonly command: string;
-  /** Null if the command needs several methods. */
+  /** Null if only the command can do it. */
   readonly method: string | null;
   readonly input: Readonly<Record<string, unknown>>;
   readonly effect: (typeof REMEDY_EFFECTS)[number];

@@ -10,15 +10,15 @@ import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { chargeOf } from '#mesh/store/rules.ts';
 import { STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
 import type { Health } from '../health/health.ts';
+import { type Advice, advise, remedy } from '../health/remedy.ts';
 
 const KIB = 1_024;
 
-interface Quota {
+/** Its advice says how a person frees space. */
+interface Quota extends Partial<Advice> {
   readonly reservedBytes: number;
   /** Kept free above its use, for a feature that must write before it can delete its oldest data. */
   readonly headroomBytes?: number;
-  /** How a person frees space. */
-  readonly next?: string;
 }
 
 export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
@@ -37,7 +37,7 @@ export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
   objects: { reservedBytes: 96 * KIB },
   sentinel: { reservedBytes: 64 * KIB },
   volumes: { reservedBytes: 48 * KIB },
-  images: { reservedBytes: 32 * KIB, next: 'Run `robonet image prune`.' },
+  images: { reservedBytes: 32 * KIB, ...advise`Run ${remedy('repairs', 'image prune', ['images.prune', {}])}.` },
   ingress: { reservedBytes: 32 * KIB },
   s3: { reservedBytes: 32 * KIB },
   forge: { reservedBytes: 32 * KIB },
@@ -174,6 +174,7 @@ export class StoreQuotas {
       severity,
       text: `a write was refused: ${message}`,
       next: this.#nextStep(feature),
+      remedies: STORE_QUOTAS[feature]?.remedies,
     });
     this.#refused.get(feature)?.();
     const stop = this.#store.onChange('', () => {

@@ -1,5 +1,5 @@
 /** The end of a run: once the faults have ended, every app serves at its name, by itself or by the advice of `status`, and the warnings end. */
-import type { App } from './app.ts';
+import { type App, HEAD_FILE, writesMissingFrom } from './app.ts';
 import { AdviceFollower, newestCopyOf } from './advice.ts';
 import type { SimMachine } from './machine.ts';
 import { outageOf, survivedBy } from './status-check.ts';
@@ -30,11 +30,18 @@ async function checkExplained(world: World, app: App, outage: string, canReturn:
   }
 }
 
+/** A restore at the same time can hide a loss from the clients. The former holder's snapshot still shows it. */
+function hasLostWrites(world: World, app: App): boolean {
+  const kept = world.members.flatMap(({ disk }) => disk.stored(app.name)).filter(({ name }) => name.endsWith('-unreplicated'));
+  const heads = kept.flatMap(({ volumes }) => [...volumes.values()].map((files) => app.writes[Number(files.get(HEAD_FILE))]));
+  return app.lost.length > 0 || heads.some((head) => writesMissingFrom(head, app.head).length > 0);
+}
+
 /** The problems of all nodes, other than notices and losses that are real or that nobody can rule out. */
 async function warnings(world: World): Promise<readonly string[]> {
   const isRealLoss = ({ code, service }): boolean =>
     code === 'VOLUME_CHANGES_LOST' &&
-    (world.faults.hasDestroyed || world.apps.some(({ name, lost }) => name === service && lost.length > 0));
+    (world.faults.hasDestroyed || world.apps.some((app) => app.name === service && hasLostWrites(world, app)));
   for (const machine of world.members) {
     const { problems = [] } = (await machine.api('status.checked')) ?? {};
     const standing = problems.filter((problem) => problem.severity !== 'notice' && !isRealLoss(problem));

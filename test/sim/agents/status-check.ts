@@ -1,5 +1,5 @@
 /** Compares `status` on every node with the truth. To stay cheap, it asks only about what has been false for a while. */
-import { serviceState } from '#agent/features/cluster/status/public/verdict.ts';
+import { serviceState, unconfirmedText } from '#agent/features/cluster/status/public/verdict.ts';
 import type { App } from './app.ts';
 import { visit } from './browser.ts';
 import type { SimMachine } from './machine.ts';
@@ -10,7 +10,7 @@ const LOOK_MS = 5_000;
 /** With the time between looks and for the answer, under a minute. */
 const GRACE_MS = 50_000;
 /** A mesh in which all is well has these too. */
-const STANDING_CODES = ['BACKUP_MISSING', 'ALERT_RECEIVER_MISSING', 'MESH_BLACKOUT'];
+const STANDING_CODES = ['BACKUP_MISSING', 'ALERT_RECEIVER_MISSING', 'MESH_BLACKOUT', 'SERVICES_UNEVEN'];
 
 interface Falsehood {
   readonly text: string;
@@ -27,7 +27,7 @@ export async function survivedBy(app: App, asked: SimMachine): Promise<readonly 
   return availability?.find(({ service }) => service === app.name)?.survives ?? [];
 }
 
-const reportsNothing = ({ problems }): boolean => problems.every(({ code }) => STANDING_CODES.includes(code));
+const reportsNothing = ({ problems, obligations }): boolean => problems.every(({ code }) => STANDING_CODES.includes(code)) && unconfirmedText(obligations) === null;
 
 /** A takeover needs two other nodes that reach each other, and a working disk with a copy on one of them. */
 function canFailOver({ members, network }: World, app: App): boolean {

@@ -1,4 +1,5 @@
 /** What `robonet status` says about the configuration. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { HOUR } from '#core/time/time.ts';
@@ -45,7 +46,7 @@ function rolloutProblems({ members, clock }: Platform, history: History): readon
             code: 'CONFIG_ROLLOUT',
             severity: 'notice',
             text: `${what} is waiting for ${waitingFor.join(', ')}`,
-            next: `To cancel it: \`robonet config rollback ${version - 1}\`.`,
+            ...advise`To cancel it: ${remedy('repairs', `config rollback ${version - 1}`, null, { role: 'admin-key' })}.`,
           },
         ];
       const isOutdated =
@@ -74,7 +75,7 @@ function restoreOffers(platform: Platform, history: History): readonly Problem[]
         code: 'BOARD_REFLASHED',
         severity: 'notice',
         text,
-        next: `If you re-flashed it, give it its old name and labels: \`robonet node restore ${member.name}\`.`,
+        ...advise`If you re-flashed it, give it its old name and labels: ${remedy('repairs', `node restore ${member.name}`, null, { role: 'admin-key' })}.`,
       },
     ];
   });

@@ -11,7 +11,7 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { NOT_VERIFIED } from './mesh-keys.ts';
 import { elapsedShare, OVERDUE_SHARE, URGENT_SHARE } from './renewal-policy.ts';
 
-const RENEW_COMMANDS = { local: 'robonet https local --renew', domain: 'robonet https renew' } as const;
+const RENEWALS = { local: remedy('repairs', 'https local --renew', null, { role: 'admin-key' }), domain: remedy('repairs', 'https renew', null, { role: 'admin-key' }) };
 
 export function viewHttps(platform: Platform, directory: Directory, gateway: Gateway): HttpsView {
   const { authority, domain } = directory;
@@ -82,7 +82,7 @@ export function httpsProblems({ clock, members }: Platform, directory: Directory
       scope: 'mesh',
       subject: kind,
       text: `a banned node has the key of the ${kind} certificate`,
-      next: `Run \`${RENEW_COMMANDS[kind]}\`.`,
+      ...advise`Run ${RENEWALS[kind]}.`,
     });
   const expiresAt = directory.authority?.validToDate.getTime() ?? Infinity;
   if (expiresAt - clock.wall() < LIMITS.authorityWarningMs)
@@ -92,7 +92,7 @@ export function httpsProblems({ clock, members }: Platform, directory: Directory
       scope: 'mesh',
       trustsClock: true,
       text: `the local certificate ${describeExpiry(expiresAt, clock.wall())}`,
-      next: `Run \`${RENEW_COMMANDS.local}\`, and install the new one on each device.`,
+      ...advise`Run ${RENEWALS.local}, and install the new one on each device.`,
     });
   return problems;
 }

@@ -1,4 +1,6 @@
 /** What services add to the mesh-wide list of problems. */
+import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
+import { isUneven } from './capacity.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
@@ -64,6 +66,7 @@ export class Problems {
     const entries = this.#parts.records.all();
     const ofMesh = [
       ...this.#degraded(entries),
+      ...this.#uneven(),
       ...entries.flatMap((entry) =>
         [
           ...this.#ofDefinition(entry),
@@ -83,6 +86,17 @@ export class Problems {
       return [{ ...problem, subject: name, service: name, ...links }];
     });
     return [...ofNode, ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
+  }
+
+  /** Apps do not return by themselves after a failover, because each move restarts one. */
+  #uneven(): readonly Problem[] {
+    const { platform, layouts } = this.#parts;
+    const code = 'SERVICES_UNEVEN';
+    if (!platform.members.self().leader || acceptedRisks(platform, code).length > 0 || !isUneven(layouts.cluster())) return [];
+    const spread = remedy('repairs', 'app spread', ['services.spread', {}], { role: 'admin-key' });
+    const advice = advise`Run ${spread}, which restarts those that move, or accept it with ${acceptance(code)}.`;
+    const text = 'the apps are spread unevenly over the nodes';
+    return [{ code, severity: 'notice', text, risks: ['mesh'], ...advice }];
   }
 
   /** The volumes feature watches only replicated volumes. A lost local one shows as a replica that cannot start. */

@@ -12,7 +12,7 @@ import { describeDamage, describeLoss, lossesOf } from './describe.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
-import { canReplicate, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
+import { canReplicate, isDiskHung, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 import { usableCopies } from './placement.ts';
@@ -37,7 +37,7 @@ export class Problems {
   async compareCopies(): Promise<void> {
     const parts = this.#parts;
     for (const { set, holder } of this.#local.all()) {
-      const isInTrouble = !isOnline(parts, set.record.holder) || holder?.failure !== undefined || set.damage.length > 0;
+      const isInTrouble = !isOnline(parts, set.record.holder) || holder?.failure !== undefined || isDiskHung(parts) || set.damage.length > 0;
       if (!isInTrouble) {
         this.#newest.delete(set.service);
         continue;
@@ -61,9 +61,11 @@ export class Problems {
         dependsOn: [fact('disk', record.holder)],
       };
       if (record.standbys.length === 0) return [storing];
-      const behind = record.standbys.filter(
-        (node) => !isOnline(this.#parts, node) || holder?.replicator.statusOf(node).ageMs === null,
-      );
+      const behind = record.standbys.filter((node) => {
+        const status = holder?.replicator.statusOf(node);
+        const isCurrent = status?.ageMs != null && status.lagMs < LIMITS.lagWarningMs / 4 && status.failure === undefined;
+        return !isCurrent || !isOnline(this.#parts, node);
+      });
       const reason = `it waits for ${behind.map((node) => nameOf(this.#parts, node)).join(', ')}`;
       const evidence = holder && (behind.length === 0 ? met() : pending(reason, LIMITS.lagAlertMs));
       return [
@@ -267,13 +269,15 @@ export class Problems {
     const diskFailure = this.#diskFailure();
     return this.#local.all().flatMap(({ set: { service, record }, holder }): Problem[] => {
       if (holder === undefined) return [];
-      const isBroken = sinceBoot() - (holder.replicator.brokenSince ?? Infinity) >= LIMITS.waitingGraceMs;
-      const cause = diskFailure ?? (isBroken ? holder.failure?.text : undefined);
+      const brokenMs = sinceBoot() - (holder.replicator.brokenSince ?? Infinity);
+      const cause = diskFailure ?? (brokenMs >= LIMITS.diskFailureMs ? holder.failure?.text : undefined);
       if (cause === undefined) return [];
       const disk = `the data disk of ${nameOf(this.#parts, record.holder)}`;
       const first = diskFailure === undefined ? `Connect ${disk} if it is missing` : `Get ${disk} working`;
+      // Until then, a standby may take over by itself.
+      const isLasting = Math.max(brokenMs, this.#parts.pool.stalledMs - LIMITS.diskStallMs) >= LIMITS.waitingGraceMs;
       // A full disk still has its data, which a backup would replace by older data.
-      const hasChoice = isBroken && (diskFailure === undefined || this.#newest.get(service) !== undefined);
+      const hasChoice = isLasting && (diskFailure === undefined || this.#newest.get(service) !== undefined);
       return [
         {
           code: 'VOLUME_UNAVAILABLE',
@@ -340,7 +344,7 @@ export class Problems {
             subject: `${service} on ${name}`,
             text,
             service,
-            summary: `the copy on ${name} is behind: ${cause}`,
+            summary: `the copy on ${name} is behind${isOnline(this.#parts, node) ? `: ${cause}` : ''}`,
             explains: [fact('copied', service)],
             dependsOn: needsOfCopy(service, node),
             ...advise`See ${show(service)}.`,
@@ -353,7 +357,7 @@ export class Problems {
   /** Why no service can write to its volumes on this node. */
   #diskFailure(): string | undefined {
     const { pool } = this.#parts;
-    if (pool.stalledMs >= LIMITS.waitingGraceMs) return 'the disk that holds volumes does not respond';
+    if (isDiskHung(this.#parts)) return 'the disk that holds volumes does not respond';
     if (pool.isDiskFull || (pool.space?.freeBytes ?? Infinity) < FULL_BYTES)
       return 'the disk that holds volumes is full';
     return pool.hasFailed ? 'the disk that holds volumes is full or has failed' : undefined;

@@ -1,4 +1,5 @@
 /** This node's update: drain, install, reboot if needed, check. Each phase is saved, so the next agent continues it. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { existsSync, readdirSync } from 'node:fs';
 import * as z from 'zod';
@@ -102,7 +103,7 @@ export class NodeUpdate {
         code: 'AUTOUPDATE_FAILED',
         severity: 'warning',
         text,
-        next: 'Remove the cause, then run `robonet auto-update nodes --now`.',
+        ...advise`Remove the cause, then run ${remedy('repairs', 'auto-update nodes --now', null, { role: 'admin-key' })}.`,
       },
     ];
   }

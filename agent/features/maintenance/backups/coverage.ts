@@ -104,7 +104,7 @@ export function drillProblem(name: string, drill: Drill | undefined): Problem[] 
       subject: name,
       service: name,
       text: `${name} did not start from its backup in ${target}: ${text}`,
-      next: `Back up again, then run \`robonet store drill ${shellWord(target)} --app ${name}\`.`,
+      ...advise`Back up again, then run ${remedy('repairs', `store drill ${shellWord(target)} --app ${name}`, null, { role: 'admin-key' })}.`,
     },
   ];
 }

@@ -66,7 +66,9 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   const isAnywhere = host === ANY_NODE;
   const disk = isAnywhere ? 'the target' : `the disk on ${host}`;
   const last = `last good run: ${lastGoodText(backup, now)}`;
-  const command = `robonet store backup ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
+  const words = `store backup ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
+  const command = `robonet ${words}`;
+  const off = remedy('dismisses', `${words} --off`, null, { role: 'admin-key' });
   const base = {
     scope: 'mesh',
     subject: `${host}:${path}`,
@@ -89,7 +91,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   if (lastFailure !== null) {
     const more =
       schedule === null
-        ? `If that backup is no longer used, run \`${command} --off\`.`
+        ? advise`Then run ${run}. If that backup is no longer used, run ${off}.`
         : advise`It is retried within an hour, or at once with ${run}.`;
     return {
       ...base,
@@ -124,7 +126,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       code: 'BACKUP_INCOMPLETE',
       severity: 'warning',
       text: `${what} holds no secrets and no sources of apps`,
-      next: 'As an admin on your own computer, run `robonet store recovery-key`. Then back up again.',
+      ...advise`On your own computer, run ${remedy('repairs', 'store recovery-key', null, { role: 'admin-key' })}. Then back up again.`,
     };
   const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
   const found = findingOf(backup);

@@ -1,4 +1,5 @@
 /** What Sentinel adds to this node's health. Status lists restricted peers by itself, as suspended. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { RESTRICTED_BY_MAJORITY } from '#agent/platform/workloads/eligibility.ts';
 import type { Observer } from './observer.ts';
@@ -47,7 +48,7 @@ function ownRestriction(
       severity: 'critical',
       ...(2 * new Set(by).size > peers.length && { subject: RESTRICTED_BY_MAJORITY }),
       text: `Sentinel on ${by.join(', ')} has ${state} ${self.name}${finding == null ? '' : `: ${describeFinding(finding)}`}`,
-      next: `On another node, read \`robonet sentinel explain ${self.name}\`, then run \`robonet sentinel release ${self.name}\`.`,
+      ...advise`On another node, read \`robonet sentinel explain ${self.name}\`, then run ${remedy('repairs', `sentinel release ${self.name}`, null, { role: 'admin-key' })}.`,
     },
   ];
 }

@@ -15,6 +15,15 @@ async function statusWithin(world: World, linesMax: number): Promise<string> {
   return out;
 }
 
+/** Deployed at once and with few writes, to keep the run short. */
+async function household(world: World, nodes: number): Promise<Owner> {
+  const owner = await Owner.setUp(world, nodes, 0);
+  const apps = Array.from({ length: 20 }, () => Object.assign(world.addApp(), { intervalMs: 60_000 }));
+  await Promise.all(apps.map((app) => owner.deploy(app)));
+  await sleep(5_000);
+  return owner;
+}
+
 async function replaceDisk(world: World, machine: SimMachine): Promise<void> {
   world.faults.hasDestroyed = true;
   const off = inject(world, 'power-cut', machine, 1_000);
@@ -24,7 +33,7 @@ async function replaceDisk(world: World, machine: SimMachine): Promise<void> {
 
 export const scenarios: Record<string, Scenario> = {
   async 'twenty apps on one node fit on a screen, and each risk shows until it is accepted'(world) {
-    const owner = await Owner.setUp(world, 1, 20);
+    const owner = await household(world, 1);
     assert.match(await statusWithin(world, 15), /and 17 more have data and no backup[^]*20 of 20 services healthy/);
     await world.must('status accept ALERT_RECEIVER_MISSING');
     await world.must('status accept BACKUP_MISSING');
@@ -37,23 +46,25 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await statusWithin(world, 15), /no alert receiver/);
   },
 
-  async 'a dead node under twenty apps is one entry and one alert'(world) {
-    const owner = await Owner.setUp(world, 3, 20);
+  async 'a dead node under twenty apps is one entry'(world) {
+    const owner = await household(world, 3);
     assert.match(await statusWithin(world, 15), /and 17 more survives the failure of any one node/);
     const dead = world.apps[0].holder;
     await checkSurvival(world, owner, dead);
-    await sleep(130_000);
     const out = await statusWithin(world, 25);
     assert.equal(out.match(/^(critical|warning)/gm).length, 1, out);
     assert.match(out.split('\n')[1], new RegExp(`^critical ${dead.name} is offline`));
-    const { alerts } = await world.terminal().api('alerts.list');
-    assert.deepEqual(
-      alerts.map(({ rule }) => rule),
-      ['node-down'],
-    );
-    assert.match(alerts[0].summary, /app1.*failed over/);
     await world.must(/`robonet (volume dismiss [^`]+)`/.exec(out)[1]);
     assert.doesNotMatch(await statusWithin(world, 25), /failed over/);
+  },
+
+  async 'a dead node sends one alert, which names its consequences'(world) {
+    const owner = await Owner.setUp(world, 3, 1);
+    await checkSurvival(world, owner, world.apps[0].holder);
+    await sleep(130_000);
+    const { alerts } = await world.terminal().api('alerts.list');
+    assert.equal(alerts.map(({ rule }) => rule).join(), 'node-down');
+    assert.match(alerts[0].summary, /app1: failed over/);
   },
 
   async 'an app whose disk is full, hung or missing is not healthy'(world) {
@@ -68,6 +79,19 @@ export const scenarios: Record<string, Scenario> = {
     }
   },
 
+  async 'an app whose device is gone is not healthy'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    const { hostFolders } = world.machines[0].workloads;
+    const app = world.addApp();
+    const compose = app.nextCompose('good').replace('    depends_on', "    devices: ['/dev/ttyUSB0']\n$&");
+    app.nextCompose = () => compose;
+    hostFolders.set('/dev/ttyUSB0', new Uint8Array());
+    await owner.deploy(app);
+    hostFolders.clear();
+    await sleep(15_000);
+    assert.match(await statusWithin(world, 25), /ttyUSB0 is missing[^]*0 of 1 service healthy/);
+  },
+
   async 'an app whose checks stop returning is not healthy'(world) {
     await Owner.setUp(world, 1, 1);
     world.machines[0].callFaults.add((name) => (name.endsWith('.inspect') ? new Promise(() => undefined) : undefined));
@@ -75,18 +99,12 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await statusWithin(world, 25), /^warning .*app1[^]*0 of 1 service healthy/m);
   },
 
-  async 'its advice replaces the only voter of two nodes'(world) {
-    const owner = await Owner.setUp(world, 2, 2);
-    await checkSurvival(world, owner, world.machines[0]);
-    await statusWithin(world, 25);
-    await checkRecovery(world, owner);
-  },
-
-  async 'its advice prefers the copy on the other node to the backup'(world) {
+  async 'its advice replaces the only voter of two nodes, and prefers the copy to the backup'(world) {
     const owner = await Owner.setUp(world, 2, 1);
     await owner.backUp();
     await sleep(10_000);
-    await replaceDisk(world, world.apps[0].holder);
+    await checkSurvival(world, owner, world.machines[0]);
+    await statusWithin(world, 25);
     await checkRecovery(world, owner);
   },
 

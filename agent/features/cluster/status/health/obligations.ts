@@ -77,7 +77,7 @@ export function unwitnessed(
   const awaited = assessed.filter((each) => each.witness === node.aid && witnessed?.[factOf(each)] === undefined);
   if (witnessed === undefined && awaited.length > 0) {
     const text = 'it does not confirm that its services work: its agent is older, or has no trust yet';
-    const update = remedy('repairs', 'update --everywhere', null);
+    const update = remedy('repairs', 'update --everywhere', null, { role: 'admin-key' });
     return [{ code: 'HEALTH_UNKNOWN', severity: 'notice', text, ...advise`If it is older, run ${update}.` }];
   }
   return awaited

@@ -1,4 +1,5 @@
 /** The one list of problems behind `status`, `doctor`, alerts, the web page and sentences. Pure. */
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
@@ -146,7 +147,7 @@ function unknownHealth(node: NodeView, check: Check | undefined): readonly Probl
         code,
         severity: 'notice',
         text: 'its agent is too old to report its problems',
-        next: 'Run `robonet update --everywhere`.',
+        ...advise`Run ${remedy('repairs', 'update --everywhere', null, { role: 'admin-key' })}.`,
       },
     ];
   // A laptop that has just gone to sleep still counts as up for some seconds.

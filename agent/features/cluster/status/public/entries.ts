@@ -12,8 +12,8 @@ export interface Entry extends ListedProblem {
 export function entriesOf(problems: readonly ListedProblem[], isFull = false): readonly Entry[] {
   const rootOf = (problem: ListedProblem): ListedProblem => problems[problem.cause ?? -1] ?? problem;
   const lineOf = (problem: ListedProblem): unknown => {
-    const { code, summary, nodes } = problem;
-    return isFull || summary === undefined ? problem : [code, summary, ...nodes].join();
+    const { code, summary } = problem;
+    return isFull || summary === undefined ? problem : `${code} ${summary}`;
   };
   const families = Map.groupBy(problems, (problem) => lineOf(rootOf(problem)));
   return [...families.values()].flatMap((family) => {
@@ -43,12 +43,14 @@ function sharedLine(alike: readonly ListedProblem[]): readonly ListedProblem[] {
   const [first, second] = alike;
   if (first === undefined || second === undefined) return alike;
   const names = namesOf([...new Set(alike.flatMap(({ service }) => service ?? []))]);
-  const place = first.nodes.length === 0 ? '' : ` on ${namesOf(first.nodes)}`;
+  const nodes = [...new Set(alike.flatMap((each) => each.nodes))];
+  const place = nodes.length === 0 ? '' : ` (on ${namesOf(nodes)})`;
   const hasOneStep = alike.every(({ next }) => next === first.next);
   return [
     {
       ...first,
       service: undefined,
+      nodes,
       text: `${names}${place}: ${first.summary ?? ''}`,
       next: hasOneStep ? first.next : `First ${first.service ?? ''}: ${first.next}`,
     },

@@ -13,7 +13,7 @@ const words = z.array(z.string()).readonly();
 
 export const remedySchema = z.object({
   command: z.string(),
-  method: z.string().nullable().describe('the API method; null if the command needs several'),
+  method: z.string().nullable().describe('the API method; null if only the command can do it'),
   input: z.record(z.string(), z.unknown()),
   effect: z.enum(REMEDY_EFFECTS).describe('`discards` gives up a node, or changes that only an unreachable copy has'),
   role: z.enum(REMEDY_ROLES).describe("who may run it; with `admin-key`, access to a node's socket is not enough"),

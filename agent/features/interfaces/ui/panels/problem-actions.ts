@@ -62,6 +62,16 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     input: { name },
     confirm: `Restart ${name}?`,
   }),
+  'services.spread': () => ({
+    label: 'Spread the apps',
+    method: 'services.spread',
+    input: {},
+    confirm: 'Move apps to the less loaded nodes? Each one that moves restarts.',
+    async run({ api }) {
+      await Array.fromAsync(api.stream('services.spread', {}));
+      return { message: 'The apps that could move have moved.' };
+    },
+  }),
   'services.deploy': ({ name = '' }, { adopt }, api) => (adopt === true ? adoptAction(api, name) : keepAction(name)),
   'services.dismiss': ({ name = '', node = '' }) => ({
     label: 'Dismiss',
@@ -107,6 +117,7 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     input: { tokenId },
     confirm: `Revoke the invitation ${tokenId}?`,
   }),
+  'images.prune': () => ({ label: 'Remove unused images', method: 'images.prune', input: {}, confirm: 'Remove the images that no app uses?' }),
   'objects.scrub': () => ({
     label: 'Check the files',
     method: 'objects.scrub',
