@@ -42,7 +42,9 @@ export class AdviceFollower {
       .filter(({ severity }) => severity !== 'notice')
       .flatMap(linesOf);
     const isDue = ({ command, node, effect }: Remedy): boolean =>
-      effect !== 'reads' && (node === null || world.members.some(({ name }) => name === node)) && now() - (this.#triedAt.get(`${command} ${node}`) ?? -Infinity) > AGAIN_MS;
+      effect !== 'reads' &&
+      (node === null || world.members.some(({ name }) => name === node)) &&
+      now() - (this.#triedAt.get(`${command} ${node}`) ?? -Infinity) > AGAIN_MS;
     for (const { next, remedies = [] } of lines.filter(isWanted)) {
       const remedy = remedies.find(isDue);
       if (remedy === undefined) continue;

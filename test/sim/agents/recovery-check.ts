@@ -32,8 +32,12 @@ async function checkExplained(world: World, app: App, outage: string, canReturn:
 
 /** A restore at the same time can hide a loss from the clients. The former holder's snapshot still shows it. */
 function hasLostWrites(world: World, app: App): boolean {
-  const kept = world.members.flatMap(({ disk }) => disk.stored(app.name)).filter(({ name }) => name.endsWith('-unreplicated'));
-  const heads = kept.flatMap(({ volumes }) => [...volumes.values()].map((files) => app.writes[Number(files.get(HEAD_FILE))]));
+  const kept = world.members
+    .flatMap(({ disk }) => disk.stored(app.name))
+    .filter(({ name }) => name.endsWith('-unreplicated'));
+  const heads = kept.flatMap(({ volumes }) =>
+    [...volumes.values()].map((files) => app.writes[Number(files.get(HEAD_FILE))]),
+  );
   return app.lost.length > 0 || heads.some((head) => writesMissingFrom(head, app.head).length > 0);
 }
 

@@ -27,7 +27,8 @@ export async function survivedBy(app: App, asked: SimMachine): Promise<readonly 
   return availability?.find(({ service }) => service === app.name)?.survives ?? [];
 }
 
-const reportsNothing = ({ problems, obligations }): boolean => problems.every(({ code }) => STANDING_CODES.includes(code)) && unconfirmedText(obligations) === null;
+const reportsNothing = ({ problems, obligations }): boolean =>
+  problems.every(({ code }) => STANDING_CODES.includes(code)) && unconfirmedText(obligations) === null;
 
 /** A takeover needs two other nodes that reach each other, and a working disk with a copy on one of them. */
 function canFailOver({ members, network }: World, app: App): boolean {

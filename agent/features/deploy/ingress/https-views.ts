@@ -11,7 +11,10 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { NOT_VERIFIED } from './mesh-keys.ts';
 import { elapsedShare, OVERDUE_SHARE, URGENT_SHARE } from './renewal-policy.ts';
 
-const RENEWALS = { local: remedy('repairs', 'https local --renew', null, { role: 'admin-key' }), domain: remedy('repairs', 'https renew', null, { role: 'admin-key' }) };
+const RENEWALS = {
+  local: remedy('repairs', 'https local --renew', null, { role: 'admin-key' }),
+  domain: remedy('repairs', 'https renew', null, { role: 'admin-key' }),
+};
 
 export function viewHttps(platform: Platform, directory: Directory, gateway: Gateway): HttpsView {
   const { authority, domain } = directory;

@@ -1,6 +1,7 @@
 /** Which failures of a single node each service survives now, for `status`. */
-import { serviceState } from '#agent/features/cluster/status/public/verdict.ts';
+import { type Check, serviceState } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Availability } from '#agent/platform/feature.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { type Shortfall, shortfalls } from './capacity.ts';
 import { isSelected, type Reports } from './nodes.ts';
@@ -29,22 +30,40 @@ const unhealthy = (service: string): Availability => ({
 export async function availabilityOf(parts: Parts): Promise<readonly Availability[]> {
   const reports = parts.nodes.reports();
   const wanted = parts.records.all().filter(({ value }) => value.spec.replicas > 0);
-  const obligations = await (await parts.platform.use('status')).obligations();
+  const status = await parts.platform.use('status');
+  const obligations = await status.obligations();
+  const { checks } = status.current();
   const lacking = shortfalls(parts.layouts.cluster());
+  const whyMeshFails = (service: string, host: string): string | null => {
+    if (!hasQuorumWithout(parts, host, checks)) return 'too few of the other voters are known to reach each other';
+    const shortfall = lacking.get(service);
+    return shortfall?.node === host ? LACKS[shortfall.lacks] : null;
+  };
   return Promise.all(
     wanted.map(async ({ key: service, value: { spec } }) =>
       spec.replicas === 1 && serviceState(obligations, service) === 'failed'
         ? unhealthy(service)
-        : describe(parts, { service, spec }, reports, lacking.get(service)),
+        : describe(parts, { service, spec }, reports, whyMeshFails),
     ),
   );
+}
+
+/** Two voters both count as online while only the host connects them. */
+function hasQuorumWithout({ platform }: Parts, host: string, checks: ReadonlyMap<string, Check>): boolean {
+  const voters = platform.members.online().filter(({ voter, aid }) => voter && aid !== host);
+  const reaches = (from: NodeView, to: NodeView): boolean => {
+    const check = checks.get(from.aid);
+    return check !== undefined && 'report' in check && check.report.unreached?.includes(to.aid) !== true;
+  };
+  const quorum = platform.node.ownStatus().mesh?.quorum ?? 1;
+  return voters.some((one) => voters.filter((other) => reaches(one, other) && reaches(other, one)).length >= quorum);
 }
 
 async function describe(
   parts: Parts,
   { service, spec }: Wanted,
   reports: Reports,
-  shortfall: Shortfall | undefined,
+  whyMeshFails: (service: string, host: string) => string | null,
 ): Promise<Availability> {
   const { platform, records, nodes } = parts;
   const isHealthyOn = async ({ node }: { readonly node: string }): Promise<readonly string[]> => {
@@ -53,8 +72,10 @@ async function describe(
   };
   const [host, second] = (await Promise.all(records.placementOf(service).replicas.map(isHealthyOn))).flat();
   if (host === undefined) return unhealthy(service);
-  const lack = shortfall?.node === host ? LACKS[shortfall.lacks] : null;
-  const why = second === undefined ? ((await whyStopsWith(parts, host, { service, spec }, reports)) ?? lack) : null;
+  const why =
+    second === undefined
+      ? ((await whyStopsWith(parts, host, { service, spec }, reports)) ?? whyMeshFails(service, host))
+      : null;
   const survives = platform.members.online().flatMap(({ aid, name }) => (why === null || aid !== host ? [name] : []));
   if (why === null) return { service, survives, text: 'survives the failure of any one node' };
   const others =

@@ -12,7 +12,11 @@ export const panels: readonly Panel[] = [
       // Listing would start the feature on a mesh that does not use it.
       const item = (await api.call('status.overview', {})).find(({ name }) => name === 'services');
       return (
-        item && { label: 'Services', value: { text: String(item.value), link: { panel: 'services' } }, note: item.text }
+        item && {
+          label: 'Services',
+          value: { text: `${item.value} defined`, link: { panel: 'services' } },
+          note: item.text,
+        }
       );
     },
     async load(request) {

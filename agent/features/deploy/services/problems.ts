@@ -92,7 +92,8 @@ export class Problems {
   #uneven(): readonly Problem[] {
     const { platform, layouts } = this.#parts;
     const code = 'SERVICES_UNEVEN';
-    if (!platform.members.self().leader || acceptedRisks(platform, code).length > 0 || !isUneven(layouts.cluster())) return [];
+    if (!platform.members.self().leader || acceptedRisks(platform, code).length > 0 || !isUneven(layouts.cluster()))
+      return [];
     const spread = remedy('repairs', 'app spread', ['services.spread', {}], { role: 'admin-key' });
     const advice = advise`Run ${spread}, which restarts those that move, or accept it with ${acceptance(code)}.`;
     const text = 'the apps are spread unevenly over the nodes';
@@ -186,6 +187,7 @@ export class Problems {
           severity: 'warning',
           subject: name,
           text: `the update of ${name} to version ${undone.version.slice(0, 7)} was undone: ${undone.undo.reason}`,
+          dependsOn: [fact('storing', name), fact('serving', name)],
           ...advise`Correct the app, or keep the present version with ${keeping(this.#parts, name)}.`,
         },
       ];

@@ -37,7 +37,11 @@ export class Problems {
   async compareCopies(): Promise<void> {
     const parts = this.#parts;
     for (const { set, holder } of this.#local.all()) {
-      const isInTrouble = !isOnline(parts, set.record.holder) || holder?.failure !== undefined || isDiskHung(parts) || set.damage.length > 0;
+      const isInTrouble =
+        !isOnline(parts, set.record.holder) ||
+        holder?.failure !== undefined ||
+        isDiskHung(parts) ||
+        set.damage.length > 0;
       if (!isInTrouble) {
         this.#newest.delete(set.service);
         continue;
@@ -63,7 +67,8 @@ export class Problems {
       if (record.standbys.length === 0) return [storing];
       const behind = record.standbys.filter((node) => {
         const status = holder?.replicator.statusOf(node);
-        const isCurrent = status?.ageMs != null && status.lagMs < LIMITS.lagWarningMs / 4 && status.failure === undefined;
+        const isCurrent =
+          status?.ageMs != null && status.lagMs < LIMITS.lagWarningMs / 4 && status.failure === undefined;
         return !isCurrent || !isOnline(this.#parts, node);
       });
       const reason = `it waits for ${behind.map((node) => nameOf(this.#parts, node)).join(', ')}`;

@@ -199,8 +199,8 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   await click('Scale', page.getByRole('dialog'));
   await isSettled({ replicas: 0 });
   await visit('nodes');
-  await page.getByText('clock is scaled to 0').waitFor();
-  await page.getByRole('link', { name: '0 of 1' }).click();
+  await page.getByText('0 of 1 service healthy, 1 stopped').waitFor();
+  await page.getByRole('link', { name: '1 defined' }).click();
   await page.getByRole('row', { name: /clock.*0 of 0/ }).waitFor();
   await visit('services/clock');
   await click(/^Start$/);

@@ -5,7 +5,7 @@ import type { SimMachine } from '../machine.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import { checkRecovery, checkSurvival } from '../recovery-check.ts';
-import { watchStatus } from '../status-check.ts';
+import { survivedBy, watchStatus } from '../status-check.ts';
 import type { Scenario, World } from '../world.ts';
 
 async function statusWithin(world: World, linesMax: number): Promise<string> {
@@ -65,6 +65,16 @@ export const scenarios: Record<string, Scenario> = {
     const { alerts } = await world.terminal().api('alerts.list');
     assert.equal(alerts.map(({ rule }) => rule).join(), 'node-down');
     assert.match(alerts[0].summary, /app1: failed over/);
+  },
+
+  async 'an app does not survive its node while only that node connects the others'(world) {
+    await Owner.setUp(world, 3, 1);
+    const [app] = world.apps;
+    const others = world.members.filter((each) => each !== app.holder);
+    world.network.cuts.add((from, to) => others.includes(from) && others.includes(to));
+    await sleep(50_000);
+    for (const machine of world.members)
+      assert(!(await survivedBy(app, machine)).includes(app.holder.name), machine.name);
   },
 
   async 'an app whose disk is full, hung or missing is not healthy'(world) {

@@ -27,5 +27,14 @@ export function withCauses(problems: readonly Located[]): readonly Located[] {
   };
   return problems
     .map((each) => ({ ...each, causes: chainOf(each) }))
-    .filter(({ problem, causes }) => causes.length === 0 || !isVague(problem) || problem.severity === 'critical');
+    .filter(({ problem, causes }) => causes.length === 0 || !isVague(problem) || problem.severity === 'critical')
+    .map(withoutEarlyDismissal);
+}
+
+/** While a service is down, a dismissal that waits for its health would fail. */
+function withoutEarlyDismissal(located: Located): Located {
+  const { problem, causes: [cause] = [] } = located;
+  const isServiceDown = problem.service !== undefined && cause?.problem.service === problem.service;
+  if (!isServiceDown || problem.remedies?.[0]?.effect !== 'dismisses') return located;
+  return { ...located, problem: { ...problem, next: 'Get the service running first.', remedies: [] } };
 }

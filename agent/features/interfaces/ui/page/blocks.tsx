@@ -144,7 +144,9 @@ function Notices({ notices }: { notices: readonly Notice<Button>[] }): JSX.Eleme
         <ul>
           {notice.consequences?.map(({ text, next }) => (
             <li key={text}>
-              <Prose text={next === '' ? text : `${text}. ${next}`} />
+              <p>
+                <Prose text={next === '' ? text : `${text}. ${next}`} />
+              </p>
             </li>
           ))}
         </ul>

@@ -117,7 +117,12 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     input: { tokenId },
     confirm: `Revoke the invitation ${tokenId}?`,
   }),
-  'images.prune': () => ({ label: 'Remove unused images', method: 'images.prune', input: {}, confirm: 'Remove the images that no app uses?' }),
+  'images.prune': () => ({
+    label: 'Remove unused images',
+    method: 'images.prune',
+    input: {},
+    confirm: 'Remove the images that no app uses?',
+  }),
   'objects.scrub': () => ({
     label: 'Check the files',
     method: 'objects.scrub',
