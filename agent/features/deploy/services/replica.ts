@@ -279,9 +279,9 @@ export class Replica {
   async #launch({ health, facts }: Round): Promise<Outcome> {
     const { supervisor, update } = this.#host;
     const { assignment, secrets } = this.#prepared();
-    await update.holdClients('all');
     let volumes: AttachedVolumes | Wait | undefined;
     try {
+      await update.holdClients('all');
       volumes = await this.#host.attachVolumes(assignment);
     } catch (error) {
       return this.#block(health, error);
@@ -300,7 +300,7 @@ export class Replica {
     return LIMITS.firstCheckMs;
   }
 
-  /** Its volumes are unavailable. */
+  /** Its volumes or the firewall are unavailable. */
   #block(health: Health, error: unknown): Outcome {
     if (health !== this.#health) return 0;
     this.#start = undefined;

@@ -66,7 +66,7 @@ function update(given) {
       definitions: { local: new Map() },
     },
     permissions: { refusal: () => null },
-    platform: { clock: { mono: () => node.now }, log: vi.fn() },
+    platform: { clock: { mono: () => node.now, sleep: vi.fn() }, log: vi.fn() },
   };
   const supervisor = {
     inspect: async () =>
@@ -92,7 +92,7 @@ function update(given) {
     }
     return steps;
   };
-  return { node, replica, callbacks, settle };
+  return { node, replica, callbacks, hold, settle };
 }
 
 const STARTED = ['hold new', 'stop', 'hold all', 'mark', 'start new'];
@@ -121,6 +121,19 @@ test('data that clients could reach is not restored', async () => {
   const { replica, settle } = update({ web: 'failed', hasNft: false });
   expect(await settle()).not.toContain('undo');
   expect(replica.status.detail).toContain('its data was not restored');
+});
+
+test('one failed hold does not cost an update its undo', async () => {
+  const { hold, settle } = update({ web: 'failed' });
+  vi.spyOn(hold, 'apply').mockRejectedValueOnce(new Error('busy'));
+  expect(await settle()).toEqual([...STARTED, 'undo']);
+});
+
+test('an update whose hold stops working is given up before the new version starts', async () => {
+  const { replica, hold, settle } = update({});
+  vi.spyOn(hold, 'apply').mockResolvedValueOnce().mockRejectedValue(new Error('busy'));
+  expect(await settle()).toEqual(['stop']);
+  expect(replica.status).toMatchObject({ isRejected: true, isInterrupted: true });
 });
 
 test('a stale trial is committed, not undone, if clients have reached what is running', async () => {

@@ -42,6 +42,8 @@ interface Attempt {
   /** Undefined until the new version starts. */
   trial?: Trial;
   detail?: string;
+  /** A hold has succeeded, so this node can hold clients. */
+  hasHeld?: boolean;
   /** Why clients cannot be held. The data is then never restored, because they may have written to it. */
   holdFailure?: string;
   /** Why it has failed. The replica then waits for another version. */
@@ -214,7 +216,7 @@ export class Update {
     await waitOf(this.#volumes?.undoUpdate(this.#name));
   }
 
-  /** Does nothing outside an update that can be undone. */
+  /** Does nothing outside an update that can be undone. Only a node on which no hold succeeds updates without one. */
   async holdClients(connections: Hold['connections']): Promise<void> {
     const attempt = this.#attempt;
     if (attempt === undefined || attempt.holdFailure !== undefined) return;
@@ -224,15 +226,26 @@ export class Update {
     const usesHostNetwork = versions
       .flatMap((containers) => Object.values(containers))
       .some(({ network }) => network === 'host');
-    await this.#hold
-      .apply({ connections, published, usesHostNetwork, probedPort: spec.port })
-      .catch((error: unknown) => {
-        attempt.holdFailure = messageOf(error);
-        this.#parts.platform.log(
-          'warning',
-          `the clients of service ${this.#name} cannot be held: ${attempt.holdFailure}`,
-        );
-      });
+    try {
+      await this.#applyHold({ connections, published, usesHostNetwork, probedPort: spec.port });
+      attempt.hasHeld = true;
+    } catch (error) {
+      // The rules from before the start still apply, and the next round tries again.
+      if (attempt.trial !== undefined) return;
+      if (attempt.hasHeld === true) throw error;
+      attempt.holdFailure = messageOf(error);
+      this.#parts.platform.log('warning', `the clients of service ${this.#name} cannot be held: ${messageOf(error)}`);
+    }
+  }
+
+  async #applyHold(hold: Hold, triesLeft: number = LIMITS.holdTries): Promise<void> {
+    try {
+      await this.#hold.apply(hold);
+    } catch (error) {
+      if (triesLeft === 1) throw error;
+      await this.#parts.platform.clock.sleep(LIMITS.startingCheckMs);
+      await this.#applyHold(hold, triesLeft - 1);
+    }
   }
 
   /** The snapshot on which this version starts instead of the present data. */

@@ -31,6 +31,8 @@ export const SERVICE_LIMITS = {
   startingCheckMs: 500,
   /** Time from a start to the first check. */
   firstCheckMs: 200,
+  /** Tries to hold an app's clients for an update. */
+  holdTries: 4,
   /** A start that has waited this long checks its images, ports and secrets again. */
   preparedMs: MINUTE,
   /** A health check or a call to another node fails after this time. */
