@@ -16,7 +16,7 @@ export interface RenewalFacts {
   readonly isOutdated: boolean;
   readonly isRenewedByFence: boolean;
   readonly isDiskHung: boolean;
-  /** The node from which this one took over, if it is reachable and was not asked for its last changes yet. */
+  /** The node from which this one took over, if it is reachable and its last changes may still be fetched. */
   readonly formerHolder: string | undefined;
 }
 

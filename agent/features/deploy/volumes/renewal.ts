@@ -15,6 +15,7 @@ import type { Replicator } from './replicator.ts';
 
 /** No record has this revision, so a standby responds without a promise. */
 const NO_REVISION = -1;
+const FETCH_RETRY_MS = 500;
 
 export class LeaseRenewal {
   readonly #set: LocalSet;
@@ -137,7 +138,12 @@ export class LeaseRenewal {
   async #fetch(from: string): Promise<void> {
     const { parts, service, succession } = this.#set;
     if (succession === undefined) return;
-    succession.lastChanges = await fetchLastChanges(this.#set, from).catch((error: unknown) => {
+    succession.lastChanges = await fetchLastChanges(this.#set, from).catch(async (error: unknown) => {
+      // A link that has just returned can break once more. Another attempt within the wait delays nothing.
+      if (this.#set.lease.waitLeftMs(this.#set.record, sinceBoot()) > FETCH_RETRY_MS) {
+        await systemClock.sleep(FETCH_RETRY_MS);
+        return undefined;
+      }
       const text = `the last changes to the volumes of ${service} were not fetched from ${nameOf(parts, from)}`;
       parts.platform.log('warning', `${text}: ${messageOf(error)}`);
       return null;

@@ -69,7 +69,7 @@ export interface Succession {
   readonly epoch: number;
   readonly loss: Loss;
   /** The former holder's last snapshot, once the successor has it. Null if it could not be fetched. */
-  lastChanges?: string | null;
+  lastChanges?: string | null | undefined;
 }
 
 /** The record with which a successor ends its wait. */
