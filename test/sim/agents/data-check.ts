@@ -95,7 +95,9 @@ export class DataCheck {
     const lost = writesMissingFrom(app.head, found);
     const foundAt = found?.at ?? -Infinity;
     const rewind = [...app.rewinds].findLast(({ notBefore, notAfter }) => notBefore <= foundAt && foundAt <= notAfter);
-    if (rewind !== undefined && found !== app.head) app.rewinds.delete(rewind);
+    // After a failover, the rewind may be still to come.
+    const mayBeFailover = lost.length > 0 && machine !== app.holder && faults.explainsLoss(app.servedAt, app.holder!);
+    if (rewind !== undefined && found !== app.head && !mayBeFailover) app.rewinds.delete(rewind);
     app.head = found;
     for (const confirmed of [...app.rewinds].filter(({ isConfirmed }) => isConfirmed)) {
       app.rewinds.delete(confirmed);
