@@ -177,6 +177,7 @@ const WITHOUT_ROUTE = {
   'images.put-files': 'a bundle is named by its content',
   'ingress.remove': 'it removes no name of a service',
   'services.cancel': 'deployment.test.ts covers it',
+  'services.spread': 'it needs a running app; services/place.test.ts checks its refusal',
   'ui.await-pairing': 'only ui.add-device gives rights',
   'ui.open-pairing': 'only ui.add-device gives rights',
   'volumes.remove-snapshot': 'it needs btrfs; its key is among the approved ones below',
