@@ -21,6 +21,6 @@ function hintFor({ remedies = [] }: ListedProblem, { role, actsAsAdmin, onlyVote
     return needsKey || roles.includes('admin') ? 'In a terminal, that takes an admin.' : undefined;
   if (!needsKey || actsAsAdmin) return undefined;
   return onlyVoter === undefined
-    ? "Do that where an admin's key is, as on the computer that ran `robonet init`."
+    ? "Do that where an admin's key is, as on the computer that created the mesh."
     : `Do that on ${onlyVoter}, or where an admin's key is.`;
 }

@@ -119,7 +119,9 @@ export function verdictOf(
     return reason === null ? [] : [{ node: node.name, reason }];
   });
   const online = new Map([...checks].filter(([aid]) => members.some((node) => node.aid === aid && !isGone(node))));
-  const obligations = findings.obligations && listObligations(findings.obligations, online, located);
+  const listed = findings.obligations && listObligations(findings.obligations, online, located);
+  const isAway = awayProblem(status, findings.absences) !== undefined;
+  const obligations = isAway ? listed?.map((each) => ({ ...each, state: 'unknown' as const })) : listed;
   return { problems, unchecked, obligations };
 }
 
