@@ -15,11 +15,11 @@ async function statusWithin(world: World, linesMax: number): Promise<string> {
   return out;
 }
 
-/** Deployed at once and with few writes, to keep the run short. */
+/** The deployments overlap and the apps rarely write, to keep the run short. */
 async function household(world: World, nodes: number): Promise<Owner> {
   const owner = await Owner.setUp(world, nodes, 0);
   const apps = Array.from({ length: 20 }, () => Object.assign(world.addApp(), { intervalMs: 60_000 }));
-  await Promise.all(apps.map((app) => owner.deploy(app)));
+  await Promise.all(apps.map((app, index) => sleep(index * 600).then(() => owner.deploy(app))));
   await sleep(5_000);
   return owner;
 }
