@@ -18,9 +18,11 @@ export function usageOf(unit: string, pid: string): NonNullable<ProcessState['us
   const cpuSeconds = isUnified
     ? Number(/^usage_usec (\d+)/m.exec(read('', 'cpu.stat'))?.[1] ?? 0) / 1e6
     : Number(read('cpuacct', 'cpuacct.usage')) / 1e9;
-// The page cache does not count, because the kernel can reclaim it.
-const sizes = read(isUnified ? '' : 'memory', 'memory.stat').matchAll(isUnified ? /^(?:anon|shmem) (\d+)/gm : /^total_(?:rss|shmem) (\d+)/gm);
-const memoryBytes = [...sizes].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
+  // The page cache does not count, because the kernel can reclaim it.
+  const sizes = read(isUnified ? '' : 'memory', 'memory.stat').matchAll(
+    isUnified ? /^(?:anon|shmem) (\d+)/gm : /^total_(?:rss|shmem) (\d+)/gm,
+  );
+  const memoryBytes = [...sizes].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
   if (memoryBytes > 0) return { cpuSeconds, memoryBytes };
   // Raspberry Pi OS boots without the memory controller.
   const pids = read(isUnified ? '' : 'pids', 'cgroup.procs', false).match(/\d+/g) ?? [];

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { BundledFile, LoadedImage } from '#agent/platform/workloads/containers.ts';
 import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
-import { digestSchema, imagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
+import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { errors } from './errors.ts';
 import { parseMirrors } from './mirrors.ts';
 import { IMAGE_KEYS, imageRecord } from './records.ts';
@@ -193,6 +193,8 @@ export const contract = {
 export interface Images {
   /** Installs Podman and btrfs-progs on this node. Call it only from an approved operation. */
   setUp(): Promise<string>;
+  /** Fetches the image into the mesh if it is not there. With `dryRun`, only asks the registry. */
+  pin(image: string, dryRun: boolean): Promise<ImagePin>;
   /** Who gave this digest that name without an admin's key. */
   pusherOf(image: string, digest: string): string | undefined;
   /** Makes sure that this node's Podman has them. */

@@ -49,7 +49,7 @@ export function installAsyncFiles(): void {
     if (name in fs.promises) fs.promises[name] = (...input) => call(name, ...input);
     fs[name] = (...input) => {
       const done = input.pop();
-      call(name, ...input).then((result) => done(null, result, input[1]), done);
+      void call(name, ...input).then((result) => done(null, result, input[1]), done);
     };
   }
   fs.read[promisify.custom] = async (...input) => ({ bytesRead: await call('read', ...input), buffer: input[1] });
