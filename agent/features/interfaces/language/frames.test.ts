@@ -226,7 +226,7 @@ describe('an answer', () => {
     path: '/b',
     schedule: { everyMs: 1_000, since: 0, ended: null },
     lastGood: null,
-    lastFailure: { at: NOW, cause: 'full' },
+    lastFailure: { at: NOW, cause: 'full', next: 'Check the disk.' },
   };
   const sources = {
     'status.features': ['backups', 'pools', 'workflows'],
