@@ -5,6 +5,7 @@ import { containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { assert } from '#core/errors/assert.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { Collector } from './collector.ts';
@@ -80,6 +81,12 @@ export function start(platform: Platform): Service<'images'> {
     operations: { 'images.setup': () => setUp(platform) },
     provides: {
       setUp: () => setUp(platform),
+      pin: async (image, dryRun) => {
+        if (dryRun) return library.resolve(image, {}, platform.signal);
+        const pin = (await Array.fromAsync(library.pull(image, {}, platform.signal, 'a workload'))).at(-1)?.pin;
+        assert(pin !== undefined, 'a pull ends with its pin');
+        return pin;
+      },
       pusherOf: (image, digest) => library.pusherOf(image, digest),
       load: (digests) => local.load(digests),
       preload: (digest) => local.preload(digest),
