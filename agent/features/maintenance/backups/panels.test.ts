@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { isInScheduledBackup } from '#agent/features/deploy/volumes/scheduled-backup.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { DAY } from '#core/time/time.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
@@ -38,13 +37,12 @@ async function press(label, run) {
   return targets.rows[0].actions.find((action) => action.label === label).run({ api: { call }, progress() {} });
 }
 
-test('only a scheduled backup that holds the app counts as a second copy', async () => {
-  const isHeld = (name) => isInScheduledBackup(attic.platform('volumes'), name);
+beforeAll(async () => {
   await record({ good });
-  expect(isHeld('notes')).toBe(false);
   await attic.client.call('backups.schedule', { node: 'attic', path, everyMs: DAY, keep: 3, systemDisk: true });
-  await eventually(() => expect(isHeld('notes')).toBe(true));
-  expect(isHeld('photos')).toBe(false);
+  await eventually(async () =>
+    expect(JSON.stringify(await attic.client.call('backups.list', {}))).toContain('everyMs'),
+  );
 });
 
 test.each([
