@@ -430,6 +430,7 @@ export const contract = {
         service: serviceName,
         volumes: archives,
         on: nodeReference.optional().describe('the preferred node, if no online node holds them'),
+        keepsOthers: z.boolean().optional().describe('lets an online holder keep the volumes that have no archive'),
         dryRun,
       }),
       output: ofService.extend({

@@ -30,7 +30,8 @@ export async function importAll(
   const { rpc, streams } = parts.platform.as(principal);
   // An agent that cannot import them together fails here, before the upload is read.
   const isLost = (await rpc.call(node, 'volumes.has-lost', { service }, { signal })) || takesOver;
-  if (record !== undefined) requireAll(parts, request, record, isLost);
+  const mayKeepOthers = request.keepsOthers === true && !takesOver;
+  if (record !== undefined && !mayKeepOthers) requireAll(parts, request, record, isLost);
   const result = { service, node: nameOf(parts, node), isLost, undo: [] };
   if (dryRun) return result;
 

@@ -9,7 +9,7 @@ import type { BackupFolder } from './backup-folder.ts';
 import { ChunkSeries, type SeriesOptions, type SeriesResult } from './chunk-series.ts';
 import { isTargetFault } from './storage/errors.ts';
 import { type Entry, totalBytes } from './generations.ts';
-import { blobName, keyOf, MANIFEST, type Manifest, type SavedItem, titleOf } from './state/manifest.ts';
+import { blobName, keyOf, MANIFEST, type Manifest, type SavedItem, SERVICE, titleOf } from './state/manifest.ts';
 import { readManifest } from './saved-state.ts';
 import type { VolumeResult } from './volume-backup.ts';
 
@@ -51,6 +51,12 @@ export async function stateOfMesh(
     throw error;
   }
   return listing;
+}
+
+function withInconsistency(item: SavedItem, volumes: VolumeResult | undefined): SavedItem {
+  if (item.kind !== SERVICE || volumes?.inconsistent.includes(item.name) !== true) return item;
+  const text = `one point in time for the volumes of ${item.name} (all were copied, but a local one changed meanwhile; give it copies, or stop the service for the backup)`;
+  return { ...item, omitted: [...item.omitted, text] };
 }
 
 export class StateBackup {
@@ -99,7 +105,7 @@ export class StateBackup {
     const { key } = await this.#client.call('backups.recovery-key', {});
     const failed = listing.unlisted.map(({ kind, error }) => ({ name: `each ${kind}`, error }));
     const items = this.#carryOver((item) => listing.unlisted.some(({ kind }) => kind === item.kind));
-    for (const item of listing.items)
+    for (const item of listing.items.map((each) => withInconsistency(each, volumes)))
       try {
         await this.#copyBlobs(item, key);
         items.push(item);

@@ -195,12 +195,24 @@ test('a dry run finds damage in each part of the state that the mesh still has',
   expect(outputs.join()).toContain('secret token: damaged');
 });
 
+test('a backup and its restore both name an app whose volumes are from different times', async () => {
+  const counts = { bytes: 0, copiedBytes: 0, verifiedBytes: 0, lostChunks: 0, lostGenerations: 0 };
+  const run = vi.spyOn(VolumeBackup.prototype, 'run');
+  onTestFinished(() => run.mockRestore());
+  run.mockResolvedValueOnce({ ...counts, names: [], failed: [], inconsistent: ['idle'] });
+  for (const line of [`store backup ${path('busy')}`, `store restore --from ${path('busy')} --dry-run`]) {
+    const { out, err } = await must(a, line);
+    expect(out + err).toContain('not in the backup: one point in time for the volumes of idle');
+  }
+  await must(a, `store backup ${path('busy')} --off`);
+});
+
 test("a dry run and the next backup both notice that the volumes' folder is gone", async () => {
   // The state then refers to a generation of volumes that is not on the disk.
   const copied = { generation: 3, names: [], failed: [], bytes: 0, copiedBytes: 0, verifiedBytes: 0 };
   const run = vi.spyOn(VolumeBackup.prototype, 'run');
   onTestFinished(() => run.mockRestore());
-  run.mockResolvedValueOnce({ ...copied, lostChunks: 0, lostGenerations: 0 });
+  run.mockResolvedValueOnce({ ...copied, inconsistent: [], lostChunks: 0, lostGenerations: 0 });
   await must(a, `store backup ${path('bare')}`);
   expect(await a.robonet(['store', 'restore', '--from', path('bare'), '--dry-run'])).toMatchObject({
     code: 2,

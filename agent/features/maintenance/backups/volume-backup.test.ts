@@ -111,9 +111,10 @@ test('a restore fails for a volume whose holder has left, and leaves the other o
 });
 
 test.each([
-  [1, 'one+ two+', 0],
-  [Infinity, 'one two', 1],
-])('with %d writes between its volumes, a backup holds "%s"', async (writes, held, failures) => {
+  [1, 'one+ two+', []],
+  [Infinity, 'one++ two+++', ['db']],
+  [Infinity, 'one two+', ['db'], 'two+++'],
+])('with %d writes between its volumes, a backup holds "%s"', async (writes, held, expected, unreadable?) => {
   await run();
   const volumes = Object.entries({ data: 'replicated', files: 'local' }).map(([name, kind]) => ({
     service: 'db',
@@ -123,16 +124,17 @@ test.each([
   const busy = {
     call: async (method) => (method === 'volumes.inventory' ? { volumes, removed } : contents.files),
     async *stream(method, input) {
+      if (contents.files === unreadable) throw new Error('file changed as we read it');
       yield* client.stream(method, input);
       if (writes > 0) contents = { data: `${contents.data}+`, files: `${contents.files}+` };
       writes -= 1;
     },
   };
-  const { failed } = await new VolumeBackup(busy, { signal: new AbortController().signal }, folder).run({
+  const { failed, inconsistent } = await new VolumeBackup(busy, { signal: new AbortController().signal }, folder).run({
     keep: 2,
     time: 0,
   });
-  expect([await newest(), failed.length]).toEqual([held, failures]);
+  expect([await newest(), failed, inconsistent]).toEqual([held, [], expected]);
 });
 
 /** A restore through an agent of version 0.3, which has these volumes. */

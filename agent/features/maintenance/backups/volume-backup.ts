@@ -18,13 +18,19 @@ import { type Entry, totalBytes } from './generations.ts';
 
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
-const ATTEMPTS_MAX = 3;
 
 export interface VolumeResult extends SeriesResult {
   readonly names: readonly string[];
   readonly bytes: number;
   /** The backup keeps its earlier copy of each. */
   readonly failed: readonly (Failure & { readonly name: string })[];
+  /** The services whose volumes are from different times, because a local one changed during the copy. */
+  readonly inconsistent: readonly string[];
+}
+
+interface ServiceCopy {
+  readonly archives: ReadonlyMap<string, Entry[]>;
+  readonly isConsistent: boolean;
 }
 
 export const referenceOf = ({ service, name }: { readonly service: string; readonly name: string }): string =>
@@ -57,10 +63,13 @@ export class VolumeBackup {
     const { earlier } = series;
     const next = new Map(earlier);
     const failed: VolumeResult['failed'][number][] = [];
+    const inconsistent: string[] = [];
     for (const [service, own] of Map.groupBy(volumes, (volume) => volume.service)) {
       try {
         // All of a service's volumes are from one run, or its database would not match its files.
-        for (const [name, entries] of await this.#copyService(service, own, series)) next.set(name, entries);
+        const { archives, isConsistent } = await this.#copyService(service, own, series);
+        for (const [name, entries] of archives) next.set(name, entries);
+        if (!isConsistent) inconsistent.push(service);
       } catch (cause) {
         this.#context.signal.throwIfAborted();
         if (isTargetFault(cause)) throw cause;
@@ -90,36 +99,38 @@ export class VolumeBackup {
 
     const entries = [...next.values()].flat();
     const result = await series.finish(entries, failed.length > 0);
-    return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed };
+    return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed, inconsistent };
+  }
+
+  /** Repeats an inconsistent copy only once, because each attempt reads the local volumes whole. */
+  async #copyService(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
+    const first = await this.#copyOnce(service, volumes, series);
+    if (first.isConsistent) return first;
+    return this.#copyOnce(service, volumes, series).catch((error: unknown) => {
+      this.#context.signal.throwIfAborted();
+      if (isTargetFault(error)) throw error;
+      return first;
+    });
   }
 
   /** Local volumes have no snapshot. They match the others if they stay unchanged from before the snapshot until they are read. */
-  async #copyService(
-    service: string,
-    volumes: MeshVolumes['volumes'],
-    series: ChunkSeries,
-  ): Promise<Map<string, Entry[]>> {
-    const copied = new Map<string, Entry[]>();
+  async #copyOnce(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
+    const archives = new Map<string, Entry[]>();
     const local = volumes.filter(({ kind }) => kind === 'local').map(referenceOf);
     const replicated = volumes.filter(({ kind }) => kind !== 'local').map(referenceOf);
     const mayDiffer = local.length > 0 && volumes.length > 1;
-    const checkpoint = (): Promise<string> =>
-      this.#client.call('volumes.checkpoint', { volume: service }, patient(this.#context));
-    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
-      const before = mayDiffer ? await this.#fingerprint(service) : undefined;
-      // The holder keeps the snapshot only while it is read, so those volumes come first.
-      let snapshot: string | undefined;
-      for (const name of replicated) {
-        snapshot ??= await checkpoint();
-        copied.set(
-          name,
-          series.unchanged(name, snapshot) ?? (await series.copy(name, snapshot, this.#export(name, snapshot))),
-        );
-      }
-      for (const name of local) copied.set(name, await series.copy(name, LOCAL, this.#export(name, LOCAL)));
-      if (before === undefined || before === (await this.#fingerprint(service))) return copied;
+    const before = mayDiffer ? await this.#fingerprint(service) : undefined;
+    // The holder keeps the snapshot only while it is read, so those volumes come first.
+    let snapshot: string | undefined;
+    for (const name of replicated) {
+      snapshot ??= await this.#client.call('volumes.checkpoint', { volume: service }, patient(this.#context));
+      archives.set(
+        name,
+        series.unchanged(name, snapshot) ?? (await series.copy(name, snapshot, this.#export(name, snapshot))),
+      );
     }
-    throw new Error(`${local.join(' or ')} kept changing, so they would be from different times`);
+    for (const name of local) archives.set(name, await series.copy(name, LOCAL, this.#export(name, LOCAL)));
+    return { archives, isConsistent: before === undefined || before === (await this.#fingerprint(service)) };
   }
 
   /** Undefined if the holder's agent is too old to tell. */

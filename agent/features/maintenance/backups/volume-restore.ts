@@ -76,6 +76,8 @@ export class VolumeRestore {
   #orphaned = new Set<string>();
   /** The service whose existing volumes are replaced, because they are lost. */
   #lost: string | undefined;
+  /** With `--volume SERVICE`, the volumes that the generation lacks stay as they are. */
+  #keepsOthers = false;
 
   constructor(backup: BackupFolder, invocation: Invocation, context: VerbContext, failed: Failures) {
     this.#folder = backup.volumes();
@@ -176,10 +178,18 @@ export class VolumeRestore {
       const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
       throw new Fault(errors['RN-OBJECT-001'], printable(text), { next });
     }
-    if (!wanted.includes('/')) return this.#importAll(chosen);
+    if (!wanted.includes('/')) return this.#replaceService(wanted);
     await this.#attempt(`volume ${wanted}`, () =>
       this.#importSingly(serviceOf(wanted), chosen, this.#invocation.text('on')),
     );
+  }
+
+  async #replaceService(service: string): Promise<void> {
+    const others = [...this.#existing].filter((volume) => serviceOf(volume) === service && !this.#archives.has(volume));
+    for (const volume of others)
+      this.#context.output.note(`that generation lacks ${volume}, which stays as it is and may not match the others`);
+    this.#keepsOthers = true;
+    await this.#importAll(this.#archivesOf(service));
   }
 
   async #load(number: number | undefined, asOf: number | undefined): Promise<void> {
@@ -231,7 +241,7 @@ export class VolumeRestore {
     return clientFor(this.#invocation)
       .call(
         'volumes.import-all',
-        { service, volumes: describeArchives(archives), on, dryRun: true },
+        { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers, dryRun: true },
         patient(this.#context),
       )
       .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
@@ -247,7 +257,7 @@ export class VolumeRestore {
     const parts = joinParts(archives.map(([, entries]) => contentOf(this.#folder, entries)));
     const { node, undo } = await clientFor(this.#invocation).call(
       'volumes.import-all',
-      { service, volumes: describeArchives(archives), on },
+      { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers },
       { ...patient(context), body: withProgress(parts, context, { bytes: 0 }) },
     );
     for (const [index, [volume]] of archives.entries()) this.#report(volume, node, undo[index] ?? null);

@@ -1,5 +1,6 @@
 /** Restores from a backup. The world checks all the time that no app serves empty volumes, or ones from two times. */
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { volumes } from '#agent/features/deploy/volumes/feature.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { HEAD_FILE } from '../app.ts';
@@ -73,6 +74,26 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(1_000);
     assert(await world.until(() => world.serves(app)));
     assert.doesNotMatch(await world.must('volume snapshots app1'), /-undo/);
+  },
+
+  async 'a restore of volumes keeps and names one that the backup lacks'(world) {
+    await Owner.setUp(world, 1, 0);
+    const add = async (volume) => {
+      const body = [await archiveOf(new Map([['file', volume]]))];
+      await world.machines[0].inAgent(({ host }) =>
+        host.platformFor(volumes).api.call('volumes.import', { volume }, { body: Readable.from(body) }),
+      );
+    };
+    await add('db/early');
+    await world.must(`store backup ${BACKUP} --system-disk`);
+    await add('db/late');
+    await world.must('service run db --replicas 0 --volume early --volume late --yes -- true');
+    await sleep(3_000);
+    const { code, err } = await world.robonet(`store restore --from ${BACKUP} --volume db --yes`);
+    assert.equal(code, 0, err);
+    assert.match(err, /lacks db\/late/);
+    const live = world.machines[0].disk.stored('db').find(({ kind }) => kind === 'live');
+    assert.equal(live.volumes.get('late').get('file'), 'db/late');
   },
 
   async 'a restore fills the blank disk of the only node, and replaces no app that has its data'(world) {
