@@ -1,4 +1,6 @@
 import { spawn } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { stagedFence } from '#test/kit/staged-fence.ts';
@@ -96,4 +98,25 @@ test('the last deadlines hold while the table cannot be read', async () => {
   const { read, run } = withService(110_000);
   await run('round; : >fence/leases; round');
   expect(read('systemctl')).toBe('');
+});
+
+test('a service is killed although the process ID of its last stop is in use again', async () => {
+  const { run, state } = withService(110_000);
+  await run(`ending[db]=$$; round; sed -i '/^db /d' fence/leases; round`);
+  await expect.poll(state).toBe('SIGKILL');
+});
+
+test("a datagram that a timed-out read leaves in bash's buffer reaches no later read", async () => {
+  const { read, run } = stagedFence();
+  const standby = createSocket('udp4').bind(0, '127.0.0.1');
+  onTestFinished(() => void standby.close());
+  await once(standby, 'listening');
+  // The race cannot be forced, so a variable stands in for the buffer.
+  await run(`read() {
+      if [[ $* == *'-u 4'* ]]; then buffer=token; return 142; fi
+      builtin read "$@" <<<"$buffer$(cat)"
+    }
+    responds 127.0.0.1/${standby.address().port} request token
+    read -r line <uptime; echo "$line" >line`);
+  expect(read('line')).toBe('100.00 0');
 });

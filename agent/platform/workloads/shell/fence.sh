@@ -133,6 +133,8 @@ review_service() {
     end_service
     return
   fi
+  # Another process may get the ID of the one that last ended this service, and would then prevent the next end.
+  unset 'ending[$service]'
   ((review_at < deadline - overdue)) || review_at=$((deadline - overdue))
   if ((now >= deadline && now >= ${renewed[$service]:-0})); then
     if ((is_stopping)) || ! freeze; then end_service; fi
