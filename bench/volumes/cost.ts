@@ -43,7 +43,7 @@ async function totalsOf(host: Host): Promise<Usage> {
     }
   });
   const ticks = stats.flatMap((stat) => stat.split(') ')[1]?.split(' ').slice(11, 15) ?? []).map(Number);
-  const own = processes.filter(({ command }) => /robonet agent$|robonet-fence/.test(command));
+  const own = processes.filter(({ command }) => /robonet agent$|fence\.sh watch/.test(command));
   return {
     writtenBytes: 512 * (device[6] ?? Number.NaN),
     journalLines,

@@ -12,6 +12,7 @@ const attempt = (host, command) => sh(host, `${command} 2>&1 || echo "exit $?"`)
 const until = (what, look) => waitFor(what, { withinMs: 60_000, everyMs: 500, evidence: lan.evidence }, look);
 const problemsOnA = async () =>
   JSON.parse(await sh('a', 'robonet status --json || true')).problems.filter(({ code }) => code.startsWith('BACKUP_'));
+const MISSING = { code: 'BACKUP_MISSING', severity: 'notice' };
 
 const lan = useLan(
   () => ['a', 'b'].map((name) => ({ name, programs: { robonet: robonetProgram() } })),
@@ -46,7 +47,8 @@ test('a full, read-only or unmounted disk is an error, and what was copied can b
   expect(await sh('a', 'ls -A stick')).toBe('');
   expect(await problemsOnA()).toMatchObject([{ code: 'BACKUP_FAILED' }]);
   await sh('a', 'robonet store backup stick --off');
-  expect(await problemsOnA()).toEqual([]);
+  await until('the files are known to have no backup', async () => (await problemsOnA()).length > 0);
+  expect(await problemsOnA()).toMatchObject([MISSING]);
 }, 300_000);
 
 test('a scheduled backup waits for its disk, and another node reports it', async () => {
@@ -55,7 +57,7 @@ test('a scheduled backup waits for its disk, and another node reports it', async
     /no disk is mounted.*exit 1$/s,
   );
   expect(await sh('b', 'ls -A usb')).toBe('');
-  expect(await problemsOnA()).toMatchObject([{ code: 'BACKUP_FAILED', severity: 'critical' }]);
+  expect(await problemsOnA()).toMatchObject([{ code: 'BACKUP_FAILED', severity: 'critical' }, MISSING]);
   await sh('b', 'mount -t tmpfs usb usb');
   expect(await sh('a', 'robonet store backup /srv/usb/backup --on b')).toContain(
     'generation 1 is complete: 12 objects',

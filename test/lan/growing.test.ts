@@ -73,7 +73,7 @@ test('an agent that waits 25 s for its disk keeps its lease', async () => {
   await statusSays('jotter survives the failure of any one node');
   await sh('sleep 12');
   expect(await starts()).toBe(before);
-  expect(await sh('robonet events --limit 200', 'a')).not.toContain('was killed');
+  expect(await sh('robonet events --limit 200', 'a')).not.toMatch(/was (killed|paused)/);
 }, 600_000);
 
 test('`status` names a container that ran out of memory', async () => {
@@ -124,7 +124,7 @@ test('a reinstalled node offers the volumes on its old disk, also from a convert
   await sh(
     'before=$(stat -c %i /srv/pool.img); sh -euc "$(cat)" sh /srv/pool.img /run/convert/pool; test $(stat -c %i /srv/pool.img) != $before',
     holder,
-    CONVERT.replace('-gt 4096', '-gt 0'),
+    CONVERT.replace('-gt "$sector_bytes"', '-gt 0'),
   );
   await sh(`mv /srv/pool.img ${old}`, holder);
   await statusSays(`robonet volume recover --on ${holder}`);

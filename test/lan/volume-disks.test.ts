@@ -136,7 +136,7 @@ test('a damaged standby of an idle volume keeps its snapshot until the replaceme
   await sh('systemctl start robonet', holder);
   await replicated(standby, 'dd if=spoilt iflag=nocache count=0; grep -c standby-damage spoilt');
   await eventually(`! ls -d ${COPY}/replaced-*`, standby);
-  await eventually('! { robonet status; robonet volume list; } | grep damaged');
+  await eventually('! { robonet status --verbose; robonet volume list; } | grep damaged');
 }, 400_000);
 
 test('a damaged copy is found once a read fails, and is replaced after the printed move', async () => {
@@ -154,7 +154,7 @@ test('a damaged copy is found once a read fails, and is replaced after the print
   await reported(`robonet volume move db --to ${standby}`);
   await sh(`$({ robonet status || true; } | grep -o 'robonet volume move db --to ${standby}')`);
   await replicated(holder, 'dd if=marked iflag=nocache count=0; grep -c damage-here marked');
-  await eventually('! { robonet status; robonet volume list; } | grep damaged');
+  await eventually('! { robonet status --verbose; robonet volume list; } | grep damaged');
   await sh(`grep -c damage-here ${DATA}/marked; rm ${DATA}/marked`, standby);
   await replicated(holder, 'test ! -e marked');
 }, 400_000);
