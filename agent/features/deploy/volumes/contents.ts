@@ -41,7 +41,13 @@ export async function finishImport(set: LocalSet, pending = set.record.pendingIm
   for (const { path, aside } of moves) await disk.setAside(path, aside);
   for (const { path, aside, staged } of moves) await disk.setAside(path, aside, staged);
   if (usesPool) await copy.adoptStaged(pending.id, record.epoch);
+  keepFolderOf(set, usesPool ? 'replicated' : 'local');
   await set.write(({ pendingImport: _finished, ...rest }) => rest);
+}
+
+/** Without systemd, volumes are in the service's home. */
+function keepFolderOf(set: LocalSet, kind: VolumeKind): void {
+  if (set.hasSystemd) set.parts.pool.keepFolderOf(kind);
 }
 
 /** Makes this epoch's subvolume from its base. It is made empty only while the service has no replicated volume. */
@@ -125,6 +131,7 @@ export async function prepare(set: LocalSet, wanted: VolumePlan['volumes']): Pro
     const source =
       before === undefined ? join(parts.platform.workloads.services.homeOf(service), name) : pathOf(set, name, before);
     if (before !== undefined && !(await disk.hasVolume(source))) throw missing(service, `its volume ${name}`);
+    if (before !== undefined) keepFolderOf(set, before);
     if (before === kind) continue;
     if (before !== undefined) await disk.setAside(path, asidePathOf(set, path));
     const isCopied = await disk.createVolume(path, source);

@@ -87,10 +87,16 @@ export class Copy {
   async load(wanted?: string): Promise<void> {
     await this.loadLists();
     if (this.logged.length === 0) return;
+    await this.replayLog(wanted);
+    await this.#log?.clear();
+  }
+
+  /** Leaves the log's file in place. */
+  async replayLog(wanted?: string): Promise<void> {
+    await this.loadLists();
     const entries = (await this.#log?.readAfter(newestOf(this.snapshots)?.id)) ?? [];
     if (!(await this.#replay(entries, wanted)))
       for (const entry of entries) if (!(await this.#replay([entry], wanted))) break;
-    await this.#log?.clear();
   }
 
   async loadLists(): Promise<void> {

@@ -9,6 +9,7 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { DiskSpace, VolumeDisk } from './disk/calls.ts';
 import { volumeDisk } from './disk/port.ts';
+import type { VolumeKind } from './records.ts';
 import { WriteBudget } from './write-budget.ts';
 
 /** ext4 allows no file of 16 TiB. */
@@ -93,11 +94,21 @@ export class Pool {
     const folder = join(chosen, 'data');
     this.disk.makeFolder(folder);
     // The earlier folder may be on a disk that comes back.
-    if (known === undefined) {
-      this.#folder = folder;
-      this.#location.writeJson(this.#folder);
-    }
+    if (known === undefined) this.#record(folder);
     return folder;
+  }
+
+  /** Call before a service continues on volumes of this kind. A disk that comes back then has older data, and stays unused. */
+  keepFolderOf(kind: VolumeKind): void {
+    const folder = kind === 'local' ? this.folder() : this.#opened;
+    if (folder === undefined || folder === this.#folder) return;
+    // An earlier agent may have mounted the pool from the disk that is missing.
+    if (kind === 'local' || this.disk.hasPool(folder)) this.#record(folder);
+  }
+
+  #record(folder: string): void {
+    this.#location.writeJson(folder);
+    this.#folder = folder;
   }
 
   /** Throws unless the file system is mounted and writable. */

@@ -99,12 +99,12 @@ export class Recovery {
     return found;
   }
 
-  /** A standby's newest changes are in its log. */
+  /** A standby's newest changes are in its log, which the agent's unit may not delete from another disk. */
   async #withLoggedChanges(folder: string, volumes: readonly OldVolume[]): Promise<readonly OldVolume[]> {
     const { disk } = this.#parts.pool;
     const pool = { disk, mounts: 0, folder: () => folder, open: () => Promise.resolve() };
     const copies = volumes.filter(({ isLocal }) => !isLocal).map(({ service, id }) => folderNameOf(service, id));
-    for (const name of new Set(copies)) await new Copy(pool, name, undefined, EARLIER_POOL).load();
+    for (const name of new Set(copies)) await new Copy(pool, name, undefined, EARLIER_POOL).replayLog();
     return parseVolumes(await disk.listEarlier(folder)).filter(({ id }) => volumes.some((each) => each.id === id));
   }
 

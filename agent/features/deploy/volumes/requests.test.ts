@@ -117,3 +117,10 @@ test("a restore by time never chooses what a former holder wrote after the new h
   const { request } = setUp({ snapshots, record: { epoch: 2, forks: [{ epoch: 2, base: '1-1-10' }] } });
   expect(await request('restore', { volume: 'db', at: 30_000 })).toMatchObject({ snapshot: '1-1-10' });
 });
+
+test('a withdrawn loss can be dismissed, also while the successor waits', async () => {
+  const dismiss = (record) => setUp({ record: { loss: null, ...record } }).request('dismiss', { volume: 'db' });
+  for (const record of [{ forks: [{ epoch: 2, base: '1-1-10' }] }, { waitMs: 12_000 }])
+    expect(await dismiss(record)).toEqual({ service: 'db' });
+  await expect(dismiss({ waitMs: 0 })).rejects.toThrow('no loss is reported');
+});

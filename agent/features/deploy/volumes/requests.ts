@@ -171,7 +171,8 @@ export class Requests {
     for (;;) {
       const { service: key, record, revision } = await this.#current(volume);
       // After a failover, the former holder can withdraw the loss at any time.
-      if (record.loss === null && record.forks !== undefined) return { service: key };
+      const hasFailedOver = record.forks !== undefined || record.waitMs > 0;
+      if (record.loss === null && hasFailedOver) return { service: key };
       if (record.loss === null) throw notFound(`no loss is reported for ${key}`);
       const writes = [{ kind: 'put', key, value: { ...record, loss: null, earlierLosses: [] } }] as const;
       const checks = [{ kind: 'revision', key, equals: revision }] as const;

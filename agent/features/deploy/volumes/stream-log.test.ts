@@ -5,9 +5,15 @@ import { faultlessHost } from '#test/sim/agents/fakes/host.ts';
 import { bytesOf } from '#test/sim/agents/fakes/volume-archives.ts';
 import { FakeVolumeDisk } from '#test/sim/agents/fakes/volume-disk.ts';
 import { Copy } from './copy.ts';
+import { importVolumes } from './imports.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { Receiver } from './receiver.ts';
+import { Recovery } from './recovery.ts';
 
+vi.mock('./imports.ts', () => ({ importVolumes: vi.fn() }));
+vi.mock('./old-folders.ts', () => ({ findOldFolders: async () => ['/d'] }));
+
+const COPY = 'db.0123456789ab';
 const idOf = (sequence) => `1-${sequence}-0`;
 
 /** A stream of the fake disk. */
@@ -22,7 +28,7 @@ async function standby(last) {
   const disk = fake.connect();
   const budget = { charge: vi.fn(), windowMs: () => 2_000 };
   const pool = { disk, budget, mounts: 0, folder: () => '/d', open: () => disk.mount('/d'), measure: async () => ({}) };
-  const copy = new Copy(pool, 'db.1');
+  const copy = new Copy(pool, COPY);
   const record = { epoch: 1, holder: 'a', standbys: ['b'] };
   const platform = {
     node: { record: vi.fn() },
@@ -51,7 +57,7 @@ test('a log that is cut or damaged anywhere offers the records before that', asy
   const [[path, intact]] = fake.logs;
   const property = fc.asyncProperty(fc.nat(intact.length - 1), fc.nat(255), async (at, bits) => {
     fake.logs.set(path, bits % 2 === 0 ? intact.subarray(0, at) : intact.with(at, intact[at] ^ bits));
-    const copy = new Copy(pool, 'db.1');
+    const copy = new Copy(pool, COPY);
     await copy.loadLists();
     expect(copy.logged).toEqual([2, 3, 4].slice(0, Math.floor((3 * at) / intact.length)).map(idOf));
   });
@@ -111,4 +117,19 @@ test('the log takes no gap, no large stream, no replaced holder, and only so man
   await log(last + 1);
   await expect(log(last + 2)).rejects.toThrow('is full');
   await expect(log(last + 2, sending(1, 'c'))).rejects.toThrow('takes no snapshots');
+});
+
+test('logged changes are recovered from an old disk that the agent may only read', async () => {
+  const { pool } = await standby(3);
+  pool.disk.deleteLog = () => Promise.reject(new Error('EROFS'));
+  const platform = {
+    state: { file: () => ({ readJson: () => ({}) }) },
+    authority: { actsAsAdmin: () => true },
+    members: { self: vi.fn() },
+    store: { local: new Map() },
+    node: { record: vi.fn() },
+  };
+  importVolumes.mockImplementation(async (_local, _service, [{ open }]) => String(await bytesOf(open())));
+  await new Recovery({ platform, pool, sets: { list: vi.fn(), local: new Map() } }).recover('db', false);
+  expect(importVolumes).toHaveResolvedWith(expect.stringContaining('write 3'));
 });

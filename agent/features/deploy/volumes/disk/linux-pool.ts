@@ -52,13 +52,7 @@ export function linuxPool(helpers: PoolHelpers): PoolCalls {
         .matchAll(/^(?:read|corruption)_errs (\d+)/gm);
       return counts.reduce((sum, [, count]) => sum + Number(count), 0);
     },
-    progress: () => {
-      const devices = ofEachDevice('devices', 'stat').map((line) => line.trim().split(/\s+/).map(Number));
-      return {
-        isWaiting: helpers.isWaiting || devices.some(({ 8: inFlight = 0 }) => inFlight > 0),
-        completed: devices.reduce((sum, { 0: reads = 0, 4: writes = 0 }) => sum + reads + writes, 0),
-      };
-    },
+    progress: () => progressOf(ofEachDevice('devices', 'stat'), helpers.isWaiting),
     measure: (folder) => measure(folder, mountState() === 'rw'),
     convert: async (folder) => {
       if (existsSync(join(folder, IMAGE))) await run(scripts.CONVERT, join(folder, IMAGE), POOL);
@@ -76,6 +70,16 @@ export function linuxPool(helpers: PoolHelpers): PoolCalls {
     mountEarlier: (folder) => run(scripts.MOUNT_EARLIER, EARLIER_POOL, folder ?? ''),
     listEarlier: (folder) => linesOf(scripts.LIST_EARLIER, EARLIER_POOL, folder),
     findData: (folder, service) => linesOf(scripts.FIND_DATA, POOL, folder, service),
+  };
+}
+
+/** From each device's file `stat`. Without one, a slow call cannot be told from a hung disk, and does not count. */
+export function progressOf(stats: readonly string[], isCallWaiting: boolean): ReturnType<PoolCalls['progress']> {
+  const devices = stats.map((line) => line.trim().split(/\s+/).map(Number));
+  const counts = devices.map(({ 0: reads = 0, 4: writes = 0, 11: discards = 0 }) => reads + writes + discards);
+  return {
+    isWaiting: devices.some(({ 8: inFlight = 0 }) => inFlight > 0 || isCallWaiting),
+    completed: counts.reduce((sum, count) => sum + count, 0),
   };
 }
 

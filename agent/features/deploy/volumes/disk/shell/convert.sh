@@ -44,7 +44,7 @@ for copy in *; do
     transfer "$copy/snapshots/$id"
     parent=$copy/snapshots/$id
   done
-  for live in "$copy"/live-*; do
+  for live in "$copy"/live-* "$copy"/import-*; do
     [ -d "$live" ] || continue
     [ -z "$(find "$live" -mindepth 1 -type d -inum 256 -print -quit)" ] || fail "$live contains a subvolume"
     [ ! -e "$copy/check" ] || btrfs subvolume delete "$copy/check"
