@@ -32,7 +32,7 @@ export const checkpointWindowMs = (windowMs: number): number =>
   Math.min(LIMITS.checkpointMsMax, Math.max(LIMITS.checkpointMsMin, WINDOWS_PER_CHECKPOINT * windowMs));
 
 /** Bytes that reach the disk beyond the changed data. A checkpoint applies what was logged; `large` cannot be logged. */
-export const OVERHEAD_BYTES = { snapshot: 200_000, logged: 25_000, checkpoint: 450_000, large: 450_000 } as const;
+export const OVERHEAD_BYTES = { snapshot: 260_000, logged: 25_000, checkpoint: 500_000, large: 500_000 } as const;
 export type Operation = keyof typeof OVERHEAD_BYTES;
 
 const averageBytesOf = (operation: Operation): number =>

@@ -4,9 +4,11 @@
 # btrfs-progs before 6.7 default to the page size, 16 KiB on a Pi 5. Such a pool refuses clones of smaller extents.
 sector_bytes=4096
 
-# Each fsync and each snapshot writes several tree nodes, so they are as small as every kernel allows.
+# Each fsync and each snapshot writes several tree nodes, so they are small. With less than 8 KiB, an
+# extended attribute from ext4 or from an earlier image might not fit.
 format_image() {
-  mkfs.btrfs -q -m single -s "$sector_bytes" -n "$(getconf PAGESIZE)" "$1" >/dev/null
+  page_bytes=$(getconf PAGESIZE)
+  mkfs.btrfs -q -m single -s "$sector_bytes" -n $((page_bytes > 8192 ? page_bytes : 8192)) "$1" >/dev/null
 }
 
 has_large_sectors() {
