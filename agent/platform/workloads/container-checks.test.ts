@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ContainerChecks } from './container-checks.ts';
 import { hasLoadedSince } from './podman.ts';
 import { runInTurn } from './container-shell.ts';
@@ -41,4 +41,48 @@ test('no check runs while the app is paused, and one that the pause made fail do
     setImmediate(checks.health('db', '7', { timeoutMs: 60_000, intervalMs: 0, startPeriodMs: 0, retries: 1 }));
   expect([await look(), await look(), await look()]).toEqual(['starting', 'healthy', 'healthy']);
   expect(runInTurn).toHaveBeenCalledTimes(2);
+});
+
+function checkedContainer(folder) {
+  hasLoadedSince.mockReturnValue(false);
+  const checks = new ContainerChecks('shop', folder, { onChange: vi.fn(), wasFrozenWithin: () => false });
+  return () =>
+    setImmediate(checks.health('db', '7', { timeoutMs: 1_000, intervalMs: 0, startPeriodMs: 0, retries: 1 }));
+}
+
+test('a check that never returns has failed', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => vi.useRealTimers());
+  runInTurn.mockReset().mockResolvedValueOnce('').mockReturnValue(Promise.withResolvers().promise);
+  const look = checkedContainer({ script: () => [], read: vi.fn() });
+  expect([await look(), await look(), await look()]).toEqual(['starting', 'healthy', 'healthy']);
+  await vi.advanceTimersByTimeAsync(70_000);
+  expect(await look()).toBe('unhealthy');
+});
+
+test('a check through the runtime is confined like the main process, and Podman decides if it fails', async () => {
+  const confinement = {
+    user: { uid: 70 },
+    capabilities: { bounding: [] },
+    noNewPrivileges: true,
+    apparmorProfile: 'app',
+  };
+  const config = JSON.stringify({ process: { ...confinement, args: ['serve'], terminal: true } });
+  const failing = ['run_directly'];
+  runInTurn.mockReset().mockImplementation(async (command) => {
+    if (command.some((word) => failing.includes(word))) throw new Error('failed');
+    return `crun 1234\n${config}`;
+  });
+  const writeText = vi.fn();
+  const look = checkedContainer({
+    path: '/',
+    exists: true,
+    script: () => ['podman'],
+    read: () => '["ping"]',
+    writeText,
+  });
+  expect([await look(), await look(), await look()]).toEqual(['starting', 'healthy', 'healthy']);
+  expect(JSON.parse(writeText.mock.lastCall[1])).toEqual({ ...confinement, args: ['ping'], terminal: false });
+  failing.push('podman');
+  expect([await look(), await look()]).toEqual(['healthy', 'unhealthy']);
 });

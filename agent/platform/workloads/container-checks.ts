@@ -18,6 +18,10 @@ type State = 'starting' | 'healthy' | 'unhealthy';
 const FIRST_CHECKS_MS = 2 * SECOND;
 const DNS_TIMING: Timing = { intervalMs: 10 * SECOND, timeoutMs: 10 * SECOND, startPeriodMs: 0, retries: 3 };
 
+/** A check runs up to this many commands, which limit their own time. It also fails if no shell runs them. */
+const COMMANDS_MAX = 3;
+const SHELL_MS_MAX = 60 * SECOND;
+
 const RESPONSE_BYTES = 1_500;
 const CHECKS = ['bash', '-c', CHECKS_SCRIPT, 'bash'];
 
@@ -75,7 +79,7 @@ export class ContainerChecks {
         progress.direct ??= await this.#prepareDirect(container, timing).catch(() => null);
         if (progress.direct !== null && (await succeeds(progress.direct))) return true;
       }
-      return succeeds(this.#folder.script(`${container}.sh`, 'check'));
+      return succeeds([...CHECKS, 'silently', ...this.#folder.script(`${container}.sh`, 'check')]);
     });
   }
 
@@ -145,7 +149,10 @@ export class ContainerChecks {
       progress.dueAt = systemClock.mono() + delayMs;
       if (progress.state !== before) this.#host.onChange(this.#service);
     };
-    check(progress).then(record, () => record(false));
+    const { promise: result, resolve } = Promise.withResolvers<boolean>();
+    const deadline = systemClock.after(COMMANDS_MAX * timing.timeoutMs + SHELL_MS_MAX, () => resolve(false)).unref();
+    check(progress).then(resolve, () => resolve(false));
+    void result.then(record).finally(() => clearTimeout(deadline));
     return progress.state;
   }
 }

@@ -18,7 +18,7 @@ const SUBPATHS = '/run/robonet-subpaths';
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 
 /** Docker would create a folder under these names, on which the node's own programs then fail. Debian 13 has no /etc/timezone. */
-const STAND_INS = ['/etc/timezone', '/run/docker.sock', '/var/run/docker.sock'];
+export const STAND_INS: readonly string[] = ['/etc/timezone', '/run/docker.sock', '/var/run/docker.sock'];
 
 type Named = ContainerGroup['containers'][string] & { readonly name: string };
 

@@ -14,7 +14,8 @@ export function usageOf(unit: string, pid: string): NonNullable<ProcessState['us
       ? ''
       : readProc(`${ROOT}/${controller}${isOfUnit ? path.slice(0, at + unit.length) : path}/${file}`);
   };
-  const isUnified = lines.length === 1;
+  // VPN clients mount net_cls of version 1 beside the unified hierarchy.
+  const isUnified = !lines.some(([, names = '']) => names.includes('cpuacct'));
   const cpuSeconds = isUnified
     ? Number(/^usage_usec (\d+)/m.exec(read('', 'cpu.stat'))?.[1] ?? 0) / 1e6
     : Number(read('cpuacct', 'cpuacct.usage')) / 1e9;

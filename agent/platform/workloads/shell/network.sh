@@ -75,6 +75,8 @@ allow_forwarding() {
 # Prints the name of a network from before a reboot. Reading Podman's files takes far less time than starting Podman.
 find_network() {
   set -- "$NETWORKS_FOLDER/robonet-$SERVICE".*.json
+  # A power cut can leave an empty file beside the network that replaces it.
+  while [ $# -gt 1 ] && [ ! -s "$1" ]; do shift; done
   if [ -s "$1" ]; then
     basename "$1" .json
   elif [ ! -d "$NETWORKS_FOLDER" ]; then
