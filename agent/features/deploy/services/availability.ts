@@ -1,6 +1,7 @@
 /** Which failures of a single node each service survives now, for `status`. */
 import { type Check, serviceState } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Availability } from '#agent/platform/feature.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { type Shortfall, shortfalls } from './capacity.ts';
@@ -14,6 +15,7 @@ const LACKS: Readonly<Record<Shortfall['lacks'], string>> = {
   node: 'no other node can run it together with the other apps',
   memory: 'the other nodes lack the memory for all apps together',
   disk: 'the other nodes lack the disk space to start it',
+  images: 'a node that could take it over has not loaded its images',
 };
 
 interface Wanted {
@@ -33,7 +35,7 @@ export async function availabilityOf(parts: Parts): Promise<readonly Availabilit
   const status = await parts.platform.use('status');
   const obligations = await status.obligations();
   const { checks } = status.current();
-  const lacking = shortfalls(parts.layouts.cluster());
+  const lacking = await shortfallsOf(parts, reports);
   const whyMeshFails = (service: string, host: string): string | null => {
     if (!hasQuorumWithout(parts, host, checks)) return 'too few of the other voters are known to reach each other';
     const shortfall = lacking.get(service);
@@ -46,6 +48,14 @@ export async function availabilityOf(parts: Parts): Promise<readonly Availabilit
         : describe(parts, { service, spec }, reports, whyMeshFails),
     ),
   );
+}
+
+async function shortfallsOf({ layouts, nodes }: Parts, reports: Reports): Promise<ReadonlyMap<string, Shortfall>> {
+  const cluster = layouts.cluster();
+  const candidates = [...new Set(cluster.apps.flatMap((app) => app.candidates))];
+  const asked = candidates.filter((node) => nodes.find(node)?.capabilities?.skills.includes(CONTAINERS_SKILL) === true);
+  const responses = new Map(await Promise.all(asked.map(async (node) => [node, await reports(node)] as const)));
+  return shortfalls(cluster, (node, app) => responses.get(node)?.lacksImagesOf?.includes(app) === true);
 }
 
 /** Two voters both count as online while only the host connects them. */

@@ -6,26 +6,33 @@ export interface Shortfall {
   /** The node whose failure the app would not survive. */
   readonly node: string;
   /** `node`: no other has a copy and can run it, for example because its port is taken. */
-  readonly lacks: 'node' | 'memory' | 'disk';
+  readonly lacks: 'node' | 'memory' | 'disk' | 'images';
 }
 
 /** By app. It follows the choices of a real failover. An overfull node counts against every app that would move to it. */
-export function shortfalls(cluster: Cluster): ReadonlyMap<string, Shortfall> {
+export function shortfalls(
+  cluster: Cluster,
+  lacksImages: (node: string, app: string) => boolean,
+): ReadonlyMap<string, Shortfall> {
   const found = new Map<string, Shortfall>();
   for (const { id: node } of cluster.hosts) {
     const { successors, load } = failOver(cluster, node);
     const arrivals = Map.groupBy(runningOn(cluster, node), ({ name }) => successors.get(name)?.[0]);
     for (const [successor, apps] of arrivals) {
       const host = cluster.hosts.find(({ id }) => id === successor);
-      const lacks = host === undefined ? 'node' : lackOn(host, apps.length, load);
-      if (lacks === undefined) continue;
-      for (const { name, runsOn } of apps) if (runsOn.length === 1) found.set(name, { node, lacks });
+      const lackOfAll = host === undefined ? 'node' : lackOn(host, apps.length, load);
+      for (const { name, runsOn, volumes } of apps) {
+        // Any standby may have the newest copy, and then takes over.
+        const possible = successors.get(name)?.slice(0, volumes === undefined ? 1 : undefined) ?? [];
+        const lacks = lackOfAll ?? (possible.some((each) => lacksImages(each, name)) ? 'images' : undefined);
+        if (lacks !== undefined && runsOn.length === 1) found.set(name, { node, lacks });
+      }
     }
   }
   return found;
 }
 
-/** The images and the copies of volumes are there before the failure. */
+/** Images and copies of volumes take their space before the failure. */
 function lackOn(host: Host, arrivals: number, load: Load): Shortfall['lacks'] | undefined {
   if (load.shareOf(host) > 1) return 'memory';
   return host.freeDiskBytes < arrivals * LIMITS.startDiskBytes ? 'disk' : undefined;

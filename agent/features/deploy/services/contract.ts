@@ -60,6 +60,7 @@ const nodeReport = z.object({
   refusal: z.string().nullable(),
   supportsVolumes: z.boolean().optional(),
   specFormat: z.int().optional().describe('of the definitions that it reads; absent up to release 0.2'),
+  lacksImagesOf: z.array(serviceName).optional().describe('services that could move to it, but not start there yet'),
   replicas: z.array(replicaStatus.extend({ name: serviceName })),
 });
 export type NodeReport = z.infer<typeof nodeReport>;
@@ -598,7 +599,6 @@ export const contract = {
     SERVICES_UNEVEN: 'the apps use far more of the memory of one node than of another, as after a failover',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',
     SERVICE_ULIMITS_UNAPPROVED: 'a service from release 0.2 has raised ulimits, which now need approval',
-    APPS_UNEVEN: 'an app could move to a node whose apps use less than half as much of its memory',
     NODE_UNPREPARED: 'a node lacks the private values or the certificate of an app that it may run',
     OUT_OF_MEMORY: 'a container or another process was killed for lack of memory',
     SERVICE_FAILING:

@@ -25,12 +25,21 @@ const scriptFor = (action: string, path: string): RootScript => ({
   words: [action, path, ...TAR_OPTIONS],
 });
 
+/** Calls share the lookup of a path, because each one on a hung mount would block another of the agent's few threads. */
+const lookups = new Map<string, ReturnType<HostPaths['kindOf']>>();
+
+const lookUp: HostPaths['kindOf'] = (path) =>
+  stat(path).then(
+    (found) => (found.isDirectory() ? 'folder' : 'file'),
+    ({ code }: NodeJS.ErrnoException) => (code === 'ENOENT' || code === 'ENOTDIR' ? 'missing' : 'unknown'),
+  );
+
 const linux: HostPaths = {
-  kindOf: (path) =>
-    stat(path).then(
-      (found) => (found.isDirectory() ? 'folder' : 'file'),
-      ({ code }: NodeJS.ErrnoException) => (code === 'ENOENT' || code === 'ENOTDIR' ? 'missing' : 'unknown'),
-    ),
+  kindOf: (path) => {
+    const lookup = lookups.get(path) ?? lookUp(path).finally(() => lookups.delete(path));
+    lookups.set(path, lookup);
+    return lookup;
+  },
   pack: (path) => streamAsRoot(scriptFor('pack', path)),
   fill: async (path, archive) => {
     const staging = await runAsRoot(scriptFor('stage', path));

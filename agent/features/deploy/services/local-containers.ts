@@ -1,6 +1,6 @@
 /** What containers need on this node besides their supervisor: images, and commands from outside. */
 import { PassThrough } from 'node:stream';
-import { CONTAINERS_SKILL, type ContainerGroup, type ExecOptions } from '#agent/platform/workloads/containers.ts';
+import type { ContainerGroup, ExecOptions } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isPairedManager, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
@@ -43,25 +43,6 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
 export async function missingPaths({ machine }: Platform, paths: readonly string[]): Promise<readonly string[]> {
   const kinds = await Promise.all(paths.map((path) => machine.use(HOST_PATHS).kindOf(path)));
   return paths.filter((_path, index) => kinds[index] === 'missing');
-}
-
-/** Loads the images of the services that could move to this node, so that a failover does not wait for them. */
-export async function preloadImages({ platform, records, nodes }: Parts): Promise<void> {
-  const self = platform.members.self();
-  if (self.capabilities?.skills.includes(CONTAINERS_SKILL) !== true) return;
-  const specs = records
-    .all()
-    .flatMap(({ key, value: { spec } }) =>
-      spec.containers !== undefined && spec.replicas > 0 && nodes.obstacles(self, key, spec).length === 0 ? [spec] : [],
-    );
-  if (specs.length === 0) return;
-  const images = await platform.use('images');
-  const failures: unknown[] = [];
-  for (const digest of specs.flatMap(imagesOf))
-    await images.preload(digest).catch((error: unknown) => failures.push(error));
-  for (const digest of specs.flatMap(bundlesOf))
-    await images.preloadFiles(digest).catch((error: unknown) => failures.push(error));
-  if (failures.length > 0) throw failures[0];
 }
 
 /** For the images feature: what the definitions, the replicas and the histories refer to. */

@@ -37,3 +37,16 @@ test('a node that is low on memory keeps its services and their volumes, and get
   const nodes = new Nodes({ members: { online: () => online } }, records, {}, { holderOf: () => ({ node: 'holder' }) });
   expect(online.map((node) => nodes.obstacles(node, 'db', spec))).toEqual([[], [], ['memory-low']]);
 });
+
+test('a node ignores a placement whose name is a path, or whose version has no definition', () => {
+  const versionByName = { web: '1', '../web': '1', wiki: 'constructor' };
+  const placementOf = (name) => ({
+    replicas: [{ node: 'a', version: versionByName[name] }],
+    versions: { 1: {} },
+    authors: {},
+  });
+  const entries = Object.keys(versionByName).map((key) => ({ key, value: placementOf(key) }));
+  const records = { placementOf, placements: { local: { list: () => ({ entries }) } } };
+  const nodes = new Nodes({ members: new Map([['a', { liveness: 'up' }]]) }, records);
+  expect(nodes.assignedTo('a').map(({ name }) => name)).toEqual(['web']);
+});

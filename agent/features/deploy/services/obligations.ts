@@ -4,6 +4,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { type Evidence, fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { STAND_INS } from '#agent/platform/workloads/container-mounts.ts';
 import { nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
 import { HOUR } from '#core/time/time.ts';
 import type { NodeReport, ReplicaStatus } from './contract.ts';
@@ -14,6 +15,8 @@ import { dataPathsOf } from './public/host-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ServiceSpec } from './public/spec.ts';
 
+/** The agent's unit has its own folders at these paths. */
+const PRIVATE_TO_AGENT = /^(?:\/var)?\/tmp\//;
 const FULL_BYTES = 1_024 * 1_024;
 /** For a start that waits for data to move, or for images while the earlier version runs. */
 const COPYING_MS_MAX = HOUR;
@@ -58,11 +61,13 @@ export class Obligations {
   }
 
   /** A health check may pass although the device or the disk of the app is gone. */
-  async checkPaths(): Promise<void> {
+  async checkPaths({ replicas }: NodeReport): Promise<void> {
     const { platform, nodes } = this.#parts;
     const failures = new Map<string, string>();
     for (const { name, spec } of nodes.assignedTo(platform.members.self().aid)) {
-      const [missing] = await missingPaths(platform, nodePathsOf(spec.containers));
+      // The start creates missing folders.
+      const hasStarted = replicas.some((each) => each.name === name && each.state !== 'starting');
+      const [missing] = hasStarted ? await missingPaths(platform, requiredPathsOf(spec)) : [];
       if (missing !== undefined) failures.set(name, `${missing} is missing`);
       else
         for (const path of writtenPathsOf(spec)) {
@@ -73,7 +78,7 @@ export class Obligations {
     this.#pathFailures = failures;
   }
 
-  pathProblem(name: string): Problem | undefined {
+  pathProblem({ name, state, detail }: NodeReport['replicas'][number]): Problem | undefined {
     const failure = this.#pathFailures.get(name);
     if (failure === undefined) return undefined;
     const restart = remedy('repairs', `service update ${name} --restart`, ['services.restart', { name }], {
@@ -82,7 +87,7 @@ export class Obligations {
     return {
       code: 'SERVICE_FAILING',
       severity: 'critical',
-      text: `service ${name} is failing: ${failure}`,
+      text: `service ${name} is failing: ${failure}${state === 'failing' && detail !== null ? `; ${detail}` : ''}`,
       summary: failure,
       ...advise`Connect it, or free space on it. If the service does not notice, run ${restart}.`,
     };
@@ -95,6 +100,10 @@ export class Obligations {
     const isCopying = wait?.reason === 'busy' || runningVersion !== undefined;
     return pending(reason, isCopying ? COPYING_MS_MAX : startPeriodOf(spec) + LIMITS.outageGraceMs);
   }
+}
+
+function requiredPathsOf({ containers }: ServiceSpec): readonly string[] {
+  return nodePathsOf(containers).filter((path) => !STAND_INS.includes(path) && !PRIVATE_TO_AGENT.test(path));
 }
 
 function writtenPathsOf(spec: ServiceSpec): readonly string[] {

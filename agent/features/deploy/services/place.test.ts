@@ -7,7 +7,8 @@ import { Nodes } from './nodes.ts';
 import { place } from './place.ts';
 import { serviceSpec } from './public/spec.ts';
 import { versionOf } from './public/versions.ts';
-import { spreadApps } from './spread.ts';
+import { Preloader } from './preloader.ts';
+import { Spreader } from './spread.ts';
 
 const ALL = 'abcd'.split('');
 const hostsOf = (ids, more = {}) =>
@@ -128,13 +129,30 @@ test('a replica follows a takeover without the scheduler, except during an updat
 });
 
 test('apps that each fit on the survivor do not survive if they do not fit together', () => {
-  const lacksOf = (hosts, apps) => [...shortfalls({ hosts, apps })].map(([name, { lacks }]) => `${name} ${lacks}`);
+  const lacksOf = (hosts, apps) =>
+    [...shortfalls({ hosts, apps }, () => false)].map(([name, { lacks }]) => `${name} ${lacks}`);
   const apps = [plain('x', 'a', 400), plain('y', 'a', 400)];
   expect(lacksOf(hostsOf('ab'), apps)).toEqual([]);
   expect(lacksOf(hostsOf('ab', { b: { memoryBytes: 500 } }), apps)).toEqual(['x memory', 'y memory']);
   expect(lacksOf(hostsOf('abc', { b: { memoryBytes: 500 }, c: { memoryBytes: 500 } }), apps)).toEqual([]);
   expect(lacksOf(hostsOf('ab', { b: { freeDiskBytes: 1e8 } }), apps)).toEqual(['x disk', 'y disk']);
   expect(lacksOf(hostsOf('ad'), [stateful('db', 'a')])).toEqual(['db node']);
+});
+
+test('an app does not survive until every standby has its images', async () => {
+  const preload = vi.fn().mockRejectedValueOnce(new Error('the disk is too full'));
+  const spec = { replicas: 1, containers: { db: { pin: { digest: 'sha256:1' } } } };
+  const preloader = new Preloader({
+    platform: { members: { self: () => ({ capabilities: { skills: ['containers'] } }) }, use: () => ({ preload }) },
+    records: { all: () => [{ key: 'db', value: { spec } }] },
+    nodes: { obstacles: () => [] },
+  });
+  const cluster = { hosts: hostsOf('abc'), apps: [stateful('db', 'a')] };
+  const shortfall = () => shortfalls(cluster, (node, app) => node === 'c' && preloader.lacking.includes(app)).get('db');
+  await expect(preloader.round()).rejects.toThrow('too full');
+  expect(shortfall()).toEqual({ node: 'a', lacks: 'images' });
+  await preloader.round();
+  expect(shortfall()).toBeUndefined();
 });
 
 test('a spread fills empty nodes with the fewest moves, and leaves an even mesh or a single app alone', () => {
@@ -162,9 +180,15 @@ vi.mock('./views.ts', () => ({ listServices: () => [{ name: 'x', state: 'healthy
 test.each([
   ['is protected', { isClosed: true, folders: [] }, 'only an admin may move it'],
   ['has just written to its home', { isClosed: false, folders: [{ name: 'x' }] }, 'data outside a volume'],
-])('a spread does not move a service that %s', async (_, { isClosed, folders }, refusal) => {
+  ['a revoked device asked to move', { isRevoked: true, folders: [] }, 'revoked'],
+])('a spread does not move a service that %s', async (_, { isClosed, isRevoked, folders }, refusal) => {
+  const { signal } = new AbortController();
+  const watch = (_principal, revoke) => {
+    if (isRevoked) revoke('revoked');
+    return vi.fn();
+  };
   const parts = {
-    platform: { rpc: { call: () => folders } },
+    platform: { rpc: { call: () => folders }, authority: { watch }, log: vi.fn(), signal },
     volumes: { connect: vi.fn() },
     nodes: { nameOf: String, reports: () => () => ({ refusal: null }) },
     layouts: { cluster: () => ({ hosts: hostsOf('ab'), apps: [plain('x', 'a'), plain('y', 'a')] }) },
@@ -174,9 +198,9 @@ test.each([
       placements: new Map([['x', { value: { replicas: [{ node: 'a' }] } }]]),
     },
   };
-  await expect(Array.fromAsync(spreadApps(parts, false, { principal: { kind: 'node', name: 'b' } }))).rejects.toThrow(
-    refusal,
-  );
+  await expect(
+    Array.fromAsync(new Spreader(parts).run(false, { signal, principal: { kind: 'node', name: 'b' } })),
+  ).rejects.toThrow(refusal);
 });
 
 test('a higher memory use is recorded at once, and a lower one after an hour, with its peak', () => {

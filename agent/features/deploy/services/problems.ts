@@ -78,7 +78,7 @@ export class Problems {
     ];
     const ofNode = replicas.flatMap((replica) => {
       const { name, state } = replica;
-      const ofPath = this.#obligations.pathProblem(name);
+      const ofPath = this.#obligations.pathProblem(replica);
       const problem = ofPath ?? failing(replica, this.#restoreOf(replica))[0] ?? this.#afterCrashLoop(replica)[0];
       if (problem === undefined) return [];
       const isDown = state === 'failing' || problem.severity === 'critical';

@@ -134,7 +134,7 @@ export class Records {
   constructor(store: FeatureStore) {
     this.definitions = store.at(KEYS.definitions, definition).cached();
     this.placements = store.at(KEYS.placements, placement).cached();
-    this.histories = store.at(KEYS.histories, z.array(change).readonly());
+    this.histories = store.at(KEYS.histories, z.array(change).readonly()).cached();
     this.deployments = store.at(KEYS.deployments, deployments).cached();
     this.folders = store.at('nodes/', z.array(dataFolder).readonly()).cached();
   }

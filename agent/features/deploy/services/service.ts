@@ -13,7 +13,7 @@ import { deploymentMethods } from './deployment-methods.ts';
 import { Handover } from './handover.ts';
 import { dismiss, holdingsOn } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { execInContainer, imagesInUse, missingPaths, preloadImages, restartContainer } from './local-containers.ts';
+import { execInContainer, imagesInUse, missingPaths, restartContainer } from './local-containers.ts';
 import { LocalFolders } from './local-folders.ts';
 import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
@@ -42,7 +42,8 @@ import { delegateUpdates, witnessUpdate } from './delegate-updates.ts';
 import { Drills } from './backup-drill.ts';
 import { fillHostPath } from './backup-host-paths.ts';
 import { Layouts } from './layouts.ts';
-import { offerSpread, spreadApps } from './spread.ts';
+import { Spreader } from './spread.ts';
+import { Preloader } from './preloader.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -63,6 +64,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const supervisor = supervisorOf(parts);
   const registry = new Registry(parts);
   const jobs = new Jobs(parts);
+  const spreader = new Spreader(parts);
+  const preloader = new Preloader(parts);
   const changes = new Changes(parts);
   const scheduler = new Scheduler(parts, registry);
   const obligations = new Obligations(parts);
@@ -95,9 +98,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   platform.loop('looking for data in service folders', { every: LIMITS.folderScanMsMin }, () =>
     folders.publish(local.report()).catch(ignoreLostQuorum),
   );
-  platform.loop('loading images for failover', { every: LIMITS.preloadMs, ...LONG_ROUNDS }, () => preloadImages(parts));
+  platform.loop('loading images for failover', { every: LIMITS.preloadMs, ...LONG_ROUNDS }, () => preloader.round());
   platform.loop('checking the devices and host paths of services', { every: 2 * LIMITS.checkMs }, () =>
-    obligations.checkPaths(),
+    obligations.checkPaths(local.report()),
   );
   const preparation = new Preparation(parts, secrets);
   const drills = new Drills(parts);
@@ -160,7 +163,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
             .rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
         return null;
       },
-      'services.spread': ({ dryRun }, context) => spreadApps(parts, dryRun, context),
+      'services.spread': ({ dryRun }, context) => spreader.run(dryRun, context),
       ...deploymentMethods(parts, registry, jobs),
       'services.stop': async ({ name }, { principal, signal }) => ({
         unconfirmed: await registry.stop(name, principal, signal),
@@ -206,7 +209,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         scheduling.wake();
         return null;
       },
-      'services.report': () => local.report(),
+      'services.report': () => ({ ...local.report(), lacksImagesOf: preloader.lacking }),
       'services.folders': async () => [...(await folders.list())],
     },
     streams: {
@@ -232,7 +235,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     problems: () => [
       ...problems.list(local.report()),
       ...preparation.problems(),
-      ...offerSpread(parts),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
     ],
     obligations: () => obligations.list(local.report()),

@@ -1,9 +1,12 @@
 /** Makes the moves that even out the nodes' memory, one app at a time. */
+import { addAbortSignal, PassThrough } from 'node:stream';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { awaitHealth } from './await-health.ts';
-import { isUneven, type Move, needsCopy, spread } from './capacity.ts';
+import { type Move, needsCopy, spread } from './capacity.ts';
 import type { SpreadMove } from './contract.ts';
 import { refusalOf } from './nodes.ts';
 import type { Parts } from './parts.ts';
@@ -13,17 +16,49 @@ import { versionOf } from './public/versions.ts';
 import { KEYS, putPlacement } from './records.ts';
 import { conflict } from './registry.ts';
 import { listServices } from './views.ts';
-import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
 
-export function offerSpread({ layouts }: Parts): readonly Problem[] {
-  if (!isUneven(layouts.cluster())) return [];
-  const advice = advise`Run ${remedy('repairs', 'app spread', ['services.spread', {}])}. Each app that moves restarts once.`;
-  const text = 'the apps are spread unevenly over the nodes';
-  return [{ code: 'APPS_UNEVEN', severity: 'notice', scope: 'mesh', text, ...advice }];
+type Caller = Pick<ApiContext, 'principal' | 'signal'>;
+
+export class Spreader {
+  readonly #parts: Parts;
+  /** A second request plans once the moves of the first are made. */
+  readonly #oneAtATime = new Semaphore(1);
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** The moves continue if the client leaves, but not if it loses its rights. */
+  async *run(dryRun: boolean, context: Caller): AsyncGenerator<SpreadMove, void> {
+    if (dryRun) return yield* spreadApps(this.#parts, true, context);
+    const progress = new PassThrough({ objectMode: true });
+    const ended = this.#move(context, (move) => progress.push(move)).finally(() => progress.push(null));
+    ended.catch((error: unknown) =>
+      this.#parts.platform.log('warning', `the spread of apps stopped: ${messageOf(error)}`),
+    );
+    yield* addAbortSignal(context.signal, progress) as AsyncIterable<SpreadMove>;
+    await ended;
+  }
+
+  async #move({ principal }: Caller, report: (move: SpreadMove) => void): Promise<void> {
+    const { platform } = this.#parts;
+    const revocation = new AbortController();
+    const unwatch = platform.authority.watch(principal, (reason) => revocation.abort(new Fault('RN-MESH-131', reason)));
+    const signal = AbortSignal.any([platform.signal, revocation.signal]);
+    try {
+      await this.#oneAtATime.run(async () => {
+        for await (const move of spreadApps(this.#parts, false, { principal, signal })) {
+          signal.throwIfAborted();
+          report(move);
+        }
+      });
+    } finally {
+      unwatch();
+    }
+  }
 }
 
-export async function* spreadApps(parts: Parts, dryRun: boolean, context: ApiContext): AsyncGenerator<SpreadMove> {
+async function* spreadApps(parts: Parts, dryRun: boolean, context: Caller): AsyncGenerator<SpreadMove, void> {
   const { nodes, permissions } = parts;
   const moves = await planMoves(parts);
   const closed = moves.find(({ app }) => permissions.isClosedTo(app.name, context.principal));
@@ -53,7 +88,7 @@ async function planMoves(parts: Parts): Promise<readonly Move[]> {
   return spread({ hosts, apps: await Promise.all(apps.map(restrict)) });
 }
 
-async function perform(parts: Parts, move: Move, { principal, signal }: ApiContext): Promise<void> {
+async function perform(parts: Parts, move: Move, { principal, signal }: Caller): Promise<void> {
   const { platform, records, nodes } = parts;
   const { name, volumes } = move.app;
   const version = versionOf(records.find(name).value.spec);

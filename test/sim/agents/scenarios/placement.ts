@@ -1,5 +1,6 @@
 /** Where apps, replicas and standbys go. */
 import assert from 'node:assert/strict';
+import { services } from '#agent/features/deploy/services/feature.ts';
 import { inject } from '../faults.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
@@ -21,7 +22,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(15_000);
     assert.equal((await world.must('app spread --dry-run')).match(/would move app\d from [bc] to a$/gm)?.length, 2);
     assert.deepEqual(appsPerNode(world), [0, 3, 3]);
-    assert.match((await world.robonet('status')).out, /robonet app spread/);
+    assert.equal((await world.robonet('status')).out.match(/robonet app spread/g)?.length, 1);
     await world.must('app spread');
     assert.deepEqual(appsPerNode(world), [2, 2, 2]);
     assert.match(await world.must('app spread'), /No move/);
@@ -71,15 +72,24 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(fewest, 1);
   },
 
-  async 'services without volumes spread to a new node'(world) {
+  async 'services without volumes spread to a new node, also after the client has left'(world) {
     const owner = await Owner.setUp(world, 1, 0);
-    for (const name of ['one', 'two']) await world.must(`service run ${name} -- serve`);
+    for (const name of ['one', 'two', 'three', 'four']) await world.must(`service run ${name} -- serve`);
     assert(await owner.addNode());
     await sleep(5_000);
-    await world.must('app spread');
+    // This client leaves as the first move begins. The next request waits for the remaining moves.
+    await world.terminal().inAgent(async ({ host }) => {
+      const leaving = new AbortController();
+      const moves = host.platformFor(services).api.stream('services.spread', {}, { signal: leaving.signal });
+      const reader = moves[Symbol.asyncIterator]();
+      await reader.next();
+      leaving.abort();
+      await reader.return();
+    });
+    assert.match(await world.must('app spread'), /No move/);
     assert.deepEqual(
       world.members.map((machine) => machine.programs().length),
-      [1, 1],
+      [2, 2],
     );
   },
 };
