@@ -11,8 +11,8 @@ import { robonetOk, statusOf } from './documents.ts';
 
 type Row = Record<string, string | null>;
 
-/** The commits of data format 1 and 2, and of release 0.2. */
-type Release = 'b7fa499' | 'b4890c2d' | 'eaa91080';
+/** The commits of data format 1 and 2, and of releases 0.2 and 0.3. */
+type Release = 'b7fa499' | 'b4890c2d' | 'eaa91080' | 'a0c9b775';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
