@@ -1,7 +1,7 @@
 /** A problem's next step as data. The terminal prints its command, and the web page calls its method. */
 import type { Api, InputOf } from '../contract/contract.ts';
 
-/** `dismisses` only ends the report. `discards` gives up a node, or changes that only an unreachable copy has. */
+/** `dismisses` only ends the report. `discards` may give up a node, a definition or data. */
 export const REMEDY_EFFECTS = ['reads', 'repairs', 'dismisses', 'discards'] as const;
 /** The roles of API methods. With `admin-key`, access to a node's socket is not enough. */
 export const REMEDY_ROLES = ['viewer', 'user', 'admin', 'admin-key', 'local'] as const;

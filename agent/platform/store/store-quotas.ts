@@ -128,7 +128,7 @@ export class StoreQuotas {
       if (bytes > 0 && inFlight() > this.#room(feature) && !writes.every(isExempt)) {
         const use = `${formatBytes(this.#store.used(`${feature}/`))} of the ${formatBytes(this.#limit(feature))}`;
         throw new Fault(STORE_ERRORS.quota, `${feature} is full: it uses ${use} that the replicated store has for it`, {
-          next: this.#nextStep(feature),
+          next: this.#advice(feature).next,
         });
       }
       return await submit();
@@ -154,14 +154,14 @@ export class StoreQuotas {
   }
 
   /** The feature that borrows the most is the one to shrink. */
-  #nextStep(feature: string): string {
+  #advice(feature: string): Advice {
     const borrowed = (name: string): number => this.#store.used(`${name}/`) - (STORE_QUOTAS[name]?.reservedBytes ?? 0);
     const largest = Object.keys(STORE_QUOTAS).reduce(
       (most, name) => (borrowed(name) > borrowed(most) ? name : most),
       feature,
     );
-    const { next = `Remove what you no longer need from ${largest}.` } = STORE_QUOTAS[largest] ?? {};
-    return largest === feature ? next : `Most of the shared space is used by ${largest}. ${next}`;
+    const { next = `Remove what you no longer need from ${largest}.`, remedies } = STORE_QUOTAS[largest] ?? {};
+    return { next: largest === feature ? next : `Most of the shared space is used by ${largest}. ${next}`, remedies };
   }
 
   /** The problem lasts until the refused write would fit. */
@@ -173,7 +173,7 @@ export class StoreQuotas {
       code: 'STORE_QUOTA_FULL',
       severity,
       text: `a write was refused: ${message}`,
-      next: this.#nextStep(feature),
+      ...this.#advice(feature),
       remedies: STORE_QUOTAS[feature]?.remedies,
     });
     this.#refused.get(feature)?.();

@@ -1,6 +1,7 @@
 /** One round of the mishap suite: two mishaps, the owner's look at `status`, the cure, and the proof that nothing was lost. */
 import { expect } from 'vitest';
 import { createClient } from '#agent/api/client.ts';
+import type { Advice } from '#agent/platform/health/remedy.ts';
 import type { Rng } from '#core/random/random.ts';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';
@@ -22,7 +23,7 @@ const AFTERMATH = 'NODE_UNSTABLE';
 /** A command in a next step: between backquotes, or after a colon. */
 const COMMAND = /(?:`|: |^)(sudo )?((?:robonet|systemctl) [^`;,(]+)/g;
 
-type NodeProblem = Problem & { readonly node?: string | null };
+type NodeProblem = Problem & Advice & { readonly node?: string | null };
 
 const lineOf = ({ node, code, text, next }: NodeProblem): string => `${node ?? 'mesh'} ${code}: ${text} Next: ${next}`;
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
@@ -165,11 +166,15 @@ export class MishapRounds {
     const { laptop, pis } = this.#mesh;
     for (const [, sudo, command] of problem.next.matchAll(COMMAND)) {
       if (/\b[A-Z]{3,}\b|^robonet (node (forget|bar)|leave)/.test(command!)) continue;
+      const remedy = problem.remedies?.find((each) => each.command === command);
+      // Every node has returned by now.
+      if (remedy !== undefined && remedy.assumesOff.length > 0) continue;
       const isLocal =
         sudo !== undefined ||
         /^(systemctl|robonet agent)/.test(command!) ||
         problem.next.includes(`on ${problem.node}`);
-      const host = (isLocal ? pis.find(({ name }) => name === problem.node) : undefined) ?? laptop;
+      const place = remedy?.node ?? (isLocal ? problem.node : undefined);
+      const host = pis.find(({ name }) => name === place) ?? laptop;
       const { code, stderr } = await attempt(
         host,
         `printf %s '${SECRET}' | ${command}${command!.startsWith('robonet') ? ` || ${command} --yes` : ''}`,

@@ -46,7 +46,7 @@ function rolloutProblems({ members, clock }: Platform, history: History): readon
             code: 'CONFIG_ROLLOUT',
             severity: 'notice',
             text: `${what} is waiting for ${waitingFor.join(', ')}`,
-            ...advise`To cancel it: ${remedy('repairs', `config rollback ${version - 1}`, null, { role: 'admin-key' })}.`,
+            ...advise`To cancel it: ${remedy('repairs', `config rollback ${version - 1}`, ['config.change', { rollBackTo: version - 1 }], { role: 'admin-key' })}.`,
           },
         ];
       const isOutdated =

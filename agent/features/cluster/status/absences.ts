@@ -3,7 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
-import { type Absence, isAsleep, isGone } from './health/problems.ts';
+import { type Absence, isAsleep, isGone, UNKNOWN_COPIES } from './health/problems.ts';
 
 const FRESH_MS = 5 * SECOND;
 const HOLDINGS_MS_MAX = 600;
@@ -47,7 +47,7 @@ export class Absences {
       node.probePort(address),
       Promise.race([workloads.holdings(aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })]),
     ]);
-    const names = holdings?.filter(mayBeOnlyCopy).map(({ name }) => name) ?? ['some data'];
+    const names = holdings?.filter(mayBeOnlyCopy).map(({ name }) => name) ?? UNKNOWN_COPIES;
     return { port, onlyCopies: [...new Set(names)] };
   }
 }

@@ -130,7 +130,7 @@ function domainProblems(directory: Directory, gateway: Gateway, now: number): Pr
       ...shared,
       code: 'DOMAIN_RECORD_FAILING',
       text: `the address record of *.${domain} was not updated: ${recordFailure}`,
-      next: 'Run `robonet https status`, which shows the record that is needed.',
+      ...advise`Run ${remedy('reads', 'https status', ['ingress.https', {}])}, which shows the record that is needed.`,
     });
   return problems;
 }

@@ -1,5 +1,6 @@
 /** The list of names, and their problems. */
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import type { NameView } from './contract.ts';
@@ -9,6 +10,9 @@ import { certificateSecret, chooseNode, hostsOf, type Publication } from './publ
 
 const EXPIRY_WARNING_MS = 21 * DAY;
 const UNREACHABLE_MS_MAX = MINUTE;
+
+const removal = (name: string): Remedy =>
+  remedy('discards', `name remove ${name}`, ['ingress.remove', { name }], { role: 'admin-key' });
 
 export function listNames(directory: Directory, gateway: Gateway): NameView[] {
   return directory.publications().map((publication) => {
@@ -58,9 +62,12 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
     const leftMs = (gateway.certificates.expiryOf(name) ?? Infinity) - clock.now().wall;
     if (leftMs > EXPIRY_WARNING_MS) return [];
     const text = `the certificate of ${name} ${leftMs < 0 ? 'has expired' : `expires in ${String(Math.ceil(leftMs / DAY))} days`}`;
-    const next = `Store a new one as the secret ${certificateSecret(name)}, or run \`robonet name certificate ${name} --renew\`.`;
+    const renew = remedy('repairs', `name certificate ${name} --renew`, null, { role: 'admin-key' });
+    const advice = advise`Store a new one as the secret ${certificateSecret(name)}, or run ${renew}.`;
     const explains = leftMs < 0 ? [fact('certified', name)] : [];
-    return [{ code: 'CERTIFICATE_EXPIRING', severity: 'warning', scope: 'mesh', subject: name, text, next, explains }];
+    return [
+      { code: 'CERTIFICATE_EXPIRING', severity: 'warning', scope: 'mesh', subject: name, text, ...advice, explains },
+    ];
   });
   const noDns = gateway.servesDns ? gateway.listeners.failureOf(DNS_PORT, 'udp') : undefined;
   if (noDns !== undefined)
@@ -115,10 +122,10 @@ function uncovered({ name }: Publication, gateway: Gateway): Problem[] {
 function unreachable({ name, service, backends }: Publication, gateway: Gateway): Problem[] {
   const failure = gateway.reachability.failureOf(name);
   if (failure === undefined) return [];
-  const next =
+  const advice =
     service === null
-      ? `Start the program on that port, or run \`robonet name remove ${name}\`.`
-      : `Let service ${service} listen on all addresses (0.0.0.0), and open its port in the firewall of its node.`;
+      ? advise`Start the program on that port, or run ${removal(name)}.`
+      : advise`Let service ${service} listen on all addresses (0.0.0.0), and open its port in the firewall of its node.`;
   return [
     {
       code: 'BACKEND_UNREACHABLE',
@@ -127,7 +134,7 @@ function unreachable({ name, service, backends }: Publication, gateway: Gateway)
       text: `its proxy cannot serve ${name}.local (${failure})`,
       explains: [fact('reachable', name)],
       dependsOn: needsOf({ service, backends }),
-      next,
+      ...advice,
     },
   ];
 }
@@ -136,8 +143,8 @@ function problemsOf(publication: Publication, directory: Directory, gateway: Gat
   const { name, address, service, backends } = publication;
   const problems: Problem[] = [];
   const links = { explains: [fact('reachable', name)], dependsOn: [...needsOf(publication), fact('quorum')] };
-  const add = (code: string, text: string, next: string): void =>
-    void problems.push({ code, severity: 'warning', scope: 'mesh', subject: name, text, next, ...links });
+  const add = (code: string, text: string, next: Advice | string): void =>
+    void problems.push({ code, severity: 'warning', scope: 'mesh', subject: name, text, ...advise`${next}`, ...links });
   const reasons = (key: string): string =>
     directory
       .online()
@@ -156,12 +163,16 @@ function problemsOf(publication: Publication, directory: Directory, gateway: Gat
     add(
       'NAME_UNSERVED',
       `${name}.local is off: its nodes are no longer members`,
-      `Add it again on another node, or run \`robonet name remove ${name}\`.`,
+      advise`Add it again on another node, or run ${removal(name)}.`,
     );
   else if (directory.candidates(publication).length === 0)
     add('NAME_UNSERVED', `no node answers for ${name}.local (${reasons(name)})`, 'Remove the cause on one node.');
   else if (service === null && backends[0]?.state === 'failing')
-    add('NAME_UNSERVED', `${name}.local is off: ${backends[0].detail}`, `Or run \`robonet name remove ${name}\`.`);
+    add(
+      'NAME_UNSERVED',
+      `${name}.local is off: ${backends[0].detail}`,
+      advise`Remove that cause, or run ${removal(name)}.`,
+    );
   else if (address !== undefined && directory.candidates(publication, address).length === 0)
     add(
       'NAME_UNSERVED',

@@ -14,7 +14,8 @@ import type { Parts } from './parts.ts';
 import type { Definition } from './records.ts';
 import { isPrivileged, versionOf } from './public/versions.ts';
 
-const logsOf = (name: string): Remedy => remedy('reads', `service logs ${name}`, ['services.logs', { name }]);
+const logsOf = (name: string): Remedy =>
+  remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
 const detailsOf = (name: string): Remedy => remedy('reads', `service list ${name}`, ['services.list', { name }]);
 const adoption = (name: string): Remedy =>
   remedy(

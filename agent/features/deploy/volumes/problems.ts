@@ -255,7 +255,7 @@ export class Problems {
     if (unprepared !== undefined)
       advice = advise`Install btrfs-progs with ${remedy('repairs', `node prepare ${unprepared}`, null, options)}.`;
     else if (!canMove(record))
-      advice = advise`Run ${remedy('repairs', `service update ${service} --restart`, null, options)}.`;
+      advice = advise`Run ${remedy('repairs', `service update ${service} --restart`, ['services.restart', { name: service }], options)}.`;
     return [
       {
         code: 'VOLUME_UNPROTECTED',

@@ -1,5 +1,5 @@
 /** An answer about a feature includes what `robonet status` reports about that feature, and about the things that the sentence names. */
-import { isWorthSaying } from '#agent/features/cluster/status/public/entries.ts';
+import { isWorthSaying, withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import { mentions } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -33,7 +33,7 @@ export async function withProblems(
 ): Promise<Answer> {
   const codes = CODES[method.split('.')[0] ?? ''];
   if (codes === undefined && names.length === 0) return answer;
-  const { problems } = await readCheckedStatus(api);
+  const problems = withUnconfirmed(await readCheckedStatus(api));
   const ofNames = problems.filter(
     ({ text, code }) => code !== 'BACKUP_MISSING' && names.some((name) => mentions(text, name)),
   );

@@ -1,10 +1,11 @@
 /** The problems that an answer names are those of `robonet status`, which asks every member. */
 import type { Graph } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
+import { withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { scopeOf } from './answer.ts';
 
 export async function problemsFor(stage: Graph, api: ApiCaller): Promise<readonly ListedProblem[]> {
-  return scopeOf(stage).namesProblems ? (await readCheckedStatus(api)).problems : [];
+  return scopeOf(stage).namesProblems ? withUnconfirmed(await readCheckedStatus(api)) : [];
 }

@@ -301,6 +301,8 @@ test.each([
   ['volumes.dismiss', { volume: 'wiki', more: ['db'] }, null, [{ volume: 'wiki', more: ['db'] }]],
   ['services.deploy', { name: 'wiki', target: { kind: 'stop' } }, null, [{ name: 'wiki' }]],
   ['volumes.take-over-from', { node: 'a' }, 'shed', []],
+  ['config.change', { rollBackTo: 3, edits: [{ key: 'tasks' }] }, null, [{ rollBackTo: 3 }]],
+  ['answer', { request: 'abcd', approves: true }, null, []],
   ['forget', { node: 'a' }, null, []],
   ['constructor', {}, null, []],
 ])(

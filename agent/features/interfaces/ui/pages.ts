@@ -2,7 +2,6 @@
 import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
 import { createHash } from 'node:crypto';
 import { authorize } from '#agent/api/roles.ts';
-import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ApiCaller, ApiMethodSpec } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
@@ -68,9 +67,7 @@ export class Pages {
 
   /** A panel that fails shows its error; only an unreachable mesh fails the whole page. */
   async render(route: Route, signal: AbortSignal): Promise<Page> {
-    // The agent keeps the members' answers, and the status that follows includes them.
-    await this.#health();
-    const snapshot = await this.#snapshot(await this.#session.status());
+    const snapshot = await this.#snapshot();
     const blocks = await this.#session.whileReachable(
       this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]),
     );
@@ -102,7 +99,7 @@ export class Pages {
     { route, id }: { readonly route: Route; readonly id: string },
     signal: AbortSignal,
   ): Promise<Action> {
-    const snapshot = await this.#snapshot(await this.#session.status());
+    const snapshot = await this.#snapshot();
     const blocks = [
       ...problemBlocks(this.#session.client, route, snapshot),
       ...(await this.#load(route, snapshot, signal)),
@@ -115,9 +112,11 @@ export class Pages {
     return action;
   }
 
-  async #snapshot(status: StatusAnswer): Promise<Snapshot> {
+  async #snapshot(): Promise<Snapshot> {
+    // The agent keeps the members' answers, and the status that follows includes them.
+    await this.#health();
     return {
-      status,
+      status: await this.#session.status(),
       alerts: (await this.#alerts())?.alerts,
       metrics: async () => (await this.#metrics())?.nodes ?? [],
     };

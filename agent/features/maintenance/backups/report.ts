@@ -67,8 +67,8 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   const disk = isAnywhere ? 'the target' : `the disk on ${host}`;
   const last = `last good run: ${lastGoodText(backup, now)}`;
   const words = `store backup ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
-  const command = `robonet ${words}`;
-  const off = remedy('dismisses', `${words} --off`, null, { role: 'admin-key' });
+  const place = { path, ...(!isAnywhere && { node: host }) };
+  const off = remedy('dismisses', `${words} --off`, ['backups.forget', place], { role: 'admin-key' });
   const base = {
     scope: 'mesh',
     subject: `${host}:${path}`,
@@ -76,15 +76,15 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   } as const;
   if (schedule?.ended != null) {
     const every = formatLimit(schedule.everyMs);
-    const next =
+    const advice =
       schedule.ended === NODE_GONE
-        ? `End it with \`${command} --off\`, then schedule another with \`robonet store backup FOLDER --on NODE --every ${every}\`.`
-        : `Become its author with \`${command} --every ${every}\`.`;
+        ? advise`End it with ${off}, then schedule another with \`robonet store backup FOLDER --on NODE --every ${every}\`.`
+        : advise`Become its author with ${remedy('repairs', `${words} --every ${every}`, null, { role: 'admin-key' })}.`;
     return {
       ...base,
       code: 'BACKUP_FAILED',
       text: `${what} no longer runs: ${schedule.ended} (${last})`,
-      next,
+      ...advice,
       explains,
     };
   }
@@ -111,13 +111,13 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       ...advise`Check that ${isAnywhere ? 'a node with its secret' : host} is on and its clock is right, then run ${run}.`,
     };
   if (schedule === null && lastGood === null) {
-    const next = `If it was interrupted, run it again on ${host}; it resumes. If that backup is not wanted, run \`${command} --off\`.`;
+    const advice = advise`If it was interrupted, run ${run}; it resumes. If that backup is not wanted, run ${off}.`;
     return {
       ...base,
       code: 'BACKUP_UNFINISHED',
       severity: 'notice',
       text: `the first run to ${placeText(backup)} has not finished`,
-      next,
+      ...advice,
     };
   }
   if (lastGood?.lacksSecrets === true)

@@ -189,7 +189,7 @@ export class Authorship {
       return report;
     const skip = {
       name: 'the approval of alert receivers with a secret',
-      reason: `they get nothing without it. ${ADOPT}`,
+      reason: `they get nothing without it. ${ADOPT.next}`,
     };
     return { ...report, skipped: report.skipped + 1, skips: [skip, ...report.skips] };
   }

@@ -1,6 +1,7 @@
 /** What `status` and watchers see of alerts. */
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -50,11 +51,12 @@ export function problemsOf(
   const blackout = alerts.find(({ rule }) => rule === BLACKOUT_RULE);
   const failures = alerts.flatMap((alert) => pendingOf(alert, settings)).filter(({ error }) => error !== null);
   return [
-    ...firing.map(({ rule, severity, summary }) => ({
+    ...firing.map(({ rule, severity, summary, nodes }) => ({
       code: 'ALERT_FIRING',
       scope: 'mesh' as const,
       severity,
       text: summary,
+      dependsOn: rule === 'failed-service' ? needsOfServices(nodes) : undefined,
       ...advise`Remove the cause, or run ${acknowledgement(rule)}.`,
     })),
     ...(blackout?.acknowledgedBy === null ? [blackoutProblem(blackout)] : []),
@@ -66,6 +68,10 @@ export function problemsOf(
       next: 'Delivery is retried for a day. Check the receiver, or change it with `robonet alerts apply`.',
     })),
   ];
+}
+
+function needsOfServices(nodes: Alert['nodes']): readonly string[] {
+  return nodes.flatMap(({ subjects = [] }) => subjects.map((name) => fact('serving', name)));
 }
 
 function blackoutProblem({ summary }: Alert): Problem {

@@ -1,10 +1,14 @@
 /** What Sentinel adds to this node's health. Status lists restricted peers by itself, as suspended. */
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { RESTRICTED_BY_MAJORITY } from '#agent/platform/workloads/eligibility.ts';
 import type { Observer } from './observer.ts';
 import { sharedNotices } from './summaries.ts';
 import { describeFinding, describeNext, describeNotice, describeState } from './wording.ts';
+
+const explain = (node: string): Remedy => remedy('reads', `sentinel explain ${node}`, ['sentinel.explain', { node }]);
+const release = (node: string): Remedy =>
+  remedy('repairs', `sentinel release ${node}`, ['sentinel.release', { node }], { role: 'admin-key' });
 
 export function problemsOf(observer: Observer): readonly Problem[] {
   const { mesh, peers, doubt } = observer;
@@ -24,7 +28,7 @@ export function problemsOf(observer: Observer): readonly Problem[] {
     scope: 'mesh',
     subject: `${target} ${notice.cause === 'harm' ? 'harm' : notice.kind}`,
     text: describeNotice(target, notice, observers),
-    next: `If that was not you, run \`robonet sentinel explain ${target}\`. ${notice.cause === 'harm' ? `\`robonet sentinel release ${target}\` ends this warning.` : 'This notice ends within a day.'}`,
+    ...advise`If that was not you, run ${explain(target)}. ${notice.cause === 'harm' ? advise`${release(target)} ends this warning.` : 'This notice ends within a day.'}`,
   }));
   return [...alerts, ...notices, ...ownRestriction(observer, mesh.self)];
 }
@@ -48,7 +52,7 @@ function ownRestriction(
       severity: 'critical',
       ...(2 * new Set(by).size > peers.length && { subject: RESTRICTED_BY_MAJORITY }),
       text: `Sentinel on ${by.join(', ')} has ${state} ${self.name}${finding == null ? '' : `: ${describeFinding(finding)}`}`,
-      ...advise`On another node, read \`robonet sentinel explain ${self.name}\`, then run ${remedy('repairs', `sentinel release ${self.name}`, null, { role: 'admin-key' })}.`,
+      ...advise`On another node, read ${explain(self.name)}, then run ${release(self.name)}.`,
     },
   ];
 }

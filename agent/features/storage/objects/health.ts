@@ -1,6 +1,6 @@
 /** The store's status, problems and metrics. */
 import { fact } from '#agent/platform/health/obligation.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem, Sample } from '#agent/platform/feature.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
@@ -23,9 +23,10 @@ const NO_REPORT = {
 
 const totalsCache = new WeakMap<Unlocked, Pick<StoreStatus, 'objects' | 'bytes' | 'conflicts'> & { seq: number }>();
 
-/** The status without the sums that take a pass over all old versions. */
-const SCRUB = remedy('repairs', 'store scrub', ['objects.scrub', {}]);
+const SCRUB = remedy('repairs', 'store scrub', ['objects.scrub', {}], { role: 'user' });
+const SHOW = remedy('reads', 'store status', ['objects.status', {}]);
 
+/** The status without the sums that take a pass over all old versions. */
 type BasicStatus = Omit<StoreStatus, keyof Freeable>;
 type Freeable = Pick<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>;
 
@@ -73,20 +74,23 @@ export function recentFreeableOf(node: Unlocked, mono: number): Freeable {
 function spaceAdvice(
   { oldVersions, purged, uploads }: Freeable,
   { name, usedBytes, unreferencedBytes, shortage }: NodeStatus,
-): string {
-  const sizes = {
-    '`robonet store prune --old-versions`': oldVersions.bytes,
-    '`robonet store prune --purged`': purged.bytes,
-    '`robonet store prune --uploads`': uploads.bytes,
-    '`robonet store prune --unreferenced`': unreferencedBytes,
-  };
-  const [command, bytes] = Object.entries(sizes).reduce((largest, each) => (each[1] > largest[1] ? each : largest));
+): Advice | string {
+  const sizes = [
+    ['old-versions', oldVersions.bytes],
+    ['purged', purged.bytes],
+    ['uploads', uploads.bytes],
+    ['unreferenced', unreferencedBytes],
+  ] as const;
+  const [what, bytes] = sizes.reduce((largest, each) => (each[1] > largest[1] ? each : largest));
   if (shortage?.isAtCapacity === false && shortage.otherBytes > usedBytes && bytes < shortage.bytes)
     return `Free at least ${formatBytes(shortage.bytes)} of other files on that disk of ${name}, or move its store with \`robonet store disk FOLDER\` there.`;
   if (shortage?.isAtCapacity === true && bytes < shortage.bytes)
     return `Raise that setting by at least ${formatBytes(shortage.bytes)} with \`robonet config set objects.capacity SIZE\`, or delete objects and prune their old versions.`;
-  const cure = bytes === 0 ? 'delete objects and prune their old versions' : `free the most with ${command}`;
-  return `See what uses the space with \`robonet store status\`, and ${cure}; or ${shortage?.isAtCapacity === true ? 'raise that setting' : 'add a node or a disk'}.`;
+  const words = `store prune --${what}`;
+  const call = what === 'unreferenced' ? null : (['objects.free', { what }] as const);
+  const prune = remedy('discards', words, call, { role: 'admin-key' });
+  const cure = bytes === 0 ? 'delete objects and prune their old versions' : advise`free the most with ${prune}`;
+  return advise`See what uses the space with ${SHOW}, and ${cure}; or ${shortage?.isAtCapacity === true ? 'raise that setting' : 'add a node or a disk'}.`;
 }
 
 export function statusOf(node: Unlocked): BasicStatus {
@@ -168,8 +172,7 @@ export function problemsOf(
       severity: 'critical',
       text: `${counted(unavailable, 'stored version')} cannot be read`,
       dependsOn,
-      remedies: [SCRUB],
-      next: 'Start the nodes that `robonet store status` shows as offline; `robonet store scrub` names the objects. If the data is lost, run `robonet store restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.',
+      ...advise`Start the nodes that ${SHOW} shows as offline; ${SCRUB} names the objects. If the data is lost, run \`robonet store restore --from FOLDER --missing\`; lost old versions count until they expire or are pruned.`,
     });
   else if (degraded > 0)
     problems.push({
@@ -177,7 +180,7 @@ export function problemsOf(
       severity: 'warning',
       text: degradedText(nodes, copiesWanted),
       dependsOn,
-      next: 'See `robonet store status`.',
+      ...advise`See ${SHOW}.`,
     });
   const keyHolders = nodes.filter(({ hasKey }) => hasKey);
   if (objects > 0 && nodes.length > 1 && keyHolders.length === 1 && nodes.every(({ state }) => state !== 'offline'))
@@ -185,7 +188,7 @@ export function problemsOf(
       code: 'OBJECT_KEY',
       severity: 'notice',
       text: `only ${keyHolders[0]?.name} has the store's key`,
-      next: 'Save it with `robonet store key`, and run `robonet node verify NODE` for the nodes that you trust.',
+      ...advise`Save it with ${remedy('reads', 'store key', ['objects.key', {}], { role: 'admin', node: keyHolders[0]?.name ?? null })}, and run \`robonet node verify NODE\` for the nodes that you trust.`,
     });
   // Every node with the key sees the same, including the disks of nodes without it.
   return problems.map((problem) => ({ ...problem, scope: 'mesh' }));
@@ -196,15 +199,18 @@ export function unreachable({ cluster }: StorageNode): string[] {
   return cluster.unreachable().map(({ name }) => name);
 }
 
-export function indexProblem(waitingFor: readonly string[], isWorking: boolean): Problem {
+export function indexProblem(node: string, waitingFor: readonly string[], isWorking: boolean): Problem {
   const text = "the store's index is incomplete, so this node lists and deletes nothing";
-  const giveUp = 'run `robonet store rebuild --accept-loss` on this node';
+  const giveUp = remedy('discards', 'store rebuild --accept-loss', ['objects.rebuild', { acceptLoss: true }], {
+    node,
+    assumesOff: waitingFor,
+  });
   if (waitingFor.length > 0)
     return {
       code: 'OBJECT_INDEX',
       severity: 'warning',
       text: `${text}; it waits for ${waitingFor.join(', ')}`,
-      next: `Start one of them. If they are gone for good, ${giveUp}.`,
+      ...advise`Start one of them. If they are gone for good, run ${giveUp}.`,
     };
   if (isWorking)
     return {
@@ -213,8 +219,8 @@ export function indexProblem(waitingFor: readonly string[], isWorking: boolean):
       text: `${text}; it is being rebuilt`,
       next: 'Wait, or use another node.',
     };
-  const next = `Put the index back if you have it. Otherwise ${giveUp}, and restore what is missing from a backup.`;
-  return { code: 'OBJECT_INDEX', severity: 'critical', text: `${text}; no node has a complete copy`, next };
+  const advice = advise`Put the index back if you have it. Otherwise run ${giveUp}, and restore what is missing from a backup.`;
+  return { code: 'OBJECT_INDEX', severity: 'critical', text: `${text}; no node has a complete copy`, ...advice };
 }
 
 function whyFull({ disk, usedBytes, shortage }: NodeStatus): string {
@@ -223,11 +229,11 @@ function whyFull({ disk, usedBytes, shortage }: NodeStatus): string {
   return `: ${disk} has ${formatBytes(usedBytes)}, and its disk ${formatBytes(shortage.otherBytes)} of other files`;
 }
 
-function diskProblems(node: NodeStatus, now: number, advice: () => string): Problem[] {
+function diskProblems(node: NodeStatus, now: number, advice: () => Advice | string): Problem[] {
   const { name, state, disk, dailyBytesMax, damaged, damagedAt } = node;
   const problems: Problem[] = [];
-  const add = (severity: Problem['severity'], text: string, next: string): number =>
-    problems.push({ code: 'OBJECT_DISK', subject: name, severity, text, next });
+  const add = (severity: Problem['severity'], text: string, next: Advice | string): number =>
+    problems.push({ code: 'OBJECT_DISK', subject: name, severity, text, ...advise`${next}` });
   if (state === 'full' || state === 'overfull')
     add('warning', `${name} is full and takes no more stored data${whyFull(node)}`, advice());
   if (state === 'read-only')

@@ -355,7 +355,7 @@ export function start(platform: Platform): Service<'objects'> {
             );
       return clock.now().mono - startedAt < REBUILD_QUIET_MS
         ? []
-        : [indexProblem(unreachable(node), !node.isRebuildStuck)];
+        : [indexProblem(platform.members.self().name, unreachable(node), !node.isRebuildStuck)];
     },
     overview: () => {
       const node = lifecycle.engine?.node.unlocked;

@@ -1,6 +1,7 @@
 /** Who was shown the mesh's S3 credentials. They are refused once any of these has lost their rights, until they are rotated. */
 import * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { endOfHolders, withHolder } from '#agent/platform/authority/key-holders.ts';
@@ -8,7 +9,8 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 
 const SUBJECT = 'S3 credentials';
-const NEXT = 'robonet store s3 --rotate';
+const ROTATE = remedy('repairs', 'store s3 --rotate', ['s3.enable', { rotate: true }]);
+export const ROTATION_ADVICE = advise`Run ${ROTATE}, and give your S3 clients the new credentials.`;
 
 export class CredentialHolders {
   readonly #platform: Platform;
@@ -44,13 +46,12 @@ export class CredentialHolders {
 
   dependants(holder: Holder): Dependant[] {
     return this.#list.some((author) => dependsOn(author, holder))
-      ? [{ what: `the ${SUBJECT}`, ends: true, next: NEXT }]
+      ? [{ what: `the ${SUBJECT}`, ends: true, next: ROTATE.command }]
       : [];
   }
 
   problems(): readonly Problem[] {
     const { ended } = this;
-    const next = `Run \`${NEXT}\`, and give your S3 clients the new credentials.`;
     return ended === null
       ? []
       : [
@@ -59,7 +60,7 @@ export class CredentialHolders {
             severity: 'warning',
             scope: 'mesh',
             text: `the ${SUBJECT} are refused: ${ended}`,
-            next,
+            ...ROTATION_ADVICE,
           },
         ];
   }

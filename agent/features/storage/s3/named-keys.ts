@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { Objects } from '#agent/features/storage/objects/public/interface.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
+import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { endOfHolders } from '#agent/platform/authority/key-holders.ts';
@@ -31,7 +32,8 @@ type Wanted = Pick<KeyView, 'name' | 'readOnly'> & {
 
 const subjectOf = (name: string, { id, buckets, readOnly, source }: Omit<KeyRecord, 'author'>): string =>
   `s3 key ${JSON.stringify([name, id, buckets, readOnly, source])}`;
-const nextFor = (name: string): string => `robonet store s3-key remove ${name}`;
+const removal = (name: string): Remedy =>
+  remedy('discards', `store s3-key remove ${name}`, ['s3.remove-key', { name }]);
 
 function xor(secret: string, mask: string): string {
   const maskBytes = Buffer.from(mask, 'hex');
@@ -60,7 +62,7 @@ export class NamedKeys {
   ): Promise<(KeyView & { readonly secretAccessKey: string }) | null> {
     const { authority } = this.#platform;
     const taken = new Fault(errors['RN-S3-001'], `there is already an S3 key '${name}'`, {
-      next: `Choose another name, or run \`${nextFor(name)}\`.`,
+      next: `Choose another name, or run \`${removal(name).command}\`.`,
     });
     if ((await this.#records.get(name)) !== undefined) throw taken;
     if (this.#all().length >= LIMITS.keysMax)
@@ -111,7 +113,7 @@ export class NamedKeys {
 
   dependants(holder: Holder): Dependant[] {
     return this.#all().flatMap(({ key, value }) =>
-      dependsOn(value.author, holder) ? { what: `the S3 key ${key}`, ends: true, next: nextFor(key) } : [],
+      dependsOn(value.author, holder) ? { what: `the S3 key ${key}`, ends: true, next: removal(key).command } : [],
     );
   }
 
@@ -122,7 +124,7 @@ export class NamedKeys {
         severity: 'warning',
         scope: 'mesh',
         subject: name,
-        next: `Run \`${nextFor(name)}\`, and add it again.`,
+        ...advise`Run ${removal(name)}, and add it again.`,
       } as const;
       if (ended !== null)
         return [{ ...common, code: 'S3_CREDENTIALS_ENDED', text: `the S3 key ${name} is refused: ${ended}` }];

@@ -6,7 +6,7 @@ import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { LOOPBACK } from '#agent/platform/http/options.ts';
 import { type Credentials, deriveCredentials, type Key, type KeyFinder, REGION } from './credentials.ts';
-import { CredentialHolders } from './holders.ts';
+import { CredentialHolders, ROTATION_ADVICE } from './holders.ts';
 import { S3_LIMITS, S3_PORT } from './public/limits.ts';
 import { NamedKeys } from './named-keys.ts';
 import { RevocationCheck } from './revocations.ts';
@@ -17,7 +17,7 @@ const EXPOSED: Problem = {
   severity: 'warning',
   scope: 'mesh',
   text: 'a node that was removed knows the S3 credentials',
-  next: 'Run `robonet store s3 --rotate`, and give your S3 clients the new credentials.',
+  ...ROTATION_ADVICE,
 };
 
 export async function start(platform: Platform): Promise<Service<'s3'>> {

@@ -1,6 +1,7 @@
 /** The model servers of this node. Their addresses and keys stay in its own folder. */
 import * as z from 'zod';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type StrikerConfig, strikerConfig, type StrikerReport } from './contract.ts';
 import { errors } from './public/errors.ts';
@@ -82,6 +83,7 @@ export class LocalStrikers {
   }
 
   problems(): readonly Problem[] {
+    const node = this.#platform.members.self().name;
     return this.all
       .map(({ report }) => report)
       .filter(({ state }) => state === 'down')
@@ -89,7 +91,7 @@ export class LocalStrikers {
         code: 'STRIKER_DOWN',
         severity: 'warning',
         text: `the model server ${name} is down: ${notes[0] ?? ''}`,
-        next: `Start it again, or run \`robonet forge remove ${name}\`.`,
+        ...advise`Start it again on ${node}, or run ${remedy('discards', `forge remove ${name} --on ${node}`, ['forge.remove', { node, name }], { role: 'admin-key' })}.`,
       }));
   }
 

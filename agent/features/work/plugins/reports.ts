@@ -76,13 +76,15 @@ export class Reports {
   }
 
   problems(): readonly Problem[] {
-    const warning = (code: string, text: string, next: Advice | string): Problem => ({
+    const warning = (code: string, text: string, advice: Advice): Problem => ({
       code,
       severity: 'warning',
       text,
-      ...advise`${next}`,
+      ...advice,
     });
     const resume = (name: string): Remedy => remedy('repairs', `plugin resume ${name}`, ['plugins.resume', { name }]);
+    const show = (name: string): Advice =>
+      advise`See ${remedy('reads', `plugin show ${name}`, ['plugins.list', { name }])}.`;
     const disabled = this.#records.all().flatMap((entry) => {
       const reason = this.#records.whyDisabled(entry);
       return reason === undefined
@@ -91,16 +93,17 @@ export class Reports {
     });
     const local = [...this.#local.supervisors].flatMap(([name, { state, detail, activity }]) => {
       if (state === 'refused')
-        return [warning('PLUGIN_REFUSED', `plugin ${name} is refused: ${detail ?? ''}`, `robonet plugin show ${name}`)];
+        return [warning('PLUGIN_REFUSED', `plugin ${name} is refused: ${detail ?? ''}`, show(name))];
       const [attempt] = activity.behaviour.denied;
       return state === 'running' && attempt !== undefined
-        ? [warning('PLUGIN_DENIED', `plugin ${name} tried to ${attempt}`, `robonet plugin show ${name}`)]
+        ? [warning('PLUGIN_DENIED', `plugin ${name} tried to ${attempt}`, show(name))]
         : [];
     });
     const unmeasured = [...this.#local.supervisors].flatMap(([name, { active }]) => {
       if (active?.missingMetrics === undefined) return [];
       const text = `plugin ${name} gives no reading, so alert rules on it cannot fire: ${printable(active.missingMetrics).slice(0, REASON_CHARACTERS_MAX)}`;
-      return warning('PLUGIN_METRIC_MISSING', text, `robonet plugin logs ${name}`);
+      const logs = remedy('reads', `plugin logs ${name}`, ['plugins.logs', { name }], { role: 'user' });
+      return warning('PLUGIN_METRIC_MISSING', text, advise`Read ${logs}.`);
     });
     const suspended = this.#suspensions().map(({ text }) =>
       warning(

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { PATH } from '#agent/platform/sandbox/sandbox.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
@@ -96,7 +97,7 @@ export class Deployments {
       .local.list('')
       .entries.flatMap(({ key: pool, value }): Problem[] => {
         const { ended } = authority.rightsOf(value.author, subjectOf(pool, value));
-        const next = `Start them again with \`robonet worker start ${pool}\`, or run \`robonet worker stop ${pool}\`.`;
+        const stop = remedy('discards', `worker stop ${pool}`, ['pools.undeploy', { pool }]);
         return ended === null
           ? []
           : [
@@ -106,7 +107,7 @@ export class Deployments {
                 scope: 'mesh',
                 subject: pool,
                 text: `the workers of pool ${pool} do not run: ${ended}`,
-                next,
+                ...advise`Repeat the command that started them, or run ${stop}.`,
               },
             ];
       });
@@ -140,7 +141,7 @@ export class Deployments {
       this.#deployed.set(pool, deployed);
       this.#run(pool, value, deployed).catch((error: unknown) => {
         const text = `the worker of pool ${pool} stopped: ${messageOf(error)}`;
-        const next = `Remove the cause, then deploy it again with \`robonet worker start ${pool}\`.`;
+        const next = 'Remove the cause, then repeat the command that started the workers.';
         if (this.#deployed.get(pool) === deployed)
           health.raise(`worker ${pool}`, { code: 'BACKGROUND_FAILING', severity: 'warning', text, next });
       });

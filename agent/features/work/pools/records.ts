@@ -1,7 +1,9 @@
 /** What pools keep in the store besides the journal. */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import { remedySchema } from '#agent/features/cluster/status/public/report.ts';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { leaderKey } from '#agent/platform/store/leader.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
@@ -15,7 +17,13 @@ export const TEMPORARY_PREFIX = '_map-';
 const PROBLEMS_MAX = 20;
 
 const problems = z.array(
-  z.object({ code: z.string(), severity: z.enum(['notice', 'warning']), text: z.string(), next: z.string() }),
+  z.object({
+    code: z.string(),
+    severity: z.enum(['notice', 'warning']),
+    text: z.string(),
+    next: z.string(),
+    remedies: z.array(remedySchema).optional().catch(undefined),
+  }),
 );
 
 export function isTemporary(pool: string): boolean {
@@ -63,7 +71,7 @@ export function problemsOf(pools: readonly PoolView[]): readonly Problem[] {
         code: 'POOL_PARKED',
         severity: 'warning',
         text: `pool ${name} has parked jobs`,
-        next: `robonet pool jobs ${name} --state parked`,
+        ...advise`See why with ${remedy('reads', `pool jobs ${name} --state parked`, ['pools.jobs', { pool: name, state: 'parked' }], { role: 'user' })}.`,
       });
     if (jobs.waiting > 0 && workers.length === 0)
       found.push({
@@ -77,7 +85,7 @@ export function problemsOf(pools: readonly PoolView[]): readonly Problem[] {
         code: 'POOL_WORKER_HEALTH',
         severity: 'notice',
         text: `worker ${worker.name} of pool ${name} is on probation`,
-        next: `robonet pool status ${name}`,
+        ...advise`See ${remedy('reads', `pool status ${name}`, ['pools.status', { pool: name }])}.`,
       });
   }
   return found.slice(0, PROBLEMS_MAX);

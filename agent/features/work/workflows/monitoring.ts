@@ -17,7 +17,8 @@ export function scheduleObligations(repository: Repository, now: number): readon
     if (timed.length === 0) return [];
     const isLate = timed.some((trigger) => {
       const position = repository.cursors.get(cursorKey(name, trigger))?.position;
-      return position !== undefined && nextAfter(trigger, position, zone) < now - MINUTE;
+      // A trigger without a cursor never fires.
+      return position === undefined || nextAfter(trigger, position, zone) < now - MINUTE;
     });
     const evidence = isLate ? pending('a run that is due has not started', START_MS_MAX) : met();
     return [{ kind: 'on-schedule', subject: `workflow ${name}`, evidence, dependsOn: [fact('quorum')] }];
@@ -35,14 +36,14 @@ export function statusProblems({ status, saved }: Repository): readonly Problem[
           scope: 'mesh',
           severity: 'warning',
           text: told.text,
-          next: `robonet workflow show ${name}`,
+          ...advise`See ${remedy('reads', `workflow show ${name}`, ['workflows.show', { run: name }])}.`,
         },
       ];
     const id = schedule.id.slice(0, 8);
     const dismiss = remedy('dismisses', `schedule dismiss ${id}`, ['schedule-dismiss', { schedule: id }], {
       role: 'user',
     });
-    const advice = advise`See ${remedy('reads', `schedule show ${id}`, null)}; ${dismiss} clears this.`;
+    const advice = advise`See ${remedy('reads', `schedule show ${id}`, ['schedule', { schedule: id }])}; ${dismiss} clears this.`;
     return [{ code: 'SCHEDULE_TELLS', severity: 'warning', text: `"${schedule.sentence}": ${told.text}`, ...advice }];
   });
 }
@@ -54,10 +55,11 @@ export function authorProblems(
 ): readonly Problem[] {
   return saved.list().flatMap(({ key: name, value: { author, version, origin } }): Problem[] => {
     const adopt = remedy('repairs', `workflow adopt ${name}`, ['workflows.adopt', { name }]);
+    const remove = remedy('discards', `workflow remove ${name}`, ['workflows.remove', { name }], { role: 'user' });
     const common = {
       subject: name,
       scope: 'mesh',
-      ...advise`Read it, then run ${adopt} or \`robonet workflow remove ${name}\`.`,
+      ...advise`Read it, then run ${adopt} or ${remove}.`,
     } as const;
     const { ended } = authority.rightsOf(author, subjectOf(version));
     if (ended !== null)
@@ -67,6 +69,7 @@ export function authorProblems(
           code: 'WORKFLOW_SUSPENDED',
           severity: 'warning',
           text: `workflow ${name} does not start: ${ended}`,
+          explains: [fact('on-schedule', `workflow ${name}`)],
         },
       ];
     if (!privileged.has(version)) return [];
@@ -93,12 +96,14 @@ export function authorProblems(
 }
 
 export function approvalProblem({ run, workflow, step, message }: ApprovalView): Problem {
+  const words = `workflow approve ${run} '${step}'`;
+  const approve = remedy('repairs', words, ['workflows.approve', { run, step, approved: true }], { role: 'user' });
   return {
     code: 'WORKFLOW_APPROVAL',
     scope: 'mesh',
     severity: 'notice',
     text: `${workflow} waits for approval: ${message}`,
-    next: `robonet workflow approve ${run} '${step}'`,
+    ...advise`To let it go on, run ${approve}.`,
   };
 }
 

@@ -4,7 +4,7 @@ import { ownProblems } from './problems.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { fitted } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, pending } from '#agent/platform/health/obligation.ts';
-import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
+import { entriesOf, isWorthSaying, withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
 import { ObligationTracker, unexplained } from './obligations.ts';
 import { forReader } from './rights.ts';
 import { verdictOf } from './verdict.ts';
@@ -173,7 +173,7 @@ describe('the mesh-wide list', () => {
   const third = { ...other, aid: 'rn1c', name: 'c' };
   const verdict = (checks, nodes = [node, other, third]) =>
     verdictOf({ ...healthy, nodes }, new Map(checks.map((check, index) => [nodes[index].aid, check])), 0);
-  const failing = { code: 'X', severity: 'critical', text: 'it fails', next: 'Fix it.' };
+  const failing = { code: 'X', severity: 'critical', text: 'it fails', next: 'Fix it.', remedies: [] };
   const now = Date.UTC(2026, 5, 1);
   const clocks = (walls, nodes?) =>
     verdict(
@@ -192,7 +192,15 @@ describe('the mesh-wide list', () => {
   it("names another node's problem and where to fix it", () => {
     expect(verdict([reportOf(), reportOf([failing]), reportOf()])).toEqual({
       problems: [
-        { code: 'X', severity: 'critical', text: 'b: it fails', next: 'On b: Fix it.', node: 'b', nodes: ['b'] },
+        {
+          code: 'X',
+          severity: 'critical',
+          text: 'b: it fails',
+          next: 'On b: Fix it.',
+          remedies: [],
+          node: 'b',
+          nodes: ['b'],
+        },
       ],
       unchecked: [],
     });
@@ -299,6 +307,12 @@ describe('obligations', () => {
     expect(unexplained(assessed, [{ explains: [fact('serving', 'wiki')] }])).toEqual([]);
   });
 
+  it.each([0, 30_000])('that have been pending for %i ms are in a short answer once', (ms) => {
+    const obligations = after(ms, { ...serving, evidence: pending('it starts', 90_000) });
+    const verdict = verdictOf(healthy, new Map([['rn1a', reportOf(unexplained(obligations, []))]]), 0, { obligations });
+    expect(withUnconfirmed(verdict).filter(isWorthSaying)).toMatchObject([{ service: 'wiki' }]);
+  });
+
   it.each([
     [{ 'serving wiki': 'met' }, 'met', []],
     [{}, 'unknown', [{ code: 'OBLIGATION_UNKNOWN', node: 'b' }]],
@@ -349,6 +363,20 @@ describe('causes and advice', () => {
     expect(away).toMatchObject([{ code: 'ISOLATED', text: expect.stringContaining('away from home') }]);
     expect(JSON.stringify(away)).not.toMatch(/repair|forget/);
     expect(entriesOf(listed(status, [], { port: 'closed', onlyCopies: [] }))).toMatchObject([{ code: 'NODE_DOWN' }]);
+  });
+  it("blames this node's connection only if no address answers", () => {
+    const nodes = [node, down, { ...up, liveness: 'down' }];
+    const entries = (port) => entriesOf(listed({ nodes }, [], { port, onlyCopies: [] }));
+    expect(entries('unreachable')).toMatchObject([{ code: 'ISOLATED' }]);
+    expect(entries('disk-full')).toMatchObject([
+      { node: 'b', next: expect.stringContaining('Free space') },
+      { node: 'c' },
+    ]);
+  });
+  it('does not offer to forget a node whose holdings are unknown', () => {
+    expect(problemsOf({ ...healthy, nodes: [node, down, up] }, 1, 0)).toMatchObject([
+      { remedies: [{ effect: 'reads' }] },
+    ]);
   });
   it('offers to forget a node only if it has no only copy, and says who may', () => {
     const offline = (onlyCopies) => listed({ nodes: [node, down, up] }, [], { port: 'unreachable', onlyCopies })[0];

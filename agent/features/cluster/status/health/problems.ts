@@ -13,6 +13,9 @@ import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node
 
 export const LOG_BEHIND = 'LOG_BEHIND';
 
+/** Stands for the only copies of a member whose holdings have not been read. */
+export const UNKNOWN_COPIES = ['some data'];
+
 /** What is known about an offline member. */
 export interface Absence {
   readonly port: PortAnswer;
@@ -28,8 +31,15 @@ export function ownProblems(
   return [...stateProblems(status, interfacesUsed), ...untold(status.self), ...strangers(status)];
 }
 
-export function meshProblems(status: StatusView): readonly Problem[] {
-  return [...quorumProblems(status), ...(status.state === 'refused' ? [] : commands(status)), ...waiting(status)];
+export function meshProblems(
+  status: StatusView,
+  absences: ReadonlyMap<string, Absence> = new Map(),
+): readonly Problem[] {
+  return [
+    ...quorumProblems(status, absences),
+    ...(status.state === 'refused' ? [] : commands(status)),
+    ...waiting(status),
+  ];
 }
 
 function stateProblems(
@@ -122,7 +132,7 @@ function stateProblems(
           status.self.contest?.text ?? reason ?? 'another machine is running with this identity',
           status.self.contest === null
             ? 'Run `robonet identity rotate` on the machine you want to keep. Every other machine with this identity is then refused.'
-            : settleWords(status.self, 'On a voter (on the machine you want to keep, if that is a voter), run '),
+            : settleAdvice(status.self, 'On a voter (on the machine you want to keep, if that is a voter), run '),
         ),
       );
       break;
@@ -158,7 +168,7 @@ const REPAIR_PROBLEMS = {
   forked: 'LEDGER_FORKED',
 } as const;
 
-function quorumProblems(status: StatusView): readonly Problem[] {
+function quorumProblems(status: StatusView, absences: ReadonlyMap<string, Absence>): readonly Problem[] {
   const { mesh } = status;
   if (mesh === null || status.state !== 'member') return [];
   // Its list of voters is out of date, and its own problems say so.
@@ -191,7 +201,7 @@ function quorumProblems(status: StatusView): readonly Problem[] {
     );
   }
   if (mesh.parting !== null) problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, mesh.parting.next));
-  return [...problems, ...isolation(status)];
+  return [...problems, ...isolation(status, absences)];
 }
 
 function follow(leader: string, node: string): Remedy {
@@ -203,14 +213,24 @@ function followers({ kind, nodes }: RepairAdvice, self: string): readonly Remedy
   return nodes.map((node) => ({ ...follow(self, node), effect: kind === 'forked' ? 'discards' : 'repairs' }));
 }
 
-/** If one node is missing, that node is the likely cause. If several are, this node's connection is. */
-function isolation({ nodes }: StatusView): readonly Problem[] {
+function hasAnswer(absences: ReadonlyMap<string, Absence>): boolean {
+  return [...absences.values()].some(({ port }) => port !== 'unreachable');
+}
+
+/** This node's connection is the likely cause only if several nodes are missing, and none of their addresses answers. */
+function isolation({ nodes }: StatusView, absences: ReadonlyMap<string, Absence>): readonly Problem[] {
   const others = nodes.filter((node) => !node.self);
   const [first, second] = others.filter((node) => !isAsleep(node) && node.capabilities?.drain !== 'done');
   if (first === undefined || !others.every(isGone)) return [];
   const text = `none of the ${String(others.length)} other nodes can be reached`;
-  const links = second === undefined ? { dependsOn: [fact('online', first.aid)] } : { explains: [fact('connected')] };
-  return [{ ...problem('ISOLATED', 'critical', text, 'Run `robonet doctor`.'), ...links }];
+  const isConnected = second === undefined || hasAnswer(absences);
+  const links = isConnected ? { dependsOn: [fact('online', first.aid)] } : { explains: [fact('connected')] };
+  return [
+    {
+      ...problem('ISOLATED', 'critical', text, "Check their power and this node's network, then run `robonet doctor`."),
+      ...links,
+    },
+  ];
 }
 
 /** A laptop that gets no answer from any address has probably been carried away, and knows nothing about the mesh. */
@@ -219,8 +239,7 @@ export function awayProblem(
   absences: ReadonlyMap<string, Absence> = new Map(),
 ): Problem | undefined {
   const isLaptop = status.state === 'member' && status.self.capabilities?.sleeps === true;
-  const hasAnswer = [...absences.values()].some(({ port }) => port !== 'unreachable');
-  if (!isLaptop || hasAnswer || isolation(status).length === 0) return undefined;
+  if (!isLaptop || hasAnswer(absences) || isolation(status, absences).length === 0) return undefined;
   return problem(
     'ISOLATED',
     'critical',
@@ -234,7 +253,7 @@ export function memberProblems(
   status: StatusView,
   node: NodeView,
   now: Millis,
-  { port, onlyCopies }: Absence = { port: 'unreachable', onlyCopies: [] },
+  { port, onlyCopies }: Absence = { port: 'unreachable', onlyCopies: UNKNOWN_COPIES },
 ): readonly Problem[] {
   const problems: Problem[] = [];
   const drain = node.capabilities?.drain;
@@ -257,7 +276,7 @@ export function memberProblems(
         'IDENTITY_CONTESTED',
         'critical',
         node.contest.text,
-        settleWords(node, 'Decide which machine is the copy. Then, on a voter, run '),
+        settleAdvice(node, 'Decide which machine is the copy. Then, on a voter, run '),
       ),
     );
   if (node.trust?.standing === 'frozen')
@@ -266,7 +285,7 @@ export function memberProblems(
         'TRUST_FROZEN',
         'warning',
         `${node.name} reused an incarnation number, as happens after restoring a backup; its trust is frozen`,
-        `If you restored it, run \`robonet identity settle ${node.name} --restored\` on a voter. Otherwise look for a copy of its disk.`,
+        advise`If you restored it, run ${settle(node, null)} on a voter. Otherwise look for a copy of its disk.`,
       ),
     );
   if (node.trust?.standing === 'clear' && node.access?.suspended != null)
@@ -326,13 +345,14 @@ export function memberProblems(
 }
 
 /** Removing a member needs a quorum, and must not be the first step for one that has the only copy of something. */
-function removalAdvice(status: StatusView, { name }: NodeView, onlyCopies: readonly string[]): Advice | string {
+function removalAdvice(status: StatusView, { name, voter }: NodeView, onlyCopies: readonly string[]): Advice | string {
   if ((quorumMargin(status) ?? 0) < 0) return '';
   if (onlyCopies.length > 0) {
     const preview = remedy('reads', `node forget ${name} --dry-run`, null, { role: 'admin' });
     return advise` Keep its disk: it may have the only or the newest copy of ${namesOf(onlyCopies)}. If it is permanently gone, see ${preview}.`;
   }
-  const forget = remedy('discards', `node forget ${name}`, ['forget', { node: name }], {
+  // The command removes a voter's vote first.
+  const forget = remedy('discards', `node forget ${name}`, voter ? null : ['forget', { node: name }], {
     role: 'admin-key',
     assumesOff: [name],
   });
@@ -400,9 +420,18 @@ export function isAsleep({ self, liveness, capabilities }: NodeView): boolean {
   return !self && liveness !== 'up' && capabilities?.sleeps === true;
 }
 
-function settleWords(node: NodeView, lead: string): string {
+/** `copy` is the boot ID of the machine that gives up the identity; null if there is only one machine. */
+function settle({ name }: NodeView, copy: string | null): Remedy {
+  const words = `identity settle ${name} ${copy === null ? '--restored' : `--copy ${copy}`}`;
+  return remedy(copy === null ? 'repairs' : 'discards', words, ['settle', { node: name, copy }]);
+}
+
+function settleAdvice(node: NodeView, lead: string): Advice {
   const [first, second] = node.contest?.holders ?? [];
-  return `${lead}\`robonet identity settle ${node.name} --copy ${second?.boot ?? 'BOOT'}\` if the machine that appeared later is the copy${first === undefined ? '' : `, \`--copy ${first.boot}\` if the first one is`}.`;
+  const later =
+    second === undefined ? `\`robonet identity settle ${node.name} --copy BOOT\`` : settle(node, second.boot);
+  const earlier = first === undefined ? '' : advise`, or ${settle(node, first.boot)} if the first one is`;
+  return advise`${lead}${later} if the machine that appeared later is the copy${earlier}.`;
 }
 
 function waiting({ requests }: StatusView): readonly Problem[] {
@@ -420,7 +449,7 @@ function waiting({ requests }: StatusView): readonly Problem[] {
   ];
 }
 
-function commands({ approvals }: StatusView): readonly Problem[] {
+function commands({ approvals, self }: StatusView): readonly Problem[] {
   return approvals.flatMap(({ id, what, by, asksHere, given, needed, phase, waitingFor }) => {
     const number = id.slice(0, 8);
     if (phase !== 'open' && phase !== 'certified') return [];
@@ -428,21 +457,22 @@ function commands({ approvals }: StatusView): readonly Problem[] {
       const awaited =
         phase === 'open' ? `approval (${String(Math.min(given, needed))} of ${String(needed)} voters)` : waitingFor;
       const text = `request ${number} (${what}) ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
-      return [
-        problem(
-          'COMMAND_PENDING',
-          'notice',
-          text,
-          `To cancel it, run \`robonet requests cancel ${number}\` on ${by.name} or as an admin.`,
-        ),
-      ];
+      const cancel = remedy('dismisses', `requests cancel ${number}`, ['approvals.cancel', { request: id }], {
+        role: 'local',
+        node: by.name,
+      });
+      return [problem('COMMAND_PENDING', 'notice', text, advise`To cancel it, run ${cancel} or as an admin.`)];
     }
+    const here = { role: 'local', node: self.name } as const;
+    const deny = remedy('dismisses', `deny ${number}`, ['answer', { request: id, approves: false }], here);
+    // The request may delete anything.
+    const approve = remedy('discards', `approve ${number}`, ['answer', { request: id, approves: true }], here);
     return [
       problem(
         'APPROVAL_WANTED',
         'warning',
         `${by.name} wants to ${what} (${String(given)} of ${String(needed)} approvals)`,
-        `\`robonet approve ${number}\` or \`robonet deny ${number}\`: ${asksHere.join('; ')}.`,
+        advise`Run ${deny} or ${approve}: ${asksHere.join('; ')}.`,
       ),
     ];
   });

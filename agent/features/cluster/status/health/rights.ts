@@ -17,8 +17,10 @@ export function forReader(problem: ListedProblem, reader: Reader): ListedProblem
 function hintFor({ remedies = [] }: ListedProblem, { role, actsAsAdmin, onlyVoter }: Reader): string | undefined {
   const roles = remedies.map((remedy) => remedy.role);
   const needsKey = roles.includes('admin-key');
-  if (role === 'viewer' || role === 'user')
-    return needsKey || roles.includes('admin') ? 'In a terminal, that takes an admin.' : undefined;
+  if (role === 'viewer' || role === 'user') {
+    if (needsKey || roles.includes('admin')) return 'In a terminal, that takes an admin.';
+    return role === 'viewer' && roles.includes('user') ? 'A viewer may not do that.' : undefined;
+  }
   if (!needsKey || actsAsAdmin) return undefined;
   return onlyVoter === undefined
     ? "Do that where an admin's key is, as on the computer that created the mesh."

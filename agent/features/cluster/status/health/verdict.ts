@@ -56,7 +56,7 @@ export function locateProblems(
     return [{ node: null, problem: away }, ...own].sort((a, b) => worstFirst(a.problem, b.problem));
   }
   const all = [
-    ...meshProblems(status).map((problem) => ({ node: null, problem })),
+    ...meshProblems(status, absences).map((problem) => ({ node: null, problem })),
     ...members.flatMap((node) =>
       memberProblems(status, node, now, absences?.get(node.aid)).map((problem) => ({
         node,
@@ -97,7 +97,7 @@ export function verdictOf(
     const root = first.causes?.at(-1);
     const nodes = [...new Set([first, ...others].flatMap(({ node }) => node?.name ?? []))];
     const needsName = first.isNamed !== true && nodes.length > 0 && members.length > 1;
-    const saysWhere = remedies !== undefined || code === 'HEALTH_UNKNOWN';
+    const saysWhere = (remedies ?? []).length > 0 || code === 'HEALTH_UNKNOWN';
     const isElsewhere = needsName && !nodes.includes(status.self.name) && !saysWhere;
     return [
       {

@@ -1,5 +1,5 @@
 /** The problems as a person reads them: one entry for each cause, and one line for services that fare alike. Pure. */
-import { type ListedProblem, namesOf } from './verdict.ts';
+import { type ListedProblem, namesOf, OBLIGATION_WORDS, unconfirmed, type Verdict } from './verdict.ts';
 
 export interface Entry extends ListedProblem {
   /** The worst of the cause and its consequences. */
@@ -32,6 +32,25 @@ export const linesOf = (entry: Entry): readonly ListedProblem[] => [entry, ...en
 /** A short answer leaves out notices, except those that would make its "all is well" false. */
 export function isWorthSaying({ severity, code }: Pick<ListedProblem, 'severity' | 'code'>): boolean {
   return severity !== 'notice' || code === 'OBLIGATION_PENDING' || code === 'BACKUP_MISSING';
+}
+
+/** For a short answer: the problems, and then each unconfirmed obligation that has none yet. */
+export function withUnconfirmed({ problems, obligations }: Omit<Verdict, 'unchecked'>): readonly ListedProblem[] {
+  if (problems.some(({ code }) => code === 'ISOLATED')) return problems;
+  const said = problems.filter(isWorthSaying);
+  const added = unconfirmed(obligations).flatMap(({ kind, subject, service }): ListedProblem[] => {
+    const hasProblem = said.some((problem) =>
+      service === null
+        ? problem.service === undefined && problem.code.startsWith('OBLIGATION_')
+        : problem.service === service,
+    );
+    if (hasProblem) return [];
+    const summary = `not yet confirmed to be ${OBLIGATION_WORDS[kind]}`;
+    const wording = { text: `${subject} is ${summary}`, next: '', ...(service !== null && { service, summary }) };
+    return [{ code: 'OBLIGATION_PENDING', severity: 'notice', node: null, nodes: [], ...wording }];
+  });
+  // Each replica has its own obligation.
+  return [...problems, ...new Map(added.map((each) => [each.text, each])).values()];
 }
 
 function offersChange({ remedies = [] }: ListedProblem): boolean {

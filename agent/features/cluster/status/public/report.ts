@@ -15,7 +15,7 @@ export const remedySchema = z.object({
   command: z.string(),
   method: z.string().nullable().describe('the API method; null if only the command can do it'),
   input: z.record(z.string(), z.unknown()),
-  effect: z.enum(REMEDY_EFFECTS).describe('`discards` gives up a node, or changes that only an unreachable copy has'),
+  effect: z.enum(REMEDY_EFFECTS).describe('`discards` may give up a node, a definition or data'),
   role: z.enum(REMEDY_ROLES).describe("who may run it; with `admin-key`, access to a node's socket is not enough"),
   node: z.string().nullable().describe('where it must run; null for anywhere'),
   assumesOff: words.describe('nodes that must first be switched off, or be lost'),

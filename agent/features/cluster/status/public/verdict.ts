@@ -88,13 +88,17 @@ export const OBLIGATION_WORDS: Readonly<Record<ObligationKind, string>> = {
   'on-schedule': 'running on schedule',
 };
 
-/** "not confirmed yet: wiki (serving)"; null if every obligation is met, or has failed and thus has a problem. */
-export function unconfirmedText(obligations: readonly ListedObligation[] = []): string | null {
-  const open = obligations.filter(
+/** One that has failed has a problem instead. */
+export function unconfirmed(obligations: readonly ListedObligation[] = []): readonly ListedObligation[] {
+  return obligations.filter(
     ({ state, service }) =>
       state !== 'met' && state !== 'failed' && serviceState(obligations, service ?? '') !== 'failed',
   );
-  const groups = [...Map.groupBy(open, ({ kind }) => kind)].map(
+}
+
+/** "not confirmed yet: wiki (serving)"; null if there is none. */
+export function unconfirmedText(obligations?: readonly ListedObligation[]): string | null {
+  const groups = [...Map.groupBy(unconfirmed(obligations), ({ kind }) => kind)].map(
     ([kind, group]) => `${namesOf([...new Set(group.map(({ subject }) => subject))])} (${OBLIGATION_WORDS[kind]})`,
   );
   return groups.length === 0 ? null : `not confirmed yet: ${groups.join('; ')}`;

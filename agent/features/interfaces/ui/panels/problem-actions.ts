@@ -49,6 +49,13 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     confirm: `Run the backup to ${path}?`,
     done: 'The backup has started.',
   }),
+  'backups.forget': ({ path = '', node }) => ({
+    label: 'End this backup',
+    method: 'backups.forget',
+    input: { path, node },
+    confirm: `End the backups to ${path}? Its files stay.`,
+    danger: true,
+  }),
   'backups.restore-app': ({ name = '' }) => ({
     label: 'Restore the backup',
     method: 'backups.restore-app',
@@ -61,6 +68,12 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     method: 'services.restart',
     input: { name },
     confirm: `Restart ${name}?`,
+  }),
+  'services.rollback': ({ name = '' }) => ({
+    label: 'Roll back',
+    method: 'services.rollback',
+    input: { name },
+    confirm: `Return ${name} to its previous version?`,
   }),
   'services.spread': () => ({
     label: 'Spread the apps',
@@ -97,6 +110,36 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     method: 'workflows.adopt',
     input: { name },
     confirm: `Run the workflow ${name} with your rights? Read it first.`,
+  }),
+  'workflows.remove': ({ name = '' }) => removal('workflows.remove', name, 'workflow'),
+  'ingress.remove': ({ name = '' }) => removal('ingress.remove', name, 'name'),
+  's3.remove-key': ({ name = '' }) => removal('s3.remove-key', name, 'S3 key'),
+  'forge.remove': ({ name = '', node = '' }) => ({
+    label: 'Remove',
+    method: 'forge.remove',
+    input: { name, node },
+    confirm: `Remove the model server ${name} on ${node}?`,
+    danger: true,
+  }),
+  'pools.undeploy': ({ pool = '' }) => ({
+    label: 'Remove the workers',
+    method: 'pools.undeploy',
+    input: { pool },
+    confirm: `Remove the workers of pool ${pool}? Its jobs stay.`,
+    danger: true,
+  }),
+  'sentinel.release': ({ node = '' }) => ({
+    label: 'Release',
+    method: 'sentinel.release',
+    input: { node },
+    confirm: `End Sentinel's warnings and restrictions for ${node}, on all nodes? Find their cause first.`,
+    danger: true,
+  }),
+  'config.change': (_, { rollBackTo }) => ({
+    label: 'Roll back',
+    method: 'config.change',
+    input: { rollBackTo: Number(rollBackTo) },
+    confirm: `Return all settings to version ${Number(rollBackTo)}?`,
   }),
   'alerts.adopt': () => ({
     label: 'Take over',
@@ -140,6 +183,10 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     },
   }),
 };
+
+function removal(method: 'workflows.remove' | 'ingress.remove' | 's3.remove-key', name: string, kind: string): Action {
+  return { label: 'Remove', method, input: { name }, confirm: `Remove the ${kind} ${name}?`, danger: true };
+}
 
 function adoptAction(api: ApiCaller, name: string): Action {
   return deployAction(api, { label: 'Take over', input: { name, adopt: true } }, async () => {

@@ -19,7 +19,7 @@ const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:WORKFLOW|SCHEDULE)_/, 'workflows', 'Workflows'],
   [/^PLUGIN_/, 'plugins', 'Plugins'],
   [/^POOL_/, 'pools', 'Pools'],
-  [/^(?:BACKGROUND_FAILING|FEATURE_FAILED|CHECK_FAILED)$/, 'logs', 'Logs'],
+  [/^(?:BACKGROUND_FAILING|BACKGROUND_STUCK|FEATURE_FAILED|CHECK_FAILED)$/, 'logs', 'Logs'],
 ];
 
 /** `hiddenCodes` are shown elsewhere on the page. */

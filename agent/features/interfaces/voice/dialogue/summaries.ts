@@ -1,5 +1,5 @@
 /** Long answers for the ear: a count and the exceptions first, the rest in short pages. */
-import { entriesOf, isWorthSaying } from '#agent/features/cluster/status/public/entries.ts';
+import { entriesOf, isWorthSaying, withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Cell } from '#agent/platform/contract/vocabulary.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -21,11 +21,16 @@ export function paginate(items: readonly Part[]): Part[][] {
 }
 
 export function summarizeStatus(
-  { nodes, self, problems, unchecked }: Pick<StatusAnswer, 'nodes' | 'self' | 'problems' | 'unchecked'>,
+  {
+    nodes,
+    self,
+    unchecked,
+    ...verdict
+  }: Pick<StatusAnswer, 'nodes' | 'self' | 'problems' | 'unchecked' | 'obligations'>,
   messages: Messages,
 ): Summary {
   const members = nodes.length === 0 ? [self] : nodes;
-  const serious = entriesOf(problems).filter(isWorthSaying);
+  const serious = entriesOf(withUnconfirmed(verdict)).filter(isWorthSaying);
   const detailsOf = ({ name }: NodeView): Part[] =>
     unchecked.some(({ node }) => node === name)
       ? [messages.offline(name)]
