@@ -54,6 +54,8 @@ const CHANGES_PROCESS = /\bvi\.(?:mock|doMock|stubEnv|stubGlobal|useFakeTimers)\
 const isolated = globSync(unitFiles, { cwd: import.meta.dirname }).filter((path) =>
   CHANGES_PROCESS.test(readFileSync(new URL(path, import.meta.url), 'utf8')),
 );
+/** A project with its own `exclude` ignores the option `--exclude`, so `scripts/test.ts` sets this. */
+const skipped = process.env['ROBONET_SKIP_LONG_TESTS'] === '1' ? ['**/*.long.test.ts'] : [];
 const unit = {
   // Tests of `provision --found` must not touch the developer's own operator key.
   env: { ROBONET_OPERATOR_KEY: 'node_modules/.cache/test-operator.key' },
@@ -103,8 +105,17 @@ export default defineConfig({
   test: {
     sequence: { sequencer: SlowFirst },
     projects: [
-      { test: { ...unit, experimental, name: 'unit', include: unitFiles, exclude: isolated, isolate: false } },
-      { test: { ...unit, name: 'unit-isolated', include: isolated } },
+      {
+        test: {
+          ...unit,
+          experimental,
+          name: 'unit',
+          include: unitFiles,
+          exclude: [...isolated, ...skipped],
+          isolate: false,
+        },
+      },
+      { test: { ...unit, name: 'unit-isolated', include: isolated, exclude: skipped } },
       {
         test: {
           name: 'bin',

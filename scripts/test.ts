@@ -54,7 +54,7 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
     );
     return { tally: sumOf(results.map(({ tally }) => tally)), failures: results.flatMap(({ failures }) => failures) };
   },
-  unit: async (all) => await vitest('unit*', all, [], COMPILE_CACHE),
+  unit: async (all) => await vitest('unit*', all, [], { ...COMPILE_CACHE, ROBONET_SKIP_LONG_TESTS: all ? '0' : '1' }),
   fuzz: async () => {
     const words = [join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()];
     return one('fuzz', (await run(words, COMPILE_CACHE)) === 0);
