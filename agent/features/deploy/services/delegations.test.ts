@@ -32,6 +32,7 @@ function setUp(witnesses = []) {
   };
   const at = (base) => ({
     at,
+    cached: () => at(base),
     transact: ({ writes }) => write(writes),
     local: {
       get: (key) => entries.get(base + key),

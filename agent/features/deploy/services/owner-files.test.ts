@@ -121,10 +121,11 @@ test('a crowded subfolder hides no configuration, and what is left out is named,
 });
 
 /** Plans for a running app whose volume is the test's folder. */
-async function plan(files, ownerFiles?) {
+async function plan(files, ownerFiles?, by = {}) {
   const platform = { machine: { use: () => editor }, use: () => ({ folderOf: () => volume }) };
   const draft = {
     name: 'home',
+    by,
     current: { containers: { web: { mounts: [{ type: 'volume', source: 'dir.config', ownerFiles }] } } },
     effects: [],
     steps: [],
@@ -143,6 +144,8 @@ test('a plan asks before it deletes, refuses a conflict, and names one that aros
   expect(effects).toContainEqual(expect.objectContaining({ kind: 'file-deleted', level: 'confirm' }));
   writeFileSync(join(volume, 'main'), 'saved on exit');
   await expect(plan({ main: 'edited' })).rejects.toThrow(/yours: edited\s+the app's: saved on exit/);
+  // The app's file may hold a password.
+  await expect(plan({ main: 'edited' }, undefined, { isManager: true })).rejects.toThrow(/have changed \S+$/);
   await merge({ main: 'edited' });
   expect((await plan({ main: 'edited' }, digest)).effects).toMatchObject([
     { kind: 'file-conflict', subject: './main' },

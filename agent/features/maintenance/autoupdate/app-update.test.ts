@@ -1,5 +1,4 @@
 import { expect, test, vi } from 'vitest';
-import { INTERRUPTED_UPDATE } from '#agent/features/deploy/services/public/view.ts';
 import { DAY } from '#core/time/time.ts';
 import { reportLateFailures, updateApp } from './app-update.ts';
 import { Schedules } from './schedules.ts';
@@ -8,7 +7,7 @@ const NOW = Date.UTC(2026, 0);
 
 function setUp({
   createdAt = NOW - 4 * DAY,
-  message = 'it exited',
+  wasInterrupted = false,
   state = 'failed',
   phase = 'undone',
   container = 'web',
@@ -17,10 +16,12 @@ function setUp({
   const responses = {
     'services.list': [{ name: 'shop', state: 'healthy', updatedBy: 'a', spec: { replicas: 1, containers } }],
     'images.inspect': { digest: 'new', createdAt },
-    'services.versions': [{ version: '2', state, snapshot: null, images: [{ container, digest: 'new' }] }],
+    'services.versions': [
+      { version: '2', state, wasInterrupted, snapshot: null, images: [{ container, digest: 'new' }] },
+    ],
     'workflows.list': { runs: [], workflows: [{ name: 'auto-update-app-shop', triggers: ['daily'], nextAt: NOW }] },
     'services.deploy': { id: '1' },
-    'services.deployment': { phase, version: '2', error: { message } },
+    'services.deployment': { phase, version: '2', error: { message: 'it exited' } },
   };
   const call = vi.fn(async (method) => responses[method]);
   const members = { self: () => ({ name: 'a' }), online: () => [{ name: 'a', aid: 'a' }] };
@@ -49,7 +50,7 @@ async function attempts(given) {
 
 test.each([
   ['that fails is tried once', {}, 1],
-  ['whose update was interrupted is tried again', { message: INTERRUPTED_UPDATE }, 2],
+  ['whose update was interrupted is tried again', { wasInterrupted: true }, 2],
   ['that is too young waits', { createdAt: NOW - DAY }, 0],
   ['that is dated 1970 waits from when it was first seen', { createdAt: 1_000 }, 0],
   ['that the owner rolled back is not installed again', { state: 'replaced' }, 0],
