@@ -40,7 +40,9 @@ test('a member stays connected, and catches up when its disk works again', async
   await expect(put(shed, 'never')).rejects.toThrow('EROFS');
   expect(attic.node.linkedHost(shed.node.status().self.aid)).not.toBeNull();
   broken.clear();
-  await eventually(async () => expect([await keysOf(shed), codesOf(shed)]).toEqual([['a', 'b', 'c'], []]));
+  await eventually(async () =>
+    expect([await keysOf(shed), codesOf(shed)]).toEqual([['a', 'b', 'c'], ['ALERT_RECEIVER_MISSING']]),
+  );
 }, 60_000);
 
 test('a sole voter acknowledges nothing, can be read and restarted, and resumes as itself', async () => {

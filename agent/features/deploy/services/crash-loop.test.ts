@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { Obligations } from './obligations.ts';
 import { Problems } from './problems.ts';
 
 test.each([
@@ -6,11 +7,12 @@ test.each([
   [['attic'], true, []],
   [undefined, false, []],
 ])('a replica that has left %j in a crash loop is reported until it is stable: %s', (tried, isStable, texts) => {
-  const problems = new Problems({
+  const parts = {
     platform: { members: { self: () => ({ aid: 'shed' }) }, clock: { now: () => ({ mono: 0 }) } },
     records: { all: () => [], placementOf: () => ({ replicas: [{ node: 'shed', tried }] }) },
     nodes: { nameOf: (node) => node },
-  });
+  };
+  const problems = new Problems(parts, new Obligations(parts));
   const listed = problems.list({ replicas: [{ name: 'web', state: 'healthy', failures: 0, isStable }] });
   expect(listed.map(({ text }) => text)).toEqual(texts);
 });
