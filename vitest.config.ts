@@ -70,7 +70,7 @@ const unit = {
 const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 
 const SLOW = [
-  /\/test\/(?:sim\/)?[^/]+$|\.long\.test\.ts$/,
+  /\/test\/(?:sim\/(?:agents\/)?)?[^/]+$|\.long\.test\.ts$/,
   /\/journeys\/(?:installation|provisioning|workloads)/,
   /\/lan\/(?:plugins|https|services|pools|update|vpn|key-rotation|rolling-upgrade|ingress|apply|app-files|approvals)\./,
 ];
