@@ -3,6 +3,7 @@ import type { VolumeLayout } from './contract.ts';
 
 export interface HolderFacts {
   readonly self: string;
+  /** Those that could take the volumes now. The layout can be a round old. */
   readonly standbys: readonly string[];
   readonly layout: VolumeLayout | undefined;
   /** A move, restore, import or takeover is under way. */
@@ -27,7 +28,7 @@ export function nextHolderStep(facts: HolderFacts): HolderStep {
   const to = layout?.nextHolder;
   if (facts.isBusy) return { kind: 'none' };
   // A shutdown leaves no time for a first copy.
-  if (facts.isShuttingDown) return { kind: 'shut-down', to: standbys.find((node) => node === to) };
+  if (facts.isShuttingDown) return { kind: 'shut-down', to: standbys.find((node) => node === to) ?? standbys[0] };
   if (facts.hasUndoneTakeover) return { kind: 'skip-epochs' };
   const mustLeave = layout?.holder !== self || facts.refusesWork;
   if (mustLeave && to !== undefined && !facts.hasMoveJustFailed) return { kind: 'hand-over', to };

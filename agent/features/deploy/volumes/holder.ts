@@ -11,7 +11,7 @@ import { packFolder } from './folders.ts';
 import { handedOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { nameOf } from './parts.ts';
+import { canReplicate, nameOf } from './parts.ts';
 import { POOL } from './disk/calls.ts';
 import { type VolumeSet, volumesOfKind, withFork, withMark, withoutTrial } from './records.ts';
 import { LeaseRenewal } from './renewal.ts';
@@ -93,12 +93,13 @@ export class Holder {
 
   #observe(): HolderFacts {
     const { parts, service, record, fence, self } = this.#set;
-    const use = parts.plans.get(service)?.use;
+    const { use, candidates = [] } = parts.plans.get(service) ?? {};
+    const canTakeOver = (node: string): boolean => candidates.includes(node) && canReplicate(parts, node);
     // A failed file system can be mounted again only when no service uses it.
     const isUnused = use === 'stopped' || use === 'removed' || parts.pool.hasFailed;
     return {
       self,
-      standbys: record.standbys,
+      standbys: canMove(record) ? record.standbys.filter(canTakeOver) : [],
       layout: this.#layout(),
       isBusy: this.activity !== null || record.waitMs > 0,
       isShuttingDown: fence.isStopping,
