@@ -60,3 +60,10 @@ test('a setting without a description gets a plain message', () => {
     'port: 70000 is not allowed; expected at most 65535',
   ]);
 });
+
+test('a wrong choice lists the values that the description leaves out', () => {
+  const reading = readSettings('disk: sd\n', z.strictObject({ disk: z.enum(['card', 'other']).describe('its kind') }));
+  expect(reading).toMatchObject({
+    problems: [{ text: 'disk: "sd" is not allowed; expected its kind (one of card, other)' }],
+  });
+});

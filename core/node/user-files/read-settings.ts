@@ -119,7 +119,7 @@ function explain(issue: z.core.$ZodIssue, context: Context): readonly FileProble
   if (issue.code === 'custom' && issue.message !== WRONG_FORM) return [{ ...at, text: `${name}: ${issue.message}` }];
   if (issue.code === 'invalid_key')
     expected = path.slice(0, -1).reduce((parent, key) => parent.child(key), context.shape).description;
-  const advice = expected === undefined ? issue.message : `expected ${expected}`;
+  const advice = expected === undefined ? issue.message : `expected ${expected}${unnamedChoices(issue, expected)}`;
   return [
     {
       ...at,
@@ -129,6 +129,12 @@ function explain(issue: z.core.$ZodIssue, context: Context): readonly FileProble
           : `${name}: ${redact ? 'this' : show(issue.input)} is not allowed; ${advice}`,
     },
   ];
+}
+
+/** Empty if the description names every allowed value. */
+function unnamedChoices(issue: z.core.$ZodIssue, description: string): string {
+  const choices = issue.code === 'invalid_value' ? issue.values.map(String) : [];
+  return choices.every((choice) => description.includes(choice)) ? '' : ` (one of ${choices.join(', ')})`;
 }
 
 function unknownKey(key: string, here: Shape, { shape: root, redact }: Context): string {

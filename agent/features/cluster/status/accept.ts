@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import type { Platform, Problem } from '#agent/platform/feature.ts';
+import type { OverviewItem, Platform, Problem } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { ACCEPTED_KEYS } from './public/risks.ts';
 
@@ -34,6 +34,15 @@ export async function acceptRisks(
   const risks = new Set([...(before ?? []), ...matching.flatMap((problem) => problem.risks ?? [])]);
   if (!dryRun) await accepted.as(principal).put(code, [...risks].slice(-RISKS_MAX));
   return { code, texts: matching.map(({ text }) => text) };
+}
+
+/** Only `status --verbose` prints it. */
+export function acceptedOverview({ store }: Platform): readonly OverviewItem[] {
+  const { entries } = store.at(ACCEPTED_KEYS, z.array(z.string())).local.list('');
+  const lines = entries.map(
+    ({ key }) => `${key} is accepted; \`robonet status accept ${key} --undo\` reports it again`,
+  );
+  return lines.length === 0 ? [] : [{ name: 'accepted', value: lines.length, text: '', lines }];
 }
 
 function refusal(cause: string, codes: readonly string[]): Fault {

@@ -13,7 +13,7 @@ import { agreedWall } from './public/clocks.ts';
 import { ownProblems } from './health/problems.ts';
 import { fitted, type HealthReport } from './public/report.ts';
 import { Absences } from './absences.ts';
-import { acceptRisks } from './accept.ts';
+import { acceptedOverview, acceptRisks } from './accept.ts';
 import { type Assessed, factOf, ObligationTracker, unexplained } from './health/obligations.ts';
 import { forReader } from './health/rights.ts';
 import type { HealthInterface } from './contract.ts';
@@ -152,6 +152,7 @@ export function start(platform: Platform): Service<'status'> {
         return agreedWall({ node: platform.members.self(), wall: clock.now().wall }, readings);
       },
     },
+    overview: () => acceptedOverview(platform),
     rpc: {
       'status.report': ({ bytesMax, meshUptimeMs, knownCodes }, { from }) => {
         checks.noteMeshUptime(platform.members.find(from), meshUptimeMs);

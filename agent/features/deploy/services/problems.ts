@@ -1,5 +1,6 @@
 /** What services add to the mesh-wide list of problems. */
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { isUneven } from './capacity.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
@@ -95,6 +96,8 @@ export class Problems {
     const code = 'SERVICES_UNEVEN';
     if (!platform.members.self().leader || acceptedRisks(platform, code).length > 0 || !isUneven(layouts.cluster()))
       return [];
+    // After the missing node's return, the apps would have to move again.
+    if (platform.members.list().some(isMissing)) return [];
     const spread = remedy('repairs', 'app spread', ['services.spread', {}], { role: 'admin-key' });
     const advice = advise`Run ${spread}, which restarts those that move, or accept it with ${acceptance(code)}.`;
     const text = 'the apps are spread unevenly over the nodes';
@@ -289,4 +292,8 @@ function failing(
         : advise`Read ${logsOf(name)}.`),
     },
   ];
+}
+
+function isMissing({ self, liveness, capabilities }: NodeView): boolean {
+  return !self && liveness !== 'up' && liveness !== 'left' && capabilities?.sleeps !== true;
 }

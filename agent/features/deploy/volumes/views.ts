@@ -64,14 +64,21 @@ export function find(parts: Parts, reference: string): Found {
 export function whyPinned(parts: Parts, service: string, record: VolumeSet): string | null {
   const [local] = volumesOfKind(record, 'local');
   if (local === undefined && record.standbys.length > 0) return record.isPinned ? TOO_FEW_VOTERS : null;
-  if (local === undefined)
-    return servicePlanOf(parts, service) === undefined
-      ? 'no other verified node with btrfs-progs and systemd may keep a copy'
-      : 'no other node with btrfs-progs and systemd may run the service';
+  if (local === undefined) return whyNoStandby(parts, service, record);
   if (servicePlanOf(parts, service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
   return canReplicate(parts, record.holder)
     ? `${local} is local until the service restarts and btrfs can be mounted`
     : `${local} is local, because ${nameOf(parts, record.holder)} lacks btrfs-progs or systemd`;
+}
+
+function whyNoStandby(parts: Parts, service: string, { holder }: VolumeSet): string {
+  const [planned] = parts.plans.get(service)?.layout?.standbys ?? [];
+  if (planned !== undefined) return `the first copy to ${nameOf(parts, planned)} has not begun`;
+  const plan = servicePlanOf(parts, service);
+  if (plan === undefined) return 'no other verified node with btrfs-progs and systemd may keep a copy';
+  return plan.allowed.some((node) => node !== holder && canReplicate(parts, node))
+    ? 'no other node that is always on can run the service now'
+    : 'no other node with btrfs-progs and systemd may run the service';
 }
 
 export async function whyNoFailover(parts: Parts, service: string): Promise<string | null> {

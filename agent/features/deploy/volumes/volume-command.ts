@@ -22,7 +22,9 @@ type Exit = Promise<number | undefined>;
 
 function noteOf({ label, isAbandoned = false, updates = [] }: SnapshotView): string {
   if (label === 'undo') return isAbandoned ? 'set aside when an update was undone' : 'before a restore or an import';
-  if (label === 'unreplicated' || isAbandoned) return 'unreplicated changes of a former holder';
+  // It has the date of the former holder's last snapshot.
+  if (label === 'unreplicated') return 'unreplicated changes of a former holder, also those after this time';
+  if (isAbandoned) return 'unreplicated changes of a former holder';
   return updates.length === 0 ? '' : `before the update to ${updates.map(({ to }) => to.slice(0, 7)).join(', ')}`;
 }
 

@@ -28,6 +28,17 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await world.must('app spread'), /No move/);
   },
 
+  async 'status offers no spread while a node is offline'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    for (const name of ['one', 'two']) await world.must(`service run ${name} -- serve`);
+    assert((await owner.addNode()) && (await owner.addNode()));
+    const offersSpread = async () => (await world.robonet('status')).out.includes('app spread');
+    assert(await world.until(offersSpread, 20_000, 2_000));
+    void inject(world, 'power-cut', world.machines[2], 600_000);
+    await sleep(20_000);
+    assert(!(await offersSpread()));
+  },
+
   async 'another node gets a copy while the only standby is switched off'(world) {
     await Owner.setUp(world, 3, 0);
     await world.must('service run db --volume data,copies=2 -- serve');

@@ -38,6 +38,7 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('status accept ALERT_RECEIVER_MISSING');
     await world.must('status accept BACKUP_MISSING');
     assert.match(await statusWithin(world, 15), /no problems/);
+    assert.match(await world.must('status --verbose'), /BACKUP_MISSING is accepted/);
     await owner.deploy(world.addApp());
     assert.match(await statusWithin(world, 15), / app21 has data and no backup/);
     await owner.backUp();

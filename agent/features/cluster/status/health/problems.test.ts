@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { agreedWall } from '#agent/features/cluster/status/public/clocks.ts';
 import { ownProblems } from './problems.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import { quorumWords } from '#agent/features/cluster/status/public/quorum-text.ts';
 import { fitted } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, pending } from '#agent/platform/health/obligation.ts';
 import { entriesOf, isWorthSaying, withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
@@ -81,6 +82,13 @@ const problemsOf = (status, used, now) =>
   verdictOf(status, new Map([['rn1a', reportOf(ownProblems(status, used))]]), now).problems;
 const codes = (status: Partial<StatusView>, used: number | null = 1): readonly string[] =>
   problemsOf({ ...healthy, ...status }, used, 10_000).map(({ severity, code }) => `${severity} ${code}`);
+
+it('the headline claims no quorum that depends on a suspected voter', () => {
+  const nodes = [node, ...(['suspect', 'down'] as const).map((liveness) => ({ ...other, voter: true, liveness }))];
+  expect(quorumWords({ ...healthy, mesh: { ...healthy.mesh, voters: 3, quorum: 2 }, nodes })).toBe(
+    '1 of 3 voters respond, need 2',
+  );
+});
 
 describe('problems', () => {
   it('are none on a healthy member', () => {

@@ -11,6 +11,9 @@ export function quorumWords(status: StatusView): string {
   const { voters, quorum } = mesh;
   if (margin < 0)
     return `read-only: ${String(quorum + margin)} of ${String(voters)} voters are reachable, need ${String(quorum)}`;
+  const suspected = status.nodes.filter(({ voter, self, liveness }) => voter && !self && liveness === 'suspect').length;
+  if (suspected > margin)
+    return `${String(quorum + margin - suspected)} of ${String(voters)} voters respond, need ${String(quorum)}`;
   const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
   if (voters === 1) return `1 voter (${printable(only)}). The mesh is read-only while it is offline.`;
   if (margin === 0) return `${String(voters)} voters, and one more failure stops all changes`;

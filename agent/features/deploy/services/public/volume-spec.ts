@@ -4,6 +4,8 @@ import * as z from 'zod';
 const VOLUMES_MAX = 32;
 const WINDOW_RANGE = { error: 'expected a window from 2s to 15m' };
 
+export const volumeWindowMs = z.int().min(2_000, WINDOW_RANGE).max(900_000, WINDOW_RANGE);
+
 const volumeName = z
   .string()
   .regex(/^[a-zA-Z0-9][\w.-]{0,63}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' });
@@ -18,10 +20,7 @@ export const volumesSpec = z
         .max(3)
         .optional()
         .describe('nodes that keep it, 3 by default; with 1 the service stays on its node'),
-      windowMs: z
-        .int()
-        .min(2_000, WINDOW_RANGE)
-        .max(900_000, WINDOW_RANGE)
+      windowMs: volumeWindowMs
         .optional()
         .describe('a change is copied within this time, even if that exceeds the write budget of a card'),
     }),

@@ -250,6 +250,7 @@ describe('the app', () => {
     [web('user: ${WHO:?who}'), 'compose.yaml:4: the variable WHO is required (who)'],
     [web('env_file: a.env'), 'compose.yaml:4: cannot read'],
     [web('network_mode: container:vpn'), 'compose.yaml:4: vpn is not part of this app'],
+    [`${web()}x-robonet:\n  window: 1s\n`, 'compose.yaml:5: window: expected a window from 2s to 15m'],
     [`${web()}x-robonet:\n  need: gpu\n`, "compose.yaml:5: x-robonet has no key 'need'; did you mean needs?"],
     [
       'services:\n  web:\n    build: ./src\n',
@@ -343,4 +344,10 @@ describe('any file', () => {
       seed,
     );
   });
+});
+
+test.each(['x-roboNet', 'x-robnet'])('warns that %s is ignored', (key) => {
+  expect(read(`${web()}${key}: {on: pi}\nx-common: 1\n`).warnings).toEqual([
+    `compose.yaml:4: ${key} is ignored; did you mean x-robonet?`,
+  ]);
 });

@@ -11,6 +11,7 @@ import {
   child,
   entriesOf,
   type Field,
+  FieldError,
   type Findings,
   itemsOf,
   textOf,
@@ -28,6 +29,8 @@ import {
   text,
 } from '#agent/features/deploy/services/public/compose/parser/forms.ts';
 import { nanosecondsOf } from '#agent/features/deploy/services/public/compose/parser/short-forms.ts';
+import { volumeWindowMs } from '#agent/features/deploy/services/public/volume-spec.ts';
+import { editDistance } from '#core/terminal/suggest.ts';
 
 const APP_FIELDS = SERVICE_FIELDS.filter(({ isForApps }) => isForApps);
 
@@ -40,15 +43,22 @@ const KINDS: Readonly<Record<ServiceField['kind'], { form: Form; read: (field: F
   command: { form: text, read: (field) => shellWords(textOf(field)) },
 };
 
+const volumeWindow: Form = (typed, scope, key) => {
+  const field = duration(typed, scope, key);
+  const issue = volumeWindowMs.safeParse(millisecondsOf(field)).error?.issues[0];
+  if (issue !== undefined) throw new FieldError(field.at, `${key}: ${issue.message}`);
+  return field;
+};
+
 const form = record({
   on: oneOrMore(text),
   needs: oneOrMore(text),
   ...Object.fromEntries(APP_FIELDS.map((each) => [fileKeyOf(each), KINDS[each.kind].form])),
   copies: integer,
-  window: duration,
+  window: volumeWindow,
   publish: anything,
   renamed: dictionary(text),
-  volumes: dictionary(record({ copies: integer, window: duration, empty: flag })),
+  volumes: dictionary(record({ copies: integer, window: volumeWindow, empty: flag })),
 });
 
 export interface VolumeSettings {
@@ -77,6 +87,10 @@ export const millisecondsOf = (field: Field | undefined): number | undefined =>
   field && Math.round((nanosecondsOf(textOf(field)) ?? 0) / 1e6);
 
 export function readSettings(model: Field, findings: Findings): Settings {
+  for (const [key, { at }] of entriesOf(model)) {
+    const isMisspelt = key !== 'x-robonet' && editDistance(key.toLowerCase(), 'x-robonet') <= 1;
+    if (isMisspelt) findings.warn(at, `${key} is ignored; did you mean x-robonet?`);
+  }
   const empty = { at: model.at, value: null };
   const field =
     findings.attempt(() =>
