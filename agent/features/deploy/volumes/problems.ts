@@ -17,6 +17,11 @@ import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 import { usableCopies } from './placement.ts';
 
+interface ServiceLoss {
+  readonly service: string;
+  readonly loss: Loss;
+}
+
 /** btrfs refuses writes before its free space is zero. */
 const FULL_BYTES = 8 * 1_024 * 1_024;
 
@@ -88,9 +93,7 @@ export class Problems {
         .filter((loss) => value.waitMs === 0 || loss !== value.loss)
         .map((loss) => ({ service, loss })),
     );
-    const lostOn = (node: string): string[] => [
-      ...new Set(losses.filter(({ loss }) => loss.node === node).map(({ service }) => service)),
-    ];
+    const lostOn = (node: string): readonly ServiceLoss[] => losses.filter(({ loss }) => loss.node === node);
     const ofMesh = [
       ...entries.flatMap(({ key, value }) => [...this.#waiting(key, value), ...this.#unprotected(key, value)]),
       ...losses.map(({ service, loss }) => this.#lost(service, loss, lostOn(loss.node))),
@@ -106,11 +109,15 @@ export class Problems {
     ];
   }
 
-  /** One command dismisses the losses of all `services`. */
-  #lost(service: string, loss: Loss, services: readonly string[]): Problem {
+  /** The losses `ofNode` share a line, and one command dismisses them. */
+  #lost(service: string, loss: Loss, ofNode: readonly ServiceLoss[]): Problem {
     const parts = this.#parts;
     const node = nameOf(parts, loss.node);
-    const dismiss = dismissal(parts, services);
+    const byService = Map.groupBy(ofNode, (each) => each.service);
+    const totalsMs = [...byService.values()].map((own) => own.reduce((sum, each) => sum + each.loss.maxMs, 0));
+    const seconds = Math.ceil(Math.max(...totalsMs) / 1_000);
+    const dismiss = dismissal(parts, [...byService.keys()]);
+    const extent = ofNode.some((each) => each.loss.until === null) ? '' : `, up to ${String(seconds)} seconds of them`;
     const snapshots = remedy('reads', `volume snapshots ${service}`, ['volumes.snapshots', { volume: service }]);
     let advice = advise`${snapshots} lists them as unreplicated. Then run ${dismiss}.`;
     if (memberOf(parts, loss.node) === undefined) advice = advise`Check the latest data, then run ${dismiss}.`;
@@ -122,7 +129,7 @@ export class Problems {
       subject: `${service} ${String(loss.since)}`,
       service,
       text: `service ${service} failed over and ${describeLoss({ ...loss, node })}`,
-      summary: `failed over, and may lack the last changes made on ${node}`,
+      summary: `failed over, and may lack the last changes made on ${node}${extent}`,
       dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
       ...advice,
     };

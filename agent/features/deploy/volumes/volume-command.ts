@@ -169,6 +169,8 @@ export async function moveVolume(invocation: Invocation, context: VerbContext): 
     return sayWould(context, isThere ? printable(`leave ${result.service} on ${result.to}`) : `move ${what}`);
   output.document('volume-move', result);
   output.line(isThere ? printable(`The volumes of ${result.service} are already on ${result.to}.`) : `Moved ${what}.`);
+  if (!isThere)
+    output.note('A service that ran is starting there now; `robonet service list` shows when it is healthy.');
   return undefined;
 }
 

@@ -65,7 +65,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(130_000);
     const { alerts } = await world.terminal().api('alerts.list');
     assert.equal(alerts.map(({ rule }) => rule).join(), 'node-down');
-    assert.match(alerts[0].summary, /app1: failed over/);
+    assert.match(alerts[0].summary, /app1: failed over.*up to \d+ seconds/);
   },
 
   async 'an app does not survive its node while only that node connects the others'(world) {
