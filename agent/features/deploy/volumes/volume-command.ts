@@ -55,7 +55,7 @@ export async function listVolumes(invocation: Invocation, context: VerbContext):
   else printTable(context, ['VOLUME', 'HOLDER', 'COPIES', 'WINDOW', 'STATE'], rows);
   if (volumes.some(({ windowMs = 0 }) => windowMs > LIMITS.roundMs))
     output.note(
-      'To spare a card, a volume that keeps changing is copied once in its WINDOW. Rare changes are copied within 2 s.',
+      'To spare a card, a volume is copied once in its WINDOW. Only its first few changes after a quiet time are copied within 2 s.',
     );
   output.line(
     ...new Set(

@@ -123,7 +123,9 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
   ];
   if (!output.json) for (const text of findings) output.complain(printable(text));
   if (known === null)
-    output.note('the backup is encrypted: keep the recovery key, which `robonet store key` prints, somewhere else');
+    output.note(
+      'the backup is encrypted: keep the recovery key somewhere else; `robonet store recovery-key` names its file',
+    );
   // A schedule would repeat a run that is complete.
   const hasLost =
     (lost.vanished > 0 && !invocation.flag('scheduled')) ||

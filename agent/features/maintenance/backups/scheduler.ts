@@ -87,7 +87,7 @@ export class Scheduler {
     const schedule = this.#registry.schedules().find((each) => this.runnerOf(each) === host && each.path === path);
     if (schedule === undefined)
       throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, {
-        next: 'Add --every 1d to schedule it.',
+        next: `Add --every 1d to schedule it. For a single run, leave out --on and run the command on ${name}.`,
       });
     const ended = this.#registry.whyEnded(schedule);
     if (ended !== null)

@@ -57,6 +57,11 @@ async function breakEachStep(world: World, isPowerCut: boolean): Promise<void> {
 }
 
 export const scenarios: Record<string, Scenario> = {
+  async 'a backup without objects counts its volumes'(world) {
+    await backedUp(world, 1);
+    assert.match(await world.must(`store backup ${BACKUP} --system-disk`), /^backed up 2 volumes to /m);
+  },
+
   'a restore survives a power cut after each step': (world) => breakEachStep(world, true),
   'a restore survives a failure of each step': (world) => breakEachStep(world, false),
 

@@ -21,5 +21,5 @@ export function describeWindow(windowMs: number): string {
   const usual = `copied within ${formatDuration(WINDOW_MS_MIN)}`;
   return windowMs <= WINDOW_MS_MIN
     ? usual
-    : `${usual}, but to spare a card only every ${formatDuration(windowMs)} while it keeps changing`;
+    : `${usual}, but to spare a card only every ${formatDuration(windowMs)} while it keeps changing, at the present load`;
 }

@@ -98,15 +98,17 @@ export function progressLine(bytes: number, total: number, elapsedMs: number): s
 
 /** Prints "VERB what (size)SUFFIX" and the failures. */
 export function finish({ output }: VerbContext, report: TransferReport, verb: string, suffix = ''): ExitCode {
-  const { done, unchanged, failed, removed = [] } = report;
-  const only =
-    done.length + unchanged.length + failed.length + removed.length === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
+  const { done, unchanged, failed, removed = [], volumes = [] } = report;
+  const count = done.length + unchanged.length + failed.length + removed.length;
+  const only = count === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
   const size = formatBytes(done.reduce((sum, object) => sum + object.size, 0));
   const rest = Object.entries({ unchanged, deleted: removed, failed })
     .flatMap(([word, { length }]) => (length > 0 ? [`; ${length} ${word}`] : []))
     .join('');
   output.document('store-transfer', report);
   if (only !== undefined && done.length === 0) output.line(printable(`${only} is unchanged`));
+  else if (count === 0 && volumes.length > 0)
+    output.line(printable(`${verb} ${counted(volumes.length, 'volume')}${suffix}`));
   else output.line(printable(`${verb} ${only ?? counted(done.length, 'object')} (${size})${suffix}${rest}`));
   if (!output.json) for (const { name, error } of failed) output.complain(printable(`failed: ${name}: ${error}`));
   return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
