@@ -794,12 +794,13 @@ describe('node drain', () => {
       inService,
       { ...inService, stage: 'tasks', account: held },
       { ...inService, stage: 'tasks', account: held },
+      { ...inService, stage: 'tasks', account: { ...held, running: [] } },
       { ...inService, stage: 'done', account: none },
     ];
     const { code, out, err } = await robonet('node', 'drain', 'cellar');
     expect({ code, out }).toEqual({ code: 0, out: 'cellar is safe to unplug.\n' });
     expect(calls).toEqual([['drain', { node: 'rn1bbbb', isOver: false }]]);
-    expect(err).toContain('do not unplug cellar yet:');
+    expect(err.match(/do not unplug cellar yet:/g)).toHaveLength(1);
     expect(err).toContain('task 3fa9c2d10b6e77a4 is running, submitted on attic: make -j4');
   });
 

@@ -15,9 +15,9 @@ function staged(files) {
   return { folder, facts: openFacts(folder) };
 }
 
-test("a disk's writes include those of an app that has restarted, and of its copies", () => {
+test.each(['sda', ''])("the only disk's writes include a restarted app, and its copies on %j", (disk) => {
   const { folder, facts } = staged({ '/sys/block/sda/size': '1000', '/sys/block/sda/dev': '8:0' });
-  const copies = { name: 'robonet_volume_written_bytes_total', labels: { service: 'wiki', disk: 'sda' }, value: 0 };
+  const copies = { name: 'robonet_volume_written_bytes_total', labels: { service: 'wiki', disk }, value: 0 };
   const history = new DiskWriteHistory(facts, () => [copies]);
   for (const [hour, sectors, bytes] of [
     [0, 100, 500],

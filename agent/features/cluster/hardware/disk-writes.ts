@@ -78,9 +78,12 @@ export class DiskWriteHistory {
       ))
         counters.set(`${unit} ${number}`, { disk: disksByNumber.get(number) ?? '', app, bytes: Number(bytes) });
     }
+    // An overlay hides the disk under the volumes.
+    const [first, second] = readDisks(facts);
+    const onlyDisk = second === undefined ? (first?.name ?? '') : '';
     for (const { name, value, labels: { service = '', disk = '' } = {} } of this.#metrics())
       if (name === 'robonet_volume_written_bytes_total')
-        counters.set(`copies ${service}`, { disk, app: service, bytes: value });
+        counters.set(`copies ${service}`, { disk: disk || onlyDisk, app: service, bytes: value });
     return { at, counters };
   }
 }

@@ -23,6 +23,8 @@ import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 
 const POLL_MS = 300;
+/** A list of remaining work that has only shrunk is printed at most this often. */
+const REPRINT_MS = 10 * SECOND;
 /** How long a node may take to start draining. */
 const BEGIN_MS_MAX = 10 * SECOND;
 
@@ -174,9 +176,10 @@ async function undrain(
   return undefined;
 }
 
-/** Waits until the node is drained or gone, printing what remains whenever that changes. */
+/** Waits until the node is drained or gone, printing what remains. */
 async function settled(client: AgentClient, node: NodeView, { output, signal }: VerbContext): Promise<DrainView> {
-  let told = '';
+  let printed: readonly string[] = [];
+  let printedAt = -Infinity;
   for (;;) {
     const view = await client.call('drain-view', { node: node.aid }, { signal });
     if (view.stage === 'done' || view.stage === 'cut-short') return view;
@@ -186,9 +189,14 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
       ...(await remainingLines(client, node, view, signal)),
       ...waitingFor(await client.call('status', {}, { signal }), view),
     ];
-    const text = lines.join('\n');
-    if (text !== told) output.note(`do not unplug ${printable(node.name)} yet:`, ...lines);
-    told = text;
+    const known = new Set(printed);
+    const hasNewLine = lines.some((line) => !known.has(line));
+    const hasShrunk = lines.length < printed.length;
+    if (hasNewLine || (hasShrunk && systemClock.mono() - printedAt >= REPRINT_MS)) {
+      output.note(`do not unplug ${printable(node.name)} yet:`, ...lines);
+      printed = lines;
+      printedAt = systemClock.mono();
+    }
     await pause();
   }
 }

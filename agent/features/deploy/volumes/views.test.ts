@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { whyPinned } from './views.ts';
+
+test.each([
+  [[], [], 'no other node with btrfs-progs'],
+  [['btrfs'], [], 'can run the service now'],
+  [['btrfs'], ['b'], 'the first copy to b has not begun'],
+])(
+  'a volume without a standby, beside a node with the skills %j and planned standbys %j: %s',
+  (skills, standbys, reason) => {
+    const members = { list: () => [{ aid: 'b', name: 'b', capabilities: { skills } }] };
+    const plans = new Map([['db', { use: 'running', allowed: ['a', 'b'], layout: { standbys } }]]);
+    const record = { holder: 'a', standbys: [], volumes: { data: 'replicated' } };
+    expect(whyPinned({ platform: { members }, plans }, 'db', record)).toContain(reason);
+  },
+);
