@@ -45,10 +45,13 @@ export async function windowEffects(
   const nodes = platform.members.online().flatMap((node) => (isSelected(node, spec) ? [node.aid] : []));
   const afforded = await (await platform.use('volumes')).windowOn(name, nodes);
   if (afforded === undefined) return [];
-  const windowMs = Math.min(afforded, ...replicated.flatMap(([, volume]) => volume.windowMs ?? []));
-  const wear = windowMs < afforded ? ' Its own window may exceed the write budget of a card.' : '';
+  const demanded = Math.min(...replicated.flatMap(([, volume]) => volume.windowMs ?? []));
+  const windowMs = Math.min(afforded, demanded);
+  let remark = '';
+  if (demanded < afforded) remark = ' Its own window may exceed the write budget of a card.';
+  else if (demanded > afforded && demanded < Infinity) remark = ' Its own window is only an upper limit.';
   const names = replicated.map(([volume]) => volume).join(', ');
-  const text = `${replicated.length === 1 ? 'The volume' : 'Each of the volumes'} ${names} is ${describeWindow(windowMs)}.${wear}`;
+  const text = `${replicated.length === 1 ? 'The volume' : 'Each of the volumes'} ${names} is ${describeWindow(windowMs)}.${remark}`;
   return [{ kind: 'volume-window', level: 'notice', subject: name, text }];
 }
 

@@ -1,22 +1,67 @@
 /** How often a volume that keeps changing is copied. A window is the longest time that a change waits for that. Pure. */
-import { DAY, HOUR, SECOND } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 
 export class TokenBucket {
-  #tokens: number = LIMITS.burstChanges;
+  readonly #capacity: number;
+  #tokens: number;
   #countedAt = -Infinity;
+
+  constructor(capacity: number = LIMITS.burstChanges) {
+    this.#capacity = capacity;
+    this.#tokens = capacity;
+  }
+
+  /** As of the last `hasToken`. A volume that keeps changing has none to spare. */
+  get hasSpare(): boolean {
+    return this.#tokens >= 2;
+  }
 
   /** Asked in every round, it has a token at least once in each window. */
   hasToken(now: number, windowMs: number): boolean {
     const refillMs = windowMs - LIMITS.roundMs;
     const gained = refillMs > 0 ? (now - this.#countedAt) / refillMs : Infinity;
-    this.#tokens = Math.min(LIMITS.burstChanges, this.#tokens + gained);
+    this.#tokens = Math.min(this.#capacity, this.#tokens + gained);
     this.#countedAt = now;
     return this.#tokens >= 1;
   }
 
   take(): void {
     this.#tokens = Math.max(0, this.#tokens - 1);
+  }
+}
+
+const QUIET_MS = 30 * SECOND;
+/** A change in a burst waits for this share of the burst's length so far, until that exceeds the window. */
+const BURST_WAIT_SHARE = 0.25;
+/** Snapshots for the bursts of all volumes of a node. */
+const RESERVE_SNAPSHOTS = 60;
+const RESERVE_REFILL_MS = 10 * MINUTE;
+
+/** When a changed volume gets a snapshot. A burst is the writing that follows a quiet time, such as an upload. */
+export class SnapshotPacer {
+  readonly #bucket = new TokenBucket();
+  #unchangedSince: number | undefined;
+  #burstSince = -Infinity;
+  #takenAt = -Infinity;
+
+  onUnchanged(now: number): void {
+    this.#unchangedSince ??= now;
+  }
+
+  /** Call in each round with a change. Returns what would pay for a snapshot now, or null if none is due. */
+  onChanged(now: number, windowMs: number): 'token' | 'reserve' | null {
+    const hasToken = this.#bucket.hasToken(now, windowMs);
+    const wasQuiet = now - (this.#unchangedSince ?? now) >= QUIET_MS;
+    this.#unchangedSince = undefined;
+    if (wasQuiet && this.#bucket.hasSpare) this.#burstSince = now;
+    if (hasToken) return 'token';
+    return now - this.#takenAt >= BURST_WAIT_SHARE * (this.#takenAt - this.#burstSince) ? 'reserve' : null;
+  }
+
+  onTaken(now: number): void {
+    this.#bucket.take();
+    this.#takenAt = now;
   }
 }
 
@@ -58,6 +103,16 @@ export class BudgetShares {
   #rareBytes = 0;
   #decayedAt = 0;
   #windowMs = WINDOW_STEP_MS;
+  readonly #reserve = new TokenBucket(RESERVE_SNAPSHOTS);
+
+  /** Pays for one snapshot of a burst, at the cost of the busy volumes. False if the reserve is used up. */
+  takeReserve(now: number): boolean {
+    if (!this.#reserve.hasToken(now, RESERVE_REFILL_MS)) return false;
+    this.#reserve.take();
+    this.#decay(now);
+    this.#rareBytes += OVERHEAD_BYTES.snapshot;
+    return true;
+  }
 
   charge(service: string, operation: Operation, now: number): void {
     const times = [...(this.#recent.get(service) ?? []), now].slice(-BUSY_OPERATIONS);

@@ -12,7 +12,7 @@ import { volumesOfKind } from './records.ts';
 import { isAhead, type Label, newestOf, parseSnapshot } from './snapshots.ts';
 import type { Renewal, RenewalRequest } from './contract.ts';
 import { refused } from './public/errors.ts';
-import { checkpointWindowMs, snapshotWindowMs, TokenBucket } from './pacing.ts';
+import { checkpointWindowMs, SnapshotPacer, snapshotWindowMs, TokenBucket } from './pacing.ts';
 import { type Mark, Transfers } from './transfer.ts';
 
 const CLOCK_TOLERANCE_MS = 5 * SECOND;
@@ -69,7 +69,7 @@ export class Replicator {
   /** The newest snapshot that each node had before this agent took or sent one. */
   readonly #found = new Map<string, string | undefined>();
   readonly #transfers: Transfers;
-  readonly #snapshots = new TokenBucket();
+  readonly #pacer = new SnapshotPacer();
   #newest: Mark | undefined;
   /** The last snapshot that a move, an update or a backup asked for. Standbys apply it at once. */
   #requested: string | undefined;
@@ -144,12 +144,15 @@ export class Replicator {
     const isChanged = await copy.wasWritten(this.#epoch, newest.id);
     if (isChanged === false) {
       this.#newest = { id: newest.id, at };
+      this.#pacer.onUnchanged(at);
       return;
     }
+    const payer = this.#pacer.onChanged(at, this.#windowOf());
+    const isDue = payer === 'token' || (payer === 'reserve' && parts.pool.budget.takeReserve());
     // A full disk is about to fail over.
-    if (!this.#snapshots.hasToken(at, this.#windowOf()) && !parts.pool.isDiskFull) return;
+    if (!isDue && !parts.pool.isDiskFull) return;
     if ((await this.#take(undefined, isChanged === true)) === newest.id) return;
-    this.#snapshots.take();
+    this.#pacer.onTaken(at);
     parts.pool.budget.charge(service, 'snapshot');
   }
 

@@ -38,6 +38,11 @@ export class WriteBudget {
     this.#writtenBytes.set(service, (this.#writtenBytes.get(service) ?? 0) + OVERHEAD_BYTES[operation] + dataBytes);
   }
 
+  /** See `BudgetShares.takeReserve`. */
+  takeReserve(): boolean {
+    return this.#shares.takeReserve(this.#platform.clock.mono());
+  }
+
   samples(): readonly Sample[] {
     return [...this.#writtenBytes].map(([service, value]) => ({
       name: 'robonet_volume_written_bytes_total',

@@ -74,6 +74,20 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal((await viewOf(world)).windowMs, 2_000);
   },
 
+  async 'on a card the end of a burst does not wait for the window'(world) {
+    world.hasCard = () => true;
+    const owner = await Owner.setUp(world, 3, 0);
+    const app = Object.assign(world.addApp(), { intervalMs: 600_000 });
+    await owner.deploy(app);
+    await sleep(40_000);
+    app.intervalMs = 500;
+    await sleep(11_000);
+    app.intervalMs = Infinity;
+    await sleep(6_000);
+    await failOver(world, app);
+    assert.equal(app.lost.length, 0);
+  },
+
   async 'a standby on a card does not lengthen the window of the others'(world) {
     await Owner.setUp(world, 3, 1);
     const [app] = world.apps;
