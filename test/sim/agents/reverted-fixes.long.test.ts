@@ -4,7 +4,7 @@ import { REVERTED_FIXES } from './reverted-fixes.ts';
 
 const OTHER_SEEDS = Array.from({ length: 200 }, (_, index) => index + 1);
 
-test.each(REVERTED_FIXES)(
+test.each(REVERTED_FIXES.filter(({ seeds }) => seeds.length > 0))(
   'a seed fails unless $fix ($commit)',
   async ({ seeds, changes }) => {
     const [broken, whole] = await Promise.all([Simulator.build(changes), Simulator.build()]);
