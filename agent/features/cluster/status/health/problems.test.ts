@@ -90,6 +90,18 @@ it('the headline claims no quorum that depends on a suspected voter', () => {
   );
 });
 
+it('a node that has not followed a repair reports nothing about the mesh', () => {
+  const stale = { code: 'VOLUME_WAITING', scope: 'mesh', severity: 'critical', text: '', next: '' };
+  const codesWith = (repairs) =>
+    verdictOf(
+      { ...healthy, mesh: { ...healthy.mesh, repairs } },
+      new Map([['rn1b', reportOf([stale])]]),
+      0,
+    ).problems.map(({ code }) => code);
+  expect(codesWith([])).toEqual([stale.code]);
+  expect(codesWith([{ kind: 'unfollowed', nodes: ['b'], text: '', next: '' }])).toEqual(['REPAIR_UNFOLLOWED']);
+});
+
 describe('problems', () => {
   it('are none on a healthy member', () => {
     expect(codes({})).toEqual([]);

@@ -38,13 +38,14 @@ export function locateProblems(
   });
   const clocks = clockProblems(reports.flatMap(({ node, wall }) => (wall === null ? [] : [{ node, wall }])));
   const misdated = new Set(clocks.length < reports.length ? clocks.map(([node]) => node) : []);
+  const beforeRepair = status.mesh?.repairs.flatMap(({ kind, nodes }) => (kind === 'unfollowed' ? nodes : [])) ?? [];
   // Nodes word a mesh-wide problem by their own view, so each code is taken from the first node that reports it.
   const reporters = new Map<string, NodeView>();
   const reported = reports.flatMap(({ node, problems, omitted }) =>
     [...problems, ...(omitted === 0 ? [] : [omission(omitted)])].flatMap((problem): Located[] => {
       if (problem.trustsClock === true && misdated.has(node)) return [];
       if (problem.scope !== 'mesh') return [{ node, problem }];
-      const hasOutdatedView = problems.some(({ code }) => code === LOG_BEHIND);
+      const hasOutdatedView = beforeRepair.includes(node.name) || problems.some(({ code }) => code === LOG_BEHIND);
       if (hasOutdatedView) return [];
       if (!reporters.has(problem.code)) reporters.set(problem.code, node);
       return reporters.get(problem.code) === node ? [{ node: null, problem }] : [];
