@@ -24,6 +24,8 @@ export interface Rewind {
   readonly notBefore: number;
   /** A command that has failed or was interrupted may still take effect. */
   isConfirmed: boolean;
+  /** The app has started on such data. */
+  isMet?: boolean;
 }
 
 export class App {

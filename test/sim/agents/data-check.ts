@@ -98,10 +98,12 @@ export class DataCheck {
     // After a failover, the rewind may be still to come.
     const mayBeFailover = lost.length > 0 && machine !== app.holder && faults.explainsLoss(app.servedAt, app.holder!);
     if (rewind !== undefined && found !== app.head && !mayBeFailover) app.rewinds.delete(rewind);
+    // Data that has not changed since is the same after a rewind, and can get a write before the command ends.
+    if (rewind !== undefined && now() - app.servedAt > 1_000) rewind.isMet = true;
     app.head = found;
     for (const confirmed of [...app.rewinds].filter(({ isConfirmed }) => isConfirmed)) {
       app.rewinds.delete(confirmed);
-      if (rewind === undefined && !faults.explains(confirmed.askedAt))
+      if (rewind === undefined && confirmed.isMet !== true && !faults.explains(confirmed.askedAt))
         history.fail('restore-restores', `${app.name} has the data of ${foundAt / 1_000} s after a restore`);
     }
     if (lost.length === 0) return;
