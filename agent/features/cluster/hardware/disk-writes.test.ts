@@ -34,6 +34,8 @@ test.each(['sda', ''])("the only disk's writes include a restarted app, and its 
   expect(history.perDay(12 * HOUR)).toEqual([
     { disk: 'sda', bytesPerDay: 40 * 512, measuredMs: 12 * HOUR, apps: [{ name: 'wiki', bytesPerDay: 3_000 }] },
   ]);
+  copies.value = 1e9;
+  expect(history.perDay(12 * HOUR)[0].apps).toEqual([{ name: 'wiki', bytesPerDay: 40 * 512 }]);
 });
 
 test('an SD card and an encrypted stick are cards, and a USB SSD is not', () => {

@@ -57,7 +57,8 @@ export class DiskWriteHistory {
         .flatMap(([name, counts]) => (name === undefined ? [] : [{ name, bytesPerDay: daily(counts) }]))
         .filter(({ bytesPerDay }) => bytesPerDay > 0)
         .sort((a, b) => b.bytesPerDay - a.bytesPerDay);
-      return [{ disk, bytesPerDay: daily(byApp.get(undefined)), measuredMs, apps }];
+      const bytesPerDay = daily(byApp.get(undefined));
+      return [{ disk, bytesPerDay, measuredMs, apps: scaledTo(bytesPerDay, apps) }];
     });
   }
 
@@ -86,6 +87,13 @@ export class DiskWriteHistory {
         counters.set(`copies ${service}`, { disk: disk || onlyDisk, app: service, bytes: value });
     return { at, counters };
   }
+}
+
+/** The cost of copies is an estimate, which must not exceed what the kernel has counted for the disk. */
+function scaledTo(bytesMax: number, apps: DiskWrites['apps']): DiskWrites['apps'] {
+  const total = apps.reduce((sum, { bytesPerDay }) => sum + bytesPerDay, 0);
+  if (total <= bytesMax) return apps;
+  return apps.map(({ name, bytesPerDay }) => ({ name, bytesPerDay: Math.floor((bytesPerDay * bytesMax) / total) }));
 }
 
 /** A counter starts again at 0 when its app restarts, or its disk is plugged in. */

@@ -37,6 +37,8 @@ export async function disk(invocation: Invocation, context: VerbContext): Promis
         output.noteRaw(`\r\u001B[K${progressLine(copiedBytes, bytes, systemClock.mono() - startedAt)}`);
     if (output.noteInteractive) output.noteRaw('\r\u001B[K');
     if (from !== null && from !== to && bytes > 0) output.note(`moved ${formatBytes(bytes)}`);
+    if (from !== null && from !== to)
+      output.note('If this node already has a volume or a copy of one, its volumes stay on the earlier disk.');
   }
   const status = await client.call('objects.disk', {});
   context.output.document('store-disk', status);
