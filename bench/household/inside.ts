@@ -17,6 +17,8 @@ const BURST_MS = 40 * SECOND;
 const REJOIN_MS = 30 * SECOND;
 
 const { parts, apps, seconds } = JSON.parse(process.argv[2] ?? '') as Settings;
+/** A volume without a standby gets a snapshot once a minute, and a shorter measurement could miss them all. */
+const secondsOf = ({ system }: Household): number => (system === 'one node' ? Math.max(seconds, 120) : seconds);
 const image = await appImage();
 
 async function inLab(measure: (lab: Lab) => Promise<void>): Promise<void> {
@@ -64,7 +66,7 @@ async function longestWindowSeconds(home: Household): Promise<number> {
 async function reportUsage(home: Household, prefix = ''): ReturnType<Household['usage']> {
   // Volumes on cards are copied once in each window, so a part of one could miss all their writes.
   const windowSeconds = home.system === 'three cards' ? await longestWindowSeconds(home) : 1;
-  const usage = await home.usage(Math.ceil(seconds / windowSeconds) * windowSeconds);
+  const usage = await home.usage(Math.ceil(secondsOf(home) / windowSeconds) * windowSeconds);
   home.report(`${prefix}CPU of all hosts, % of a core`, usage.cpuPercent);
   home.report(`${prefix}memory of a host, MiB`, usage.memoryMib);
   home.report(`${prefix}GB a day to a host's data disk`, usage.dataGbPerDay);
@@ -112,7 +114,7 @@ async function oneNode(lab: Lab): Promise<void> {
     await home.deployUpTo(count, '--detach');
     await home.untilAllAnswer();
     await sleep(SETTLE_MS);
-    const usage = await (count === apps ? measureRunning(home) : home.usage(seconds));
+    const usage = await (count === apps ? measureRunning(home) : home.usage(secondsOf(home)));
     home.report(`each of ${count} apps: % of a core`, usage.cpuPercent / count);
     home.report(`each of ${count} apps: MiB`, usage.memoryMib / count);
     home.report(`each of ${count} apps: GB a day`, usage.allGbPerDay / count);
