@@ -1,38 +1,21 @@
 /** What volumes add to the mesh-wide list of problems, and to a drain. */
-import { worstFirst } from "#agent/features/cluster/status/public/report.ts";
-import {
-  fact,
-  met,
-  type Obligation,
-  pending,
-} from "#agent/platform/health/obligation.ts";
-import {
-  type Advice,
-  advise,
-  type Remedy,
-  remedy,
-} from "#agent/platform/health/remedy.ts";
-import { dismissal, move, rescue, show, takeOver } from "./advice.ts";
-import type { Problem } from "#agent/platform/health/health.ts";
-import type { Holding } from "#agent/platform/workloads/workloads.ts";
-import { sinceBoot } from "#agent/platform/workloads/fence.ts";
-import { formatDuration } from "#core/terminal/duration.ts";
-import { formatBytes } from "#core/terminal/size.ts";
-import { describeDamage, describeLoss, lossesOf } from "./describe.ts";
-import { canMove } from "./holder.ts";
-import { VOLUME_LIMITS as LIMITS } from "./limits.ts";
-import type { LocalVolumes } from "./local-volumes.ts";
-import {
-  canReplicate,
-  isDiskHung,
-  isOnline,
-  memberOf,
-  nameOf,
-  type Parts,
-} from "./parts.ts";
-import { isEmpty, type Loss, type VolumeSet } from "./records.ts";
-import { whyPinned } from "./views.ts";
-import { usableCopies } from "./placement.ts";
+import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
+import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { dismissal, move, rescue, show, takeOver } from './advice.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { describeDamage, describeLoss, lossesOf } from './describe.ts';
+import { canMove } from './holder.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { LocalVolumes } from './local-volumes.ts';
+import { canReplicate, isDiskHung, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
+import { isEmpty, type Loss, type VolumeSet } from './records.ts';
+import { whyPinned } from './views.ts';
+import { usableCopies } from './placement.ts';
 
 interface ServiceLoss {
   readonly service: string;
@@ -76,68 +59,47 @@ export class Problems {
   /** The holder confirms that the service can write, and that every standby is up to date. */
   obligations(): readonly Obligation[] {
     const diskFailure = this.#diskFailure();
-    return this.#local
-      .all()
-      .flatMap(({ set: { service, record }, holder }): Obligation[] => {
-        if (isEmpty(record)) return [];
-        const common = { subject: service, service, witness: record.holder };
-        const failure = diskFailure ?? holder?.failure?.text;
-        const storing: Obligation = {
-          ...common,
-          kind: "storing",
-          evidence:
-            holder &&
-            (failure === undefined
-              ? met()
-              : pending(failure, 2 * LIMITS.waitingGraceMs)),
-          dependsOn: [fact("disk", record.holder)],
-        };
-        if (record.standbys.length === 0) return [storing];
-        const behind = record.standbys.filter((node) => {
-          const status = holder?.replicator.statusOf(node);
-          const isCurrent =
-            status?.ageMs != null &&
-            status.lagMs < LIMITS.lagWarningMs / 4 &&
-            status.failure === undefined;
-          return !isCurrent || !isOnline(this.#parts, node);
-        });
-        const reason = `it waits for ${behind.map((node) => nameOf(this.#parts, node)).join(", ")}`;
-        const evidence =
-          holder &&
-          (behind.length === 0 ? met() : pending(reason, LIMITS.lagAlertMs));
-        return [
-          storing,
-          {
-            ...common,
-            kind: "copied",
-            evidence,
-            dependsOn: behind.flatMap((node) => needsOfCopy(service, node)),
-          },
-        ];
+    return this.#local.all().flatMap(({ set: { service, record }, holder }): Obligation[] => {
+      if (isEmpty(record)) return [];
+      const common = { subject: service, service, witness: record.holder };
+      const failure = diskFailure ?? holder?.failure?.text;
+      const storing: Obligation = {
+        ...common,
+        kind: 'storing',
+        evidence: holder && (failure === undefined ? met() : pending(failure, 2 * LIMITS.waitingGraceMs)),
+        dependsOn: [fact('disk', record.holder)],
+      };
+      if (record.standbys.length === 0) return [storing];
+      const behind = record.standbys.filter((node) => {
+        const status = holder?.replicator.statusOf(node);
+        const isCurrent =
+          status?.ageMs != null && status.lagMs < LIMITS.lagWarningMs / 4 && status.failure === undefined;
+        return !isCurrent || !isOnline(this.#parts, node);
       });
+      const reason = `it waits for ${behind.map((node) => nameOf(this.#parts, node)).join(', ')}`;
+      const evidence = holder && (behind.length === 0 ? met() : pending(reason, LIMITS.lagAlertMs));
+      return [
+        storing,
+        { ...common, kind: 'copied', evidence, dependsOn: behind.flatMap((node) => needsOfCopy(service, node)) },
+      ];
+    });
   }
 
   list(): readonly Problem[] {
-    const { entries } = this.#parts.sets.local.list("");
+    const { entries } = this.#parts.sets.local.list('');
     // While it waits, the successor may still fetch the changes.
     const losses = entries.flatMap(({ key: service, value }) =>
       lossesOf(value)
         .filter((loss) => value.waitMs === 0 || loss !== value.loss)
         .map((loss) => ({ service, loss })),
     );
-    const lostOn = (node: string): readonly ServiceLoss[] =>
-      losses.filter(({ loss }) => loss.node === node);
+    const lostOn = (node: string): readonly ServiceLoss[] => losses.filter(({ loss }) => loss.node === node);
     const ofMesh = [
-      ...entries.flatMap(({ key, value }) => [
-        ...this.#waiting(key, value),
-        ...this.#unprotected(key, value),
-      ]),
-      ...losses.map(({ service, loss }) =>
-        this.#lost(service, loss, lostOn(loss.node)),
-      ),
+      ...entries.flatMap(({ key, value }) => [...this.#waiting(key, value), ...this.#unprotected(key, value)]),
+      ...losses.map(({ service, loss }) => this.#lost(service, loss, lostOn(loss.node))),
     ];
     return [
-      ...ofMesh.map((each): Problem => ({ ...each, scope: "mesh" })),
+      ...ofMesh.map((each): Problem => ({ ...each, scope: 'mesh' })),
       ...this.#guarded(),
       ...this.#outdated(),
       ...this.#unavailable(),
@@ -152,51 +114,34 @@ export class Problems {
     const parts = this.#parts;
     const node = nameOf(parts, loss.node);
     const byService = Map.groupBy(ofNode, (each) => each.service);
-    const totalsMs = [...byService.values()].map((own) =>
-      own.reduce((sum, each) => sum + each.loss.maxMs, 0),
-    );
+    const totalsMs = [...byService.values()].map((own) => own.reduce((sum, each) => sum + each.loss.maxMs, 0));
     const seconds = Math.ceil(Math.max(...totalsMs) / 1_000);
     const dismiss = dismissal(parts, [...byService.keys()]);
-    const extent = ofNode.some((each) => each.loss.until === null)
-      ? ""
-      : `, up to ${String(seconds)} seconds of them`;
-    const snapshots = remedy("reads", `volume snapshots ${service}`, [
-      "volumes.snapshots",
-      { volume: service },
-    ]);
-    const forAll =
-      byService.size > 1
-        ? advise` To do without those of every app, run ${dismiss}.`
-        : "";
+    const extent = ofNode.some((each) => each.loss.until === null) ? '' : `, up to ${String(seconds)} seconds of them`;
+    const snapshots = remedy('reads', `volume snapshots ${service}`, ['volumes.snapshots', { volume: service }]);
+    const forAll = byService.size > 1 ? advise` To do without those of every app, run ${dismiss}.` : '';
     let advice = advise`${snapshots} lists them as unreplicated. Restore that snapshot, or run ${dismissal(parts, [service])}.${forAll}`;
-    if (memberOf(parts, loss.node) === undefined)
-      advice = advise`Check the latest data, then run ${dismiss}.`;
+    if (memberOf(parts, loss.node) === undefined) advice = advise`Check the latest data, then run ${dismiss}.`;
     else if (!isOnline(parts, loss.node))
       advice = advise`When ${node} is back, it tells what was lost. To do without that, run ${dismiss}.`;
     return {
-      code: "VOLUME_CHANGES_LOST",
-      severity: "critical",
+      code: 'VOLUME_CHANGES_LOST',
+      severity: 'critical',
       subject: `${service} ${String(loss.since)}`,
       service,
       text: `service ${service} failed over and ${describeLoss({ ...loss, node })}`,
       summary: `failed over, and may lack the last changes made on ${node}${extent}`,
-      dependsOn: [fact("online", loss.node), fact("disk", loss.node)],
+      dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
       ...advice,
     };
   }
 
   /** `first` is the step that keeps the holder's data. Until the copies were compared, no other is known to be the best. */
-  #withRescue(
-    first: Advice | string,
-    service: string,
-    record: VolumeSet,
-  ): Advice {
+  #withRescue(first: Advice | string, service: string, record: VolumeSet): Advice {
     if (!this.#newest.has(service)) return advise`${first}.`;
     const newest = canMove(record) ? this.#newest.get(service) : undefined;
     const other = rescue(this.#parts, service, record, newest);
-    return other === undefined
-      ? advise`${first}.`
-      : advise`${first}, or ${other}.`;
+    return other === undefined ? advise`${first}.` : advise`${first}, or ${other}.`;
   }
 
   #waiting(service: string, record: VolumeSet): readonly Problem[] {
@@ -206,39 +151,27 @@ export class Problems {
     this.#offlineSince.delete(service);
     if (isOnline(parts, record.holder) || isEmpty(record)) return [];
     this.#offlineSince.set(service, since);
-    if (
-      now - since <
-      (record.isPinned ? LIMITS.silenceMsMin : LIMITS.waitingGraceMs)
-    )
-      return [];
-    if (memberOf(parts, record.holder) === undefined)
-      return [this.#orphaned(service, record)];
+    if (now - since < (record.isPinned ? LIMITS.silenceMsMin : LIMITS.waitingGraceMs)) return [];
+    if (memberOf(parts, record.holder) === undefined) return [this.#orphaned(service, record)];
     const holder = nameOf(parts, record.holder);
     const problem = {
       ...waitingFor(service, record.holder),
       ...this.#withRescue(`Bring ${holder} back`, service, record),
     };
-    if (parts.plans.get(service)?.use !== "running") {
+    if (parts.plans.get(service)?.use !== 'running') {
       const text = `the volumes of ${service}, which is not running, are on ${holder}, which is offline`;
-      return [
-        {
-          ...problem,
-          severity: "warning",
-          text,
-          summary: `not running, with volumes on ${holder}`,
-        },
-      ];
+      return [{ ...problem, severity: 'warning', text, summary: `not running, with volumes on ${holder}` }];
     }
     const why =
       whyPinned(parts, service, record) ??
       (record.isPaused
-        ? "its agent stopped without handing them over"
-        : "no reachable copy is known to be recent enough");
+        ? 'its agent stopped without handing them over'
+        : 'no reachable copy is known to be recent enough');
     const text = `service ${service} waits for ${holder}, which holds its volumes: ${why}`;
     return [
       {
         ...problem,
-        severity: now - since < LIMITS.waitingGraceMs ? "warning" : "critical",
+        severity: now - since < LIMITS.waitingGraceMs ? 'warning' : 'critical',
         text,
         summary: `waiting for the volumes on ${holder}: ${why}`,
       },
@@ -258,82 +191,55 @@ export class Problems {
   #adviceForOrphaned(service: string, record: VolumeSet): Advice {
     const parts = this.#parts;
     const newest = this.#newest.get(service);
-    const useCopy =
-      newest === undefined ? undefined : rescue(parts, service, record, newest);
+    const useCopy = newest === undefined ? undefined : rescue(parts, service, record, newest);
     if (useCopy !== undefined) return advise`To go on, ${useCopy}.`;
-    const standby = record.standbys.find(
-      (node) => memberOf(parts, node) !== undefined,
-    );
+    const standby = record.standbys.find((node) => memberOf(parts, node) !== undefined);
     const first =
       standby === undefined
-        ? "No member has a copy. Mount the old data disk on a node, whose volumes are then offered here"
+        ? 'No member has a copy. Mount the old data disk on a node, whose volumes are then offered here'
         : advise`${nameOf(parts, standby)} cannot use its copy now. See ${show(service)}`;
     return this.#withRescue(first, service, record);
   }
 
   #guarded(): readonly Problem[] {
     const parts = this.#parts;
-    return this.#local
-      .all()
-      .flatMap(
-        ({ set: { service, record, guard, lease }, holder }): Problem[] => {
-          if (holder === undefined) return [];
-          const self = nameOf(parts, record.holder);
-          const successor = guard.supersededBy(record);
-          if (successor !== undefined && record.isPinned) {
-            const name = nameOf(parts, successor);
-            const text = `service ${service} does not run here, because ${name} reports that its volumes were taken over`;
-            const follow = remedy("repairs", `voters follow ${name}`, null, {
-              role: "local",
-              node: self,
-            });
-            const summary = `not running, because ${name} has taken over`;
-            return [
-              {
-                ...waitingFor(service, successor),
-                text,
-                summary,
-                ...advise`If you repaired the quorum, run ${follow}.`,
-              },
-            ];
-          }
-          const [awaited] = guard.awaited(record, lease.isCurrent);
-          if (awaited === undefined || !guard.isOverdue) return [];
-          const name = nameOf(parts, awaited);
-          const text = `service ${service} waits for ${name}, which may have taken over while this node was off`;
-          const resume: Remedy = {
-            ...takeOver(parts, awaited, self),
-            role: "admin",
-            node: self,
-          };
-          const summary = `waiting for ${name}, which may have taken over`;
-          return [
-            {
-              ...waitingFor(service, awaited),
-              text,
-              summary,
-              ...advise`Bring ${name} back, or switch it off and run ${resume}.`,
-            },
-          ];
+    return this.#local.all().flatMap(({ set: { service, record, guard, lease }, holder }): Problem[] => {
+      if (holder === undefined) return [];
+      const self = nameOf(parts, record.holder);
+      const successor = guard.supersededBy(record);
+      if (successor !== undefined && record.isPinned) {
+        const name = nameOf(parts, successor);
+        const text = `service ${service} does not run here, because ${name} reports that its volumes were taken over`;
+        const follow = remedy('repairs', `voters follow ${name}`, null, { role: 'local', node: self });
+        const summary = `not running, because ${name} has taken over`;
+        return [
+          { ...waitingFor(service, successor), text, summary, ...advise`If you repaired the quorum, run ${follow}.` },
+        ];
+      }
+      const [awaited] = guard.awaited(record, lease.isCurrent);
+      if (awaited === undefined || !guard.isOverdue) return [];
+      const name = nameOf(parts, awaited);
+      const text = `service ${service} waits for ${name}, which may have taken over while this node was off`;
+      const resume: Remedy = { ...takeOver(parts, awaited, self), role: 'admin', node: self };
+      const summary = `waiting for ${name}, which may have taken over`;
+      return [
+        {
+          ...waitingFor(service, awaited),
+          text,
+          summary,
+          ...advise`Bring ${name} back, or switch it off and run ${resume}.`,
         },
-      );
+      ];
+    });
   }
 
   #outdated(): readonly Problem[] {
     const { pool, platform } = this.#parts;
     if (!pool.hasLargeSectors) return [];
-    const text =
-      "its file system for volumes has sectors over 4 KiB, and cannot receive copied files from other nodes";
-    const reboot = remedy(
-      "repairs",
-      `reboot --on ${platform.members.self().name}`,
-      null,
-      { role: "admin-key" },
-    );
+    const text = 'its file system for volumes has sectors over 4 KiB, and cannot receive copied files from other nodes';
+    const reboot = remedy('repairs', `reboot --on ${platform.members.self().name}`, null, { role: 'admin-key' });
     const advice = advise`Keep as much space free as the volumes use, and run ${reboot}, which converts it.`;
-    return [
-      { code: "VOLUME_POOL_OUTDATED", severity: "warning", text, ...advice },
-    ];
+    return [{ code: 'VOLUME_POOL_OUTDATED', severity: 'warning', text, ...advice }];
   }
 
   #unprotected(service: string, record: VolumeSet): readonly Problem[] {
@@ -342,44 +248,31 @@ export class Problems {
     const wanted = Object.entries(plan.volumes);
     const single = wanted.filter(
       ([name, { copies }]) =>
-        copies !== 1 &&
-        (record.volumes[name] === "local" ||
-          (name in record.volumes && record.standbys.length === 0)),
+        copies !== 1 && (record.volumes[name] === 'local' || (name in record.volumes && record.standbys.length === 0)),
     );
-    if (
-      single.length === 0 ||
-      memberOf(this.#parts, record.holder) === undefined
-    )
-      return [];
-    const names = single.map(([name]) => `${service}/${name}`).join(", ");
-    const text = `${nameOf(this.#parts, record.holder)} has the only copy of ${names}: ${whyPinned(this.#parts, service, record) ?? ""}`;
-    const allowed = this.#parts.platform.members
-      .list()
-      .filter(({ aid }) => plan.allowed.includes(aid));
-    const hosts = allowed.filter(
-      ({ capabilities }) => capabilities?.sleeps !== true,
-    );
+    if (single.length === 0 || memberOf(this.#parts, record.holder) === undefined) return [];
+    const names = single.map(([name]) => `${service}/${name}`).join(', ');
+    const text = `${nameOf(this.#parts, record.holder)} has the only copy of ${names}: ${whyPinned(this.#parts, service, record) ?? ''}`;
+    const allowed = this.#parts.platform.members.list().filter(({ aid }) => plan.allowed.includes(aid));
+    const hosts = allowed.filter(({ capabilities }) => capabilities?.sleeps !== true);
     // With one host, only a backup can protect the data, and the backups feature reports its lack.
-    if (hosts.length < 2 || plan.use !== "running") return [];
-    const unprepared = hosts.find(
-      ({ aid }) =>
-        isOnline(this.#parts, aid) && !canReplicate(this.#parts, aid),
-    )?.name;
-    const options = { role: "admin-key" } as const;
+    if (hosts.length < 2 || plan.use !== 'running') return [];
+    const unprepared = hosts.find(({ aid }) => isOnline(this.#parts, aid) && !canReplicate(this.#parts, aid))?.name;
+    const options = { role: 'admin-key' } as const;
     let advice = advise`See ${show(service)}.`;
     if (unprepared !== undefined)
-      advice = advise`Install btrfs-progs with ${remedy("repairs", `node prepare ${unprepared}`, null, options)}.`;
+      advice = advise`Install btrfs-progs with ${remedy('repairs', `node prepare ${unprepared}`, null, options)}.`;
     else if (!canMove(record))
-      advice = advise`Run ${remedy("repairs", `service update ${service} --restart`, ["services.restart", { name: service }], options)}.`;
+      advice = advise`Run ${remedy('repairs', `service update ${service} --restart`, ['services.restart', { name: service }], options)}.`;
     return [
       {
-        code: "VOLUME_UNPROTECTED",
-        severity: "notice",
+        code: 'VOLUME_UNPROTECTED',
+        severity: 'notice',
         subject: service,
         service,
         text,
         summary: `${nameOf(this.#parts, record.holder)} has the only copy`,
-        dependsOn: hosts.map(({ aid }) => fact("online", aid)),
+        dependsOn: hosts.map(({ aid }) => fact('online', aid)),
         ...advice,
       },
     ];
@@ -387,144 +280,85 @@ export class Problems {
 
   #unavailable(): readonly Problem[] {
     const diskFailure = this.#diskFailure();
-    return this.#local
-      .all()
-      .flatMap(({ set: { service, record }, holder }): Problem[] => {
-        if (holder === undefined) return [];
-        const brokenMs =
-          sinceBoot() - (holder.replicator.brokenSince ?? Infinity);
-        const cause =
-          diskFailure ??
-          (brokenMs >= LIMITS.diskFailureMs ? holder.failure?.text : undefined);
-        if (cause === undefined) return [];
-        const disk = `the data disk of ${nameOf(this.#parts, record.holder)}`;
-        const first =
-          diskFailure === undefined
-            ? `Connect ${disk} if it is missing`
-            : `Get ${disk} working`;
-        // Until then, a standby may take over by itself.
-        const isLasting =
-          Math.max(brokenMs, this.#parts.pool.stalledMs - LIMITS.diskStallMs) >=
-          LIMITS.waitingGraceMs;
-        // A full disk still has its data, which a backup would replace by older data.
-        const hasChoice =
-          isLasting &&
-          (diskFailure === undefined ||
-            this.#newest.get(service) !== undefined);
-        return [
-          {
-            code: "VOLUME_UNAVAILABLE",
-            severity: "critical",
-            subject: service,
-            service,
-            text: `the volumes of ${service} are unavailable: ${cause}`,
-            summary: "the volumes are unavailable",
-            explains: [fact("storing", service)],
-            dependsOn: [fact("disk", record.holder)],
-            ...(hasChoice
-              ? this.#withRescue(first, service, record)
-              : advise`${first}.`),
-          },
-        ];
-      });
+    return this.#local.all().flatMap(({ set: { service, record }, holder }): Problem[] => {
+      if (holder === undefined) return [];
+      const brokenMs = sinceBoot() - (holder.replicator.brokenSince ?? Infinity);
+      const cause = diskFailure ?? (brokenMs >= LIMITS.diskFailureMs ? holder.failure?.text : undefined);
+      if (cause === undefined) return [];
+      const disk = `the data disk of ${nameOf(this.#parts, record.holder)}`;
+      const first = diskFailure === undefined ? `Connect ${disk} if it is missing` : `Get ${disk} working`;
+      // Until then, a standby may take over by itself.
+      const isLasting = Math.max(brokenMs, this.#parts.pool.stalledMs - LIMITS.diskStallMs) >= LIMITS.waitingGraceMs;
+      // A full disk still has its data, which a backup would replace by older data.
+      const hasChoice = isLasting && (diskFailure === undefined || this.#newest.get(service) !== undefined);
+      return [
+        {
+          code: 'VOLUME_UNAVAILABLE',
+          severity: 'critical',
+          subject: service,
+          service,
+          text: `the volumes of ${service} are unavailable: ${cause}`,
+          summary: 'the volumes are unavailable',
+          explains: [fact('storing', service)],
+          dependsOn: [fact('disk', record.holder)],
+          ...(hasChoice ? this.#withRescue(first, service, record) : advise`${first}.`),
+        },
+      ];
+    });
   }
 
   #damaged(): readonly Problem[] {
-    return this.#local
-      .all()
-      .flatMap(
-        ({
-          set: { service, record, damage, currentPath },
-          holder,
-        }): Problem[] => {
-          if (damage.length === 0 || currentPath === undefined) return [];
-          const base = {
-            code: "VOLUME_DAMAGED",
-            service,
-            explains: [
-              fact(holder === undefined ? "copied" : "storing", service),
-            ],
-            subject: service,
-            text: `its copy of ${service}'s volumes is damaged: ${describeDamage(damage)}`,
-          };
-          const disk = "If this recurs, replace the disk.";
-          if (holder === undefined)
-            return [
-              {
-                ...base,
-                severity: "warning",
-                next: `The holder sends a new copy. ${disk}`,
-              },
-            ];
-          // Until the comparison, it is unknown whether a standby has the files intact.
-          if (!this.#newest.has(service))
-            return [
-              {
-                ...base,
-                severity: "critical",
-                ...advise`See its copies with ${show(service)}.`,
-              },
-            ];
-          const standby = canMove(record)
-            ? this.#newest.get(service)
-            : undefined;
-          if (standby !== undefined) {
-            const advice = advise`Use another copy with ${move(this.#parts, service, standby)}; this one is then replaced. ${disk}`;
-            return [{ ...base, severity: "critical", ...advice }];
-          }
-          const restore = this.#parts.platform.restoreAdvice(
-            service,
-            "damaged",
-          );
-          const other =
-            restore === undefined
-              ? "; no backup is known"
-              : advise`, or ${restore}`;
-          return [
-            {
-              ...base,
-              severity: "critical",
-              ...advise`Delete or replace the damaged files${other}. ${disk}`,
-            },
-          ];
-        },
-      );
+    return this.#local.all().flatMap(({ set: { service, record, damage, currentPath }, holder }): Problem[] => {
+      if (damage.length === 0 || currentPath === undefined) return [];
+      const base = {
+        code: 'VOLUME_DAMAGED',
+        service,
+        explains: [fact(holder === undefined ? 'copied' : 'storing', service)],
+        subject: service,
+        text: `its copy of ${service}'s volumes is damaged: ${describeDamage(damage)}`,
+      };
+      const disk = 'If this recurs, replace the disk.';
+      if (holder === undefined) return [{ ...base, severity: 'warning', next: `The holder sends a new copy. ${disk}` }];
+      // Until the comparison, it is unknown whether a standby has the files intact.
+      if (!this.#newest.has(service))
+        return [{ ...base, severity: 'critical', ...advise`See its copies with ${show(service)}.` }];
+      const standby = canMove(record) ? this.#newest.get(service) : undefined;
+      if (standby !== undefined) {
+        const advice = advise`Use another copy with ${move(this.#parts, service, standby)}; this one is then replaced. ${disk}`;
+        return [{ ...base, severity: 'critical', ...advice }];
+      }
+      const restore = this.#parts.platform.restoreAdvice(service, 'damaged');
+      const other = restore === undefined ? '; no backup is known' : advise`, or ${restore}`;
+      return [{ ...base, severity: 'critical', ...advise`Delete or replace the damaged files${other}. ${disk}` }];
+    });
   }
 
   #whyNoCopy(standby: string): string {
     const repairs = this.#parts.platform.node.ownStatus().mesh?.repairs ?? [];
-    const isApart = repairs.some(
-      ({ kind, nodes }) => kind !== "stalled" && nodes.includes(standby),
-    );
-    return isApart
-      ? "it gets none until `robonet voters follow` has joined the two sides"
-      : "a transfer is under way";
+    const isApart = repairs.some(({ kind, nodes }) => kind !== 'stalled' && nodes.includes(standby));
+    return isApart ? 'it gets none until `robonet voters follow` has joined the two sides' : 'a transfer is under way';
   }
 
   #lagging(): readonly Problem[] {
     return this.#local.all().flatMap(({ set: { service, record }, holder }) =>
       record.standbys.flatMap((node): Problem[] => {
-        const {
-          lagMs = 0,
-          ageMs = null,
-          failure,
-        } = holder?.replicator.statusOf(node) ?? {};
+        const { lagMs = 0, ageMs = null, failure } = holder?.replicator.statusOf(node) ?? {};
         if (lagMs < LIMITS.lagWarningMs) return [];
         const name = nameOf(this.#parts, node);
         const cause = isOnline(this.#parts, node)
           ? (holder?.failure?.text ?? failure ?? this.#whyNoCopy(name))
           : `${name} is offline`;
-        const text = `the copy of ${service}'s volumes on ${name} is ${ageMs === null ? "not up to date after " : "behind by "}${formatDuration(lagMs)}: ${cause}`;
-        const severity = lagMs < LIMITS.lagAlertMs ? "warning" : "critical";
+        const text = `the copy of ${service}'s volumes on ${name} is ${ageMs === null ? 'not up to date after ' : 'behind by '}${formatDuration(lagMs)}: ${cause}`;
+        const severity = lagMs < LIMITS.lagAlertMs ? 'warning' : 'critical';
         return [
           {
-            code: "VOLUME_LAGGING",
+            code: 'VOLUME_LAGGING',
             severity,
             subject: `${service} on ${name}`,
             text,
             service,
-            summary: `the copy on ${name} is behind${isOnline(this.#parts, node) ? `: ${cause}` : ""}`,
-            explains: [fact("copied", service)],
+            summary: `the copy on ${name} is behind${isOnline(this.#parts, node) ? `: ${cause}` : ''}`,
+            explains: [fact('copied', service)],
             dependsOn: needsOfCopy(service, node),
             ...advise`See ${show(service)}.`,
           },
@@ -536,56 +370,37 @@ export class Problems {
   /** Why no service can write to its volumes on this node. */
   #diskFailure(): string | undefined {
     const { pool } = this.#parts;
-    if (isDiskHung(this.#parts))
-      return "the disk that holds volumes does not respond";
+    if (isDiskHung(this.#parts)) return 'the disk that holds volumes does not respond';
     if (pool.isDiskFull || (pool.space?.freeBytes ?? Infinity) < FULL_BYTES)
-      return "the disk that holds volumes is full";
-    return pool.hasFailed
-      ? "the disk that holds volumes is full or has failed"
-      : undefined;
+      return 'the disk that holds volumes is full';
+    return pool.hasFailed ? 'the disk that holds volumes is full or has failed' : undefined;
   }
 
   #disk(): readonly Problem[] {
     const { sets, platform } = this.#parts;
-    if (sets.local.list("", { limit: 1 }).entries.length === 0) return [];
+    if (sets.local.list('', { limit: 1 }).entries.length === 0) return [];
     const text = this.#diskFailure();
-    const next =
-      "Free space on it, or check its cable. If that does not help, reboot the node.";
+    const next = 'Free space on it, or check its cable. If that does not help, reboot the node.';
     const failed: Problem[] =
-      text === undefined
-        ? []
-        : [{ code: "VOLUME_UNAVAILABLE", severity: "critical", text, next }];
+      text === undefined ? [] : [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', text, next }];
     const [problem] = [...this.#space(), ...failed].sort(worstFirst);
     if (problem === undefined) return [];
     return [
-      {
-        ...problem,
-        explains:
-          problem.severity === "critical"
-            ? [fact("disk", platform.members.self().aid)]
-            : [],
-      },
+      { ...problem, explains: problem.severity === 'critical' ? [fact('disk', platform.members.self().aid)] : [] },
     ];
   }
 
   #space(): readonly Problem[] {
     const { space } = this.#parts.pool;
     if (space === undefined) return [];
-    const lowBytes = Math.max(
-      2 * space.reserveBytes,
-      Math.min(space.totalBytes / 10, LIMITS.ampleBytes),
-    );
+    const lowBytes = Math.max(2 * space.reserveBytes, Math.min(space.totalBytes / 10, LIMITS.ampleBytes));
     if (space.freeBytes >= lowBytes) return [];
     const text = `the disk that holds volumes has only ${formatBytes(space.freeBytes)} free`;
-    const next =
-      "Delete files on it. `robonet volume list` shows the volumes that could move to another node.";
+    const next = 'Delete files on it. `robonet volume list` shows the volumes that could move to another node.';
     return [
       {
-        code: "VOLUME_DISK_LOW",
-        severity:
-          space.freeBytes < Math.max(2 * space.reserveBytes, lowBytes / 2)
-            ? "critical"
-            : "warning",
+        code: 'VOLUME_DISK_LOW',
+        severity: space.freeBytes < Math.max(2 * space.reserveBytes, lowBytes / 2) ? 'critical' : 'warning',
         text,
         next,
       },
@@ -593,82 +408,47 @@ export class Problems {
   }
 }
 
-function waitingFor(
-  service: string,
-  node: string,
-): Omit<Problem, "text" | "next"> {
-  const links = {
-    explains: [fact("storing", service)],
-    dependsOn: [fact("online", node)],
-  };
-  return {
-    code: "VOLUME_WAITING",
-    severity: "critical",
-    subject: service,
-    service,
-    ...links,
-  };
+function waitingFor(service: string, node: string): Omit<Problem, 'text' | 'next'> {
+  const links = { explains: [fact('storing', service)], dependsOn: [fact('online', node)] };
+  return { code: 'VOLUME_WAITING', severity: 'critical', subject: service, service, ...links };
 }
 
 function needsOfCopy(service: string, standby: string): readonly string[] {
-  return [
-    fact("online", standby),
-    fact("disk", standby),
-    fact("storing", service),
-  ];
+  return [fact('online', standby), fact('disk', standby), fact('storing', service)];
 }
 
-function lastStandbyCopy(
-  parts: Parts,
-  name: string,
-  { holder, standbys }: VolumeSet,
-  node: string,
-): Holding[] {
-  const hasOtherCopy = [holder, ...standbys].some(
-    (other) => other !== node && isOnline(parts, other),
-  );
+function lastStandbyCopy(parts: Parts, name: string, { holder, standbys }: VolumeSet, node: string): Holding[] {
+  const hasOtherCopy = [holder, ...standbys].some((other) => other !== node && isOnline(parts, other));
   if (hasOtherCopy || !standbys.includes(node)) return [];
   const text = `every other node with the volumes of ${name} is offline`;
-  return [
-    {
-      kind: "volume",
-      name,
-      text,
-      blocks: false,
-      folder: name,
-      next: `Run \`robonet volume show ${name}\`.`,
-    },
-  ];
+  return [{ kind: 'volume', name, text, blocks: false, folder: name, next: `Run \`robonet volume show ${name}\`.` }];
 }
 
 /** Volumes that can move block a drain until they have. The others are named as data that stays. */
 export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
-  return parts.sets.local
-    .list("")
-    .entries.flatMap(({ key: name, value }): Holding[] => {
-      if (isEmpty(value)) return [];
-      if (value.holder !== node)
-        return lastStandbyCopy(parts, name, value, node);
-      if (canMove(value) && value.standbys.length > 0)
-        return [
-          {
-            kind: "volume",
-            name,
-            text: `the volumes of ${name} have not moved yet`,
-            blocks: true,
-            next: `Run \`robonet volume show ${name}\`.`,
-          },
-        ];
-      const text = `the volumes of ${name} stay on ${nameOf(parts, node)}: ${whyPinned(parts, name, value) ?? ""}`;
+  return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
+    if (isEmpty(value)) return [];
+    if (value.holder !== node) return lastStandbyCopy(parts, name, value, node);
+    if (canMove(value) && value.standbys.length > 0)
       return [
         {
-          kind: "volume",
+          kind: 'volume',
           name,
-          text,
-          blocks: false,
-          folder: name,
-          next: `To keep a copy, see \`robonet volume export --help\`.`,
+          text: `the volumes of ${name} have not moved yet`,
+          blocks: true,
+          next: `Run \`robonet volume show ${name}\`.`,
         },
       ];
-    });
+    const text = `the volumes of ${name} stay on ${nameOf(parts, node)}: ${whyPinned(parts, name, value) ?? ''}`;
+    return [
+      {
+        kind: 'volume',
+        name,
+        text,
+        blocks: false,
+        folder: name,
+        next: `To keep a copy, see \`robonet volume export --help\`.`,
+      },
+    ];
+  });
 }

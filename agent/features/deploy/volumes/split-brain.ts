@@ -2,12 +2,12 @@
  * The changes that a takeover leaves behind. No lease stops a pinned holder, so both nodes may then have run the
  * service, and after a quorum repair either may adopt the other's log. Pure.
  */
-import { SECOND } from "#core/time/time.ts";
-import { lossesOf } from "./describe.ts";
-import { handedOver, withLoss } from "./lease.ts";
-import { VOLUME_LIMITS as LIMITS } from "./limits.ts";
-import { type Loss, type VolumeSet, withFork } from "./records.ts";
-import { historyOf, isAbandoned, parseSnapshot } from "./snapshots.ts";
+import { SECOND } from '#core/time/time.ts';
+import { lossesOf } from './describe.ts';
+import { handedOver, withLoss } from './lease.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { type Loss, type VolumeSet, withFork } from './records.ts';
+import { historyOf, isAbandoned, parseSnapshot } from './snapshots.ts';
 
 /** The changes that `node` made as the holder of `epoch`, if such a takeover has left them behind. */
 export function divergenceOf(
@@ -17,20 +17,13 @@ export function divergenceOf(
   snapshots: readonly string[],
 ): Loss | undefined {
   const { forks = [] } = record.waitMs > 0 ? withFork(record) : record;
-  const forced = forks.filter(
-    (fork) =>
-      fork.epoch - parseSnapshot(fork.base).epoch >= LIMITS.forcedEpochStep,
-  );
+  const forced = forks.filter((fork) => fork.epoch - parseSnapshot(fork.base).epoch >= LIMITS.forcedEpochStep);
   const history = historyOf(snapshots);
-  const own = history.filter(
-    (each) => each.epoch === epoch && isAbandoned(each, forced),
-  );
+  const own = history.filter((each) => each.epoch === epoch && isAbandoned(each, forced));
   const [first] = own;
   const last = own.at(-1);
   if (first === undefined || last === undefined) return undefined;
-  const shared = history.findLast(
-    (each) => each.at <= first.at && !isAbandoned(each, forced),
-  );
+  const shared = history.findLast((each) => each.at <= first.at && !isAbandoned(each, forced));
   const since = (shared ?? first).at;
   // A snapshot's date is rounded down, and changes may follow it for one round.
   const until = last.at + SECOND + LIMITS.roundMs;
@@ -46,56 +39,32 @@ export function withLastWindow(loss: Loss, wall: number): Loss {
 
 /** Replaces the takeover's own estimate. If that was dismissed, the loss is reported again. */
 export function withDivergence(record: VolumeSet, loss: Loss): VolumeSet {
-  const isReplaced = ({ node, until }: Loss): boolean =>
-    node === loss.node && (until === null || until === loss.until);
+  const isReplaced = ({ node, until }: Loss): boolean => node === loss.node && (until === null || until === loss.until);
   const others = lossesOf(record).filter((each) => !isReplaced(each));
   return withLoss(withLosses(record, others), loss);
 }
 
 function withLosses(record: VolumeSet, losses: readonly Loss[]): VolumeSet {
-  return {
-    ...record,
-    loss: losses.at(-1) ?? null,
-    earlierLosses: losses.slice(0, -1),
-  };
+  return { ...record, loss: losses.at(-1) ?? null, earlierLosses: losses.slice(0, -1) };
 }
 
 /** What was stated when `node` was replaced as the holder of `epoch`, unless that was dismissed. */
-export function lossOfEpoch(
-  record: VolumeSet,
-  node: string,
-  epoch: number,
-): Loss | undefined {
+export function lossOfEpoch(record: VolumeSet, node: string, epoch: number): Loss | undefined {
   return lossesOf(record).find(
-    (loss) =>
-      loss.node === node &&
-      loss.snapshot !== undefined &&
-      parseSnapshot(loss.snapshot).epoch === epoch,
+    (loss) => loss.node === node && loss.snapshot !== undefined && parseSnapshot(loss.snapshot).epoch === epoch,
   );
 }
 
 /** The loss whose changes are all in this snapshot of `node`. */
-export function lossKeptIn(
-  record: VolumeSet,
-  node: string,
-  snapshot: string,
-): Loss | undefined {
+export function lossKeptIn(record: VolumeSet, node: string, snapshot: string): Loss | undefined {
   const { label, epoch, at } = parseSnapshot(snapshot);
-  if (label !== "unreplicated") return undefined;
-  const spansIt = ({ since, until }: Loss): boolean =>
-    until != null && since <= at && at <= until;
-  return (
-    lossOfEpoch(record, node, epoch) ??
-    lossesOf(record).find((loss) => loss.node === node && spansIt(loss))
-  );
+  if (label !== 'unreplicated') return undefined;
+  const spansIt = ({ since, until }: Loss): boolean => until != null && since <= at && at <= until;
+  return lossOfEpoch(record, node, epoch) ?? lossesOf(record).find((loss) => loss.node === node && spansIt(loss));
 }
 
 /** Shortens a stated loss to `maxMs`, and withdraws it for 0. */
-export function withCorrection(
-  record: VolumeSet,
-  stated: Loss,
-  maxMs: number,
-): VolumeSet {
+export function withCorrection(record: VolumeSet, stated: Loss, maxMs: number): VolumeSet {
   const correct = (loss: Loss): readonly Loss[] => {
     if (loss.node !== stated.node || loss.since !== stated.since) return [loss];
     return maxMs === 0 ? [] : [{ ...loss, maxMs: Math.min(loss.maxMs, maxMs) }];
@@ -112,25 +81,12 @@ export interface Succession {
 }
 
 /** The record with which a successor ends its wait. */
-export function afterWait(
-  record: VolumeSet,
-  succession: Succession | undefined,
-): VolumeSet {
-  if (
-    succession?.epoch !== record.epoch ||
-    typeof succession.lastChanges !== "string"
-  )
-    return withFork(record);
-  return withFork({
-    ...withCorrection(record, succession.loss, 0),
-    base: succession.lastChanges,
-  });
+export function afterWait(record: VolumeSet, succession: Succession | undefined): VolumeSet {
+  if (succession?.epoch !== record.epoch || typeof succession.lastChanges !== 'string') return withFork(record);
+  return withFork({ ...withCorrection(record, succession.loss, 0), base: succession.lastChanges });
 }
 
 /** Begins an epoch after those of a takeover that was undone, whose snapshots would otherwise count as the newest. */
 export function pastUndoneTakeover(record: VolumeSet, base: string): VolumeSet {
-  return withFork({
-    ...handedOver(record, record.holder, base),
-    epoch: record.epoch + 2 * LIMITS.forcedEpochStep,
-  });
+  return withFork({ ...handedOver(record, record.holder, base), epoch: record.epoch + 2 * LIMITS.forcedEpochStep });
 }

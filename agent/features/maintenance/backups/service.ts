@@ -1,109 +1,68 @@
-import { isStoreInUse } from "#agent/features/storage/objects/public/usage.ts";
-import { dependsOn } from "#agent/platform/authority/dependants.ts";
-import type { Platform, Service } from "#agent/platform/feature.ts";
-import { USE_ADMIN_KEY } from "#agent/platform/definitions/protected-services.ts";
-import { authorOf } from "#agent/features/storage/objects/public/author.ts";
-import { Fault } from "#core/errors/fault.ts";
-import { SECOND } from "#core/time/time.ts";
-import { type AppBackup, lastRestore, type Place } from "./contract.ts";
-import {
-  ANY_NODE,
-  secretOf,
-  SERVICE_DEFINITIONS as DEFINITIONS,
-} from "./keys.ts";
-import { errors } from "./storage/errors.ts";
-import { restoreApp } from "./app-restore.ts";
-import { readBackup } from "./backup-disk.ts";
-import type { Bucket } from "./generations.ts";
-import { type Location, RECOVERY_KEY, Registry } from "./registry.ts";
-import { ageOf, overviewOf, problemOf } from "./report.ts";
-import { acceptedOutcome, checkApps, checkBackup } from "./rights.ts";
-import { Scheduler } from "./scheduler.ts";
-import {
-  appBackupOf,
-  coverageOf,
-  drillProblem,
-  restoreAdviceFor,
-  restoreProblem,
-} from "./coverage.ts";
-import {
-  BACKUP_MISSING,
-  backupObligations,
-  FILES,
-  type Holdings,
-  missingProblem,
-} from "./obligations.ts";
-import { acceptedRisks } from "#agent/features/cluster/status/public/risks.ts";
-import { fact } from "#agent/platform/health/obligation.ts";
-import {
-  type ExportPolicy,
-  listState,
-  readBlob,
-  readBlobHere,
-} from "./state/exporter.ts";
-import { isRemoteAddress } from "./storage/address.ts";
-import { holdLock } from "./target-lock.ts";
-import { dataPathsOf } from "#agent/features/deploy/services/public/host-data.ts";
+import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
+import { dependsOn } from '#agent/platform/authority/dependants.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { authorOf } from '#agent/features/storage/objects/public/author.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import { type AppBackup, lastRestore, type Place } from './contract.ts';
+import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
+import { errors } from './storage/errors.ts';
+import { restoreApp } from './app-restore.ts';
+import { readBackup } from './backup-disk.ts';
+import type { Bucket } from './generations.ts';
+import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
+import { ageOf, overviewOf, problemOf } from './report.ts';
+import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
+import { Scheduler } from './scheduler.ts';
+import { appBackupOf, coverageOf, drillProblem, restoreAdviceFor, restoreProblem } from './coverage.ts';
+import { BACKUP_MISSING, backupObligations, FILES, type Holdings, missingProblem } from './obligations.ts';
+import { acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/exporter.ts';
+import { isRemoteAddress } from './storage/address.ts';
+import { holdLock } from './target-lock.ts';
+import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 
 const CHECK_MS = 10 * SECOND;
 
 /** Throws if the listing fails. A node that may not have the store's key leaves this to the others. */
 async function hasFiles({ api, node, members }: Platform): Promise<boolean> {
-  if (
-    !isStoreInUse(node) ||
-    members.self().access?.rights.receivesSecrets === false
-  )
-    return false;
-  const listing = await api.call("objects.list", { limit: 1 });
+  if (!isStoreInUse(node) || members.self().access?.rights.work === false) return false;
+  const listing = await api.call('objects.list', { limit: 1 });
   return listing.objects.length > 0;
 }
 
-export async function start(platform: Platform): Promise<Service<"backups">> {
+export async function start(platform: Platform): Promise<Service<'backups'>> {
   const { store, members, clock, health, authority } = platform;
   const registry = new Registry(platform);
-  const secrets = await platform.use("secrets");
+  const secrets = await platform.use('secrets');
   const scheduler = new Scheduler(platform, registry, secrets);
   const locationOf = ({ path, computer }: Place): Location => {
     const host = isRemoteAddress(path, true) ? ANY_NODE : computer;
-    return {
-      path,
-      host: host ?? members.self().aid,
-      hostName: host ?? members.self().name,
-    };
+    return { path, host: host ?? members.self().aid, hostName: host ?? members.self().name };
   };
   const policy: ExportPolicy = {
     recoveryKey: () => registry.recoveryKey(),
     mayReadHostPaths: (node) =>
       registry
         .schedules()
-        .filter(
-          (each) =>
-            each.parts?.includes("host-paths") === true &&
-            registry.whyEnded(each) === null,
-        )
+        .filter((each) => each.parts?.includes('host-paths') === true && registry.whyEnded(each) === null)
         .some((each) => scheduler.runnersOf(each).includes(node)),
   };
   const serviceKeys = (): string[] =>
-    platform.node.store.local
-      .list(DEFINITIONS)
-      .entries.map(({ key }) => key.slice(DEFINITIONS.length));
+    platform.node.store.local.list(DEFINITIONS).entries.map(({ key }) => key.slice(DEFINITIONS.length));
   const apps = async (): Promise<AppBackup[]> => {
-    const services =
-      serviceKeys().length === 0
-        ? []
-        : await platform.api.call("services.definitions", {});
+    const services = serviceKeys().length === 0 ? [] : await platform.api.call('services.definitions', {});
     const backups = registry.list();
     return services.map(({ name, spec }) => {
-      const hasData =
-        Object.keys(spec.volumes ?? {}).length + dataPathsOf(spec).length > 0;
+      const hasData = Object.keys(spec.volumes ?? {}).length + dataPathsOf(spec).length > 0;
       return appBackupOf({ name, hasData }, backups, registry.drillOf(name));
     });
   };
   let subjects: readonly string[] = [];
   const findData = async (): Promise<void> => {
-    const names = (await apps())
-      .filter(({ hasData }) => hasData)
-      .map(({ name }) => name);
+    const names = (await apps()).filter(({ hasData }) => hasData).map(({ name }) => name);
     // If the listing fails, the apps still count, and so do files that were seen before.
     subjects = subjects.includes(FILES) ? [...names, FILES] : names;
     subjects = (await hasFiles(platform)) ? [...names, FILES] : names;
@@ -118,267 +77,160 @@ export async function start(platform: Platform): Promise<Service<"backups">> {
   return {
     // A run calls the API, so none starts before it answers.
     ready: () => {
-      const wakeOn = [
-        (wake: () => void): (() => void) =>
-          store.raw.onChange(DEFINITIONS, wake),
-      ];
-      platform.loop(
-        "looking for data without a backup",
-        { every: 3 * CHECK_MS, startNow: true, wakeOn },
-        findData,
-      );
-      const activity = "starting scheduled backups";
+      const wakeOn = [(wake: () => void): (() => void) => store.raw.onChange(DEFINITIONS, wake)];
+      platform.loop('looking for data without a backup', { every: 3 * CHECK_MS, startNow: true, wakeOn }, findData);
+      const activity = 'starting scheduled backups';
       platform.loop(activity, { every: CHECK_MS }, () => scheduler.check());
-      const check = (): void =>
-        void health.loop(activity).run(() => scheduler.check());
-      unsubscribe = store.onChange("approved/", check);
+      const check = (): void => void health.loop(activity).run(() => scheduler.check());
+      unsubscribe = store.onChange('approved/', check);
       check();
     },
     api: {
-      "backups.dependants": (holder) =>
+      'backups.dependants': (holder) =>
         registry
           .schedules()
-          .filter(
-            ({ author, host }) =>
-              dependsOn(author, holder) || host === holder.node,
-          )
+          .filter(({ author, host }) => dependsOn(author, holder) || host === holder.node)
           .map(({ path, hostName }) => ({
             what: `the backup to ${path} on ${hostName}`,
             ends: true,
-            next: "Schedule it again with `robonet store backup FOLDER --on NODE --every 1d`.",
+            next: 'Schedule it again with `robonet store backup FOLDER --on NODE --every 1d`.',
           })),
-      "backups.list": () => registry.list(),
-      "backups.apps": apps,
-      "backups.state": ({ parts }) => listState(platform, parts),
-      "backups.blob": (blob, context) => readBlob(platform, blob, context),
-      "backups.read": ({ node, ...file }, { principal, signal }) =>
-        platform
-          .as(principal)
-          .streams.open(node, "backups.read-here", file, { signal }),
-      "backups.recovery-key": async (_, { principal }) => {
+      'backups.list': () => registry.list(),
+      'backups.apps': apps,
+      'backups.state': ({ parts }) => listState(platform, parts),
+      'backups.blob': (blob, context) => readBlob(platform, blob, context),
+      'backups.read': ({ node, ...file }, { principal, signal }) =>
+        platform.as(principal).streams.open(node, 'backups.read-here', file, { signal }),
+      'backups.recovery-key': async (_, { principal }) => {
         const hasQuorum = await store.get(RECOVERY_KEY).then(
           () => true,
           () => false,
         );
-        const isEnough =
-          authority.actsAsAdmin(principal) &&
-          (platform.node.policy().admins ?? 1) <= 1;
-        return {
-          key: registry.recoveryKey(),
-          canSetAtOnce: hasQuorum && isEnough,
-        };
+        const isEnough = authority.actsAsAdmin(principal) && (platform.node.policy().admins ?? 1) <= 1;
+        return { key: registry.recoveryKey(), canSetAtOnce: hasQuorum && isEnough };
       },
-      "backups.set-recovery-key": async ({ key }) => {
-        const writes = [
-          { kind: "put", key: RECOVERY_KEY, value: key },
-        ] as const;
-        return {
-          request: (
-            await store.requestApproval(
-              { writes },
-              "set the recovery key of backups",
-            )
-          ).request,
-        };
+      'backups.set-recovery-key': async ({ key }) => {
+        const writes = [{ kind: 'put', key: RECOVERY_KEY, value: key }] as const;
+        return { request: (await store.requestApproval({ writes }, 'set the recovery key of backups')).request };
       },
-      "backups.credentials": ({ path }, { principal }) => {
-        if (principal.kind !== "agent" && !authority.actsAsAdmin(principal))
-          throw new Fault(
-            "RN-MESH-131",
-            "the credentials of a backup need an admin's key",
-          );
-        const isReader = secrets
-          .readers(secretOf(path))
-          .includes(members.self().aid);
-        return isReader ? secrets.read(secretOf(path), "backups") : null;
+      'backups.credentials': ({ path }, { principal }) => {
+        if (principal.kind !== 'agent' && !authority.actsAsAdmin(principal))
+          throw new Fault('RN-MESH-131', "the credentials of a backup need an admin's key");
+        const isReader = secrets.readers(secretOf(path)).includes(members.self().aid);
+        return isReader ? secrets.read(secretOf(path), 'backups') : null;
       },
-      "backups.lock": ({ path }, { principal, signal }) => {
+      'backups.lock': ({ path }, { principal, signal }) => {
         for (const backup of registry.list())
-          if (secretOf(backup.path) === secretOf(path))
-            checkBackup(platform, backup, principal, "write to");
+          if (secretOf(backup.path) === secretOf(path)) checkBackup(platform, backup, principal, 'write to');
         return holdLock(platform, path, signal);
       },
-      "backups.record-drill": ({ name, ...result }, { principal }) => {
-        checkApps(platform, [name], principal, "record its drill");
-        return registry
-          .recordDrill(name, result, serviceKeys(), principal)
-          .then(() => null);
+      'backups.record-drill': ({ name, ...result }, { principal }) => {
+        checkApps(platform, [name], principal, 'record its drill');
+        return registry.recordDrill(name, result, serviceKeys(), principal).then(() => null);
       },
-      "backups.last-restore": () =>
-        lastRestore.safeParse(registry.restore.local.get("")?.value).data ??
-        null,
-      "backups.record-restore": async (result, { principal }) => {
+      'backups.last-restore': () => lastRestore.safeParse(registry.restore.local.get('')?.value).data ?? null,
+      'backups.record-restore': async (result, { principal }) => {
         const isByAdmin = authority.actsAsAdmin(principal);
-        const last = (await registry.restore.get(""))?.value;
-        const hidesWarning =
-          last?.isByAdmin === true &&
-          restoreProblem(last, serviceKeys()).length > 0;
+        const last = (await registry.restore.get(''))?.value;
+        const hidesWarning = last?.isByAdmin === true && restoreProblem(last, serviceKeys()).length > 0;
         if (hidesWarning && !isByAdmin)
-          throw new Fault(
-            "RN-MESH-131",
-            "only an admin may replace the warning about an admin's restore",
-            {
-              next: USE_ADMIN_KEY,
-            },
-          );
+          throw new Fault('RN-MESH-131', "only an admin may replace the warning about an admin's restore", {
+            next: USE_ADMIN_KEY,
+          });
         const isSuccessor = result.isSuccessor || last?.isSuccessor === true;
         await registry.restore
           .as(principal)
-          .put("", {
-            ...result,
-            missing: [...result.missing],
-            isSuccessor,
-            isByAdmin,
-          });
+          .put('', { ...result, missing: [...result.missing], isSuccessor, isByAdmin });
         return null;
       },
-      "backups.find": (place) => registry.find(locationOf(place)) ?? null,
-      "backups.record": async ({ outcome, ...place }, { principal }) => {
+      'backups.find': (place) => registry.find(locationOf(place)) ?? null,
+      'backups.record': async ({ outcome, ...place }, { principal }) => {
         const where = locationOf(place);
-        const accepted =
-          outcome &&
-          acceptedOutcome(platform, registry.find(where), outcome, principal);
-        await registry.record(
-          where,
-          accepted,
-          scheduler.isUnattended(where),
-          principal,
-        );
+        const accepted = outcome && acceptedOutcome(platform, registry.find(where), outcome, principal);
+        await registry.record(where, accepted, scheduler.isUnattended(where), principal);
         if (outcome !== undefined) scheduler.reported(where);
         return null;
       },
-      "backups.unknown-versions": async ({ versions }) => {
-        const objects = await (await platform.use("objects")).open();
+      'backups.unknown-versions': async ({ versions }) => {
+        const objects = await (await platform.use('objects')).open();
         return versions.filter((version) => !objects.hasRecordOf(version));
       },
-      "backups.buckets": async () => {
-        const objects = await (await platform.use("objects")).openIfCreated();
-        return objects === undefined
-          ? []
-          : (await import("./buckets.ts")).listBuckets(objects);
+      'backups.buckets': async () => {
+        const objects = await (await platform.use('objects')).openIfCreated();
+        return objects === undefined ? [] : (await import('./buckets.ts')).listBuckets(objects);
       },
-      "backups.restore-bucket": async (
-        { dryRun, ...bucket },
-        { principal },
-      ) => {
+      'backups.restore-bucket': async ({ dryRun, ...bucket }, { principal }) => {
         if (!dryRun)
           await (
-            await import("./buckets.ts")
-          ).restoreBucket(
-            await (await platform.use("objects")).open(authorOf(principal)),
-            bucket as Bucket,
-          );
+            await import('./buckets.ts')
+          ).restoreBucket(await (await platform.use('objects')).open(authorOf(principal)), bucket as Bucket);
         return null;
       },
-      "backups.schedule": async (
-        { node, dryRun, ...settings },
-        { principal },
-      ) => {
+      'backups.schedule': async ({ node, dryRun, ...settings }, { principal }) => {
         if (node === undefined && !isRemoteAddress(settings.path, true))
-          throw new Fault(
-            "RN-CLI-001",
-            "--every needs the node that has the disk",
-            { next: "Add --on NODE." },
-          );
+          throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
         const {
           aid: host = ANY_NODE,
           name: hostName = ANY_NODE,
           access,
         } = node === undefined ? {} : members.find(node);
         if (access?.rights.work === false)
-          throw new Fault(
-            "RN-MESH-131",
-            `${hostName} does not get the store's key, so it cannot make a backup`,
-            {
-              next: `Run \`robonet node verify ${hostName}\`.`,
-            },
-          );
-        return {
-          request: await registry.requestSchedule(
-            { host, hostName, ...settings },
-            principal,
-            dryRun,
-          ),
-        };
+          throw new Fault('RN-MESH-131', `${hostName} does not get the store's key, so it cannot make a backup`, {
+            next: `Run \`robonet node verify ${hostName}\`.`,
+          });
+        return { request: await registry.requestSchedule({ host, hostName, ...settings }, principal, dryRun) };
       },
-      "backups.run": ({ node, ...input }, { principal, signal }) => {
-        const schedule = registry
-          .schedules()
-          .find(({ path }) => path === input.path);
+      'backups.run': ({ node, ...input }, { principal, signal }) => {
+        const schedule = registry.schedules().find(({ path }) => path === input.path);
         // Each run can delete the oldest generation.
-        checkBackup(
-          platform,
-          schedule && registry.find(schedule),
-          principal,
-          "start",
-        );
+        checkBackup(platform, schedule && registry.find(schedule), principal, 'start');
         const isChosen = node !== undefined && schedule?.host !== ANY_NODE;
-        const runner = isChosen
-          ? node
-          : schedule && scheduler.runnerOf(schedule);
+        const runner = isChosen ? node : schedule && scheduler.runnerOf(schedule);
         if (runner === undefined)
           throw new Fault(
-            errors["RN-BACKUP-004"],
+            errors['RN-BACKUP-004'],
             `no online node has a schedule and the credentials for ${input.path}`,
           );
-        return platform
-          .as(principal)
-          .rpc.call(runner, "backups.run-here", input, { signal });
+        return platform.as(principal).rpc.call(runner, 'backups.run-here', input, { signal });
       },
-      "backups.restore-app": ({ name, dryRun }, { principal }) =>
+      'backups.restore-app': ({ name, dryRun }, { principal }) =>
         restoreApp({ platform, registry, scheduler }, name, dryRun, principal),
-      "backups.forget": async ({ node, dryRun, ...place }, { principal }) => {
+      'backups.forget': async ({ node, dryRun, ...place }, { principal }) => {
         const where =
           node === undefined || isRemoteAddress(place.path, true)
             ? locationOf(place)
             : registry.named(node, place.path);
         const backup = registry.find(where);
         if (backup === undefined)
-          throw new Fault(
-            errors["RN-BACKUP-004"],
-            `no backup to ${where.path} on ${where.hostName} is known`,
-          );
+          throw new Fault(errors['RN-BACKUP-004'], `no backup to ${where.path} on ${where.hostName} is known`);
         // Ending a schedule waits for approval.
-        if (backup.schedule === null)
-          checkBackup(platform, backup, principal, "forget");
-        return {
-          request: dryRun ? null : await registry.forget(where, principal),
-        };
+        if (backup.schedule === null) checkBackup(platform, backup, principal, 'forget');
+        return { request: dryRun ? null : await registry.forget(where, principal) };
       },
     },
     rpc: {
-      "backups.run-here": ({ path, drill, dryRun }) =>
-        scheduler.runNow(path, drill, dryRun),
+      'backups.run-here': ({ path, drill, dryRun }) => scheduler.runNow(path, drill, dryRun),
     },
     streams: {
-      async *"backups.restore-here"({ name, path, dryRun }) {
+      async *'backups.restore-here'({ name, path, dryRun }) {
         await scheduler.restore(path, name, dryRun);
         yield true;
       },
-      "backups.read-here": (file, { principal }) =>
-        readBackup(platform, file, principal),
-      "backups.blob-here": (blob, { principal }) =>
-        readBlobHere(platform, policy, blob, principal),
+      'backups.read-here': (file, { principal }) => readBackup(platform, file, principal),
+      'backups.blob-here': (blob, { principal }) => readBlobHere(platform, policy, blob, principal),
     },
     problems: () => [
-      ...registry.restore.local
-        .list("")
-        .entries.flatMap(({ value }) => restoreProblem(value, serviceKeys())),
+      ...registry.restore.local.list('').entries.flatMap(({ value }) => restoreProblem(value, serviceKeys())),
       ...registry.list().flatMap((backup) => {
         const problem = problemOf(backup, clock.wall());
         const host = members.list().find(({ name }) => name === backup.host);
-        return problem === undefined
-          ? []
-          : [{ ...problem, dependsOn: host && [fact("online", host.aid)] }];
+        return problem === undefined ? [] : [{ ...problem, dependsOn: host && [fact('online', host.aid)] }];
       }),
       ...missingProblem(holdings(), clock.wall()),
-      ...serviceKeys().flatMap((name) =>
-        drillProblem(name, registry.drillOf(name)),
-      ),
+      ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],
     obligations: () => backupObligations(holdings(), clock.wall()),
-    restoreAdvice: (name, state) =>
-      restoreAdviceFor(name, state, registry.list(), clock.wall()),
+    restoreAdvice: (name, state) => restoreAdviceFor(name, state, registry.list(), clock.wall()),
     overview: async () => [
       ...overviewOf(registry.list(), clock.wall()),
       ...coverageOf(await apps(), registry.list(), clock.wall()),
@@ -387,9 +239,9 @@ export async function start(platform: Platform): Promise<Service<"backups">> {
       registry
         .list()
         .map(({ host, path, lastGood }) => ({
-          name: "robonet_backup_age_seconds",
-          help: "Time since the last good run of a backup.",
-          type: "gauge" as const,
+          name: 'robonet_backup_age_seconds',
+          help: 'Time since the last good run of a backup.',
+          type: 'gauge' as const,
           value: ageOf(lastGood?.at, clock.now().wall) / SECOND,
           labels: { host, path },
         }))
