@@ -83,9 +83,10 @@ export function speechTree(): Promise<string> {
 /** The tree of `full` hosts: a container engine, btrfs and network tools. Like `cloudInitTree`, it must first be built outside the lab. */
 export function appsTree(extraPackages: readonly string[] = [], suite = labSuite()): Promise<string> {
   const containers = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'uidmap'];
+  const storage = ['restic', 'rsync', 'e2fsprogs'];
   return baseTree(
     undefined,
-    [...containers, 'btrfs-progs', 'iputils-arping', 'curl', 'sqlite3', 'busybox', ...extraPackages],
+    [...containers, 'btrfs-progs', 'iputils-arping', 'curl', 'sqlite3', 'busybox', ...storage, ...extraPackages],
     suite,
   );
 }
