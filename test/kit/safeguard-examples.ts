@@ -68,7 +68,6 @@ export const SET_UP: readonly Call[] = [
   ['s3.add-key', { name: 'camera' }],
   ['images.tag', { image, digest: IMAGES.own }],
   ['images.tag', { image: 'localhost/spare:1', digest: IMAGES.spare }],
-  ['status.accept', { code: 'ALERT_RECEIVER_MISSING' }],
   ['alerts.apply', rules('first')],
   ['alerts.apply', rules('second')],
   ['alerts.silence', { forMs: 3_600_000 }],
@@ -107,7 +106,6 @@ export const UNDONE: readonly Call[] = [
   ['plugins.remove', { name: 'greet' }],
   ['alerts.unsilence', (known) => ({ id: known['alerts.silence']!['id'] })],
   ['alerts.silence', { forMs: 7_200_000 }],
-  ['status.accept', { code: 'ALERT_RECEIVER_MISSING', undo: true }],
   ['alerts.adopt', {}],
   ['alerts.restore', {}],
   ['alerts.apply', rules('theirs')],
@@ -173,6 +171,7 @@ export const WAITING: readonly Call[] = [
 
 /** Each must fail with this text. */
 export const REFUSED: readonly (readonly [method: string, input: object, text: string])[] = [
+  ['status.accept', { code: 'ALERT_RECEIVER_MISSING' }, 'only an admin'],
   ['forge.add', { node: 'a', config: { name: 'relay', url: 'http://127.0.0.1:0/v1' } }, 'only an admin'],
   ['forge.remove', { node: 'a', name: 'relay' }, 'only an admin'],
   ['state.dismiss', { node: 'a' }, 'only an admin'],

@@ -90,6 +90,8 @@ export interface ActionContext {
   readonly progress: (text: string) => void;
   /** Signs a high-risk request, if the person is an admin. */
   readonly sign: (request: string) => Promise<void>;
+  /** Calls a high-risk method, signs its request and waits for it. Throws unless it is done in time. */
+  readonly callApproved: ApiCaller['call'];
 }
 
 /** What the browser gets of an action. */

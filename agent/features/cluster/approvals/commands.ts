@@ -3,7 +3,7 @@ import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, machineFailed, notApproved, reasonOption } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { dryRunOption } from '#core/node/command-line/verb.ts';
+import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { contextCommand } from './context-commands.ts';
@@ -19,7 +19,20 @@ function parseQuorum(text: string): Parsed<number | null> {
     : problem(`'${text}' is neither a number of voters nor "default"`);
 }
 
+const accept: VerbSpec = {
+  name: 'accept',
+  summary: 'stop reporting a risk, such as data without a backup',
+  description:
+    'It needs an admin, and covers what the problem names now. Another app or another finding is reported again.',
+  arguments: [{ form: '<code>', text: 'as `robonet status` prints it' }],
+  options: [{ flags: '--undo', text: 'report it again' }, dryRunOption],
+  examples: [['robonet status accept ALERT_RECEIVER_MISSING', 'do without alerts']],
+  exits: [agentSilent, notApproved],
+  run: async (invocation, context) => (await import('./accept-command.ts')).acceptRisk(invocation, context),
+};
+
 export const commands: readonly CommandGroup[] = [
+  { parent: 'status', commands: [accept] },
   {
     parent: 'requests',
     commands: [

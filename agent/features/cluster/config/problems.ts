@@ -75,7 +75,7 @@ function restoreOffers(platform: Platform, history: History): readonly Problem[]
         code: 'BOARD_REFLASHED',
         severity: 'notice',
         text,
-        ...advise`If you re-flashed it, give it its old name and labels: ${remedy('repairs', `node restore ${member.name}`, null, { role: 'admin-key' })}.`,
+        ...advise`If you re-flashed it, give it its old name and labels: ${remedy('repairs', `node restore ${member.name}`, ['config.change', { restore: member.aid }], { role: 'admin-key' })}.`,
       },
     ];
   });

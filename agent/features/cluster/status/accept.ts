@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { OverviewItem, Platform, Problem } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { ACCEPTED_KEYS } from './public/risks.ts';
@@ -10,19 +11,22 @@ import { ACCEPTED_KEYS } from './public/risks.ts';
 const RISKS_MAX = 500;
 
 export async function acceptRisks(
-  { store }: Platform,
+  { store, authority }: Platform,
   problems: readonly Problem[],
   { code: typed, undo, dryRun }: ParsedInputOf<Api['status.accept']>,
   principal: Principal,
 ): Promise<OutputOf<Api['status.accept']>> {
+  if (!authority.actsAsAdmin(principal))
+    throw new Fault('RN-MESH-131', 'only an admin may change which risks are accepted', { next: USE_ADMIN_KEY });
   const code = typed.toUpperCase().replaceAll('-', '_');
   const accepted = store.at(ACCEPTED_KEYS, z.array(z.string()));
   const before = (await accepted.get(code))?.value;
   if (undo) {
     const codes = accepted.local.list('').entries.map(({ key }) => key);
     if (before === undefined) throw refusal(`${code} is not accepted`, codes);
-    if (!dryRun) await accepted.as(principal).delete(code);
-    return { code, texts: [] };
+    if (dryRun) return { code, texts: [], request: null };
+    const { request } = await accepted.requestApproval({ writes: [{ kind: 'delete', key: code }] }, 'report a risk');
+    return { code, texts: [], request };
   }
   const acceptable = problems.filter(({ risks }) => risks !== undefined);
   const matching = acceptable.filter((problem) => problem.code === code);
@@ -32,8 +36,11 @@ export async function acceptRisks(
       acceptable.map((problem) => problem.code),
     );
   const risks = new Set([...(before ?? []), ...matching.flatMap((problem) => problem.risks ?? [])]);
-  if (!dryRun) await accepted.as(principal).put(code, [...risks].slice(-RISKS_MAX));
-  return { code, texts: matching.map(({ text }) => text) };
+  const texts = matching.map(({ text }) => text);
+  if (dryRun) return { code, texts, request: null };
+  const writes = [{ kind: 'put', key: code, value: [...risks].slice(-RISKS_MAX) }] as const;
+  const { request } = await accepted.requestApproval({ writes }, 'accept a risk');
+  return { code, texts, request };
 }
 
 /** Only `status --verbose` prints it. */

@@ -2,18 +2,6 @@
 import { agentSilent, parseCount, peerOption } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
-
-const accept: VerbSpec = {
-  name: 'accept',
-  summary: 'stop reporting a risk, such as data without a backup',
-  description: 'It covers what the problem names now. Another app or another finding is reported again.',
-  arguments: [{ form: '<code>', text: 'as `robonet status` prints it' }],
-  options: [{ flags: '--undo', text: 'report it again' }, dryRunOption],
-  examples: [['robonet status accept ALERT_RECEIVER_MISSING', 'do without alerts']],
-  exits: [agentSilent],
-  run: async (invocation, context) => (await import('./status-command.ts')).acceptRisk(invocation, context),
-};
 
 export const commands: readonly CommandGroup[] = [
   {
@@ -28,7 +16,6 @@ export const commands: readonly CommandGroup[] = [
           ['robonet status --json | jq .problems', 'for scripts'],
         ],
         exits: [[EXIT.ok, 'no critical problem'], [EXIT.failed, 'there is a critical problem'], agentSilent],
-        verbs: [accept],
         run: async (invocation, context) => (await import('./status-command.ts')).showStatus(invocation, context),
       },
       {

@@ -56,15 +56,19 @@ export const contract = {
     'status.accept': {
       summary: 'Stop reporting the risks that the problems with this code name now, or report them again.',
       role: 'admin',
-      risk: 'write',
-      safeguard: 'undo',
+      risk: 'high',
+      safeguard: 'approval',
       timeline: 'change whether the risk {code} is accepted',
       input: z.strictObject({
         code: z.string().regex(/^[\w-]{1,64}$/, { error: 'expected a code such as BACKUP_MISSING' }),
         undo: z.boolean().default(false),
         dryRun: z.boolean().default(false),
       }),
-      output: z.object({ code: z.string(), texts: z.array(z.string()).describe('of the accepted problems') }),
+      output: z.object({
+        code: z.string(),
+        texts: z.array(z.string()).describe('of the accepted problems'),
+        request: z.string().nullable(),
+      }),
     },
     'status.features': {
       summary: 'The features that run on this node or have data in the replicated store.',

@@ -9,8 +9,8 @@ export const status: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./public/documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  requestText: () => import('./request-text.ts'),
   service: () => import('./service.ts'),
   background: true,
-  undoable: [{ prefix: 'trusted/accepted/', what: 'accepted risks' }],
   backup: 'a restored mesh reports accepted risks again',
 };

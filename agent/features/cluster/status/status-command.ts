@@ -13,7 +13,6 @@ import {
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { printStatus, healthWords } from './public/print-status.ts';
@@ -31,21 +30,6 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
   ]);
   printStatus(status, output, overview, availability);
   return status.problems.some((problem) => problem.severity === 'critical') ? EXIT.failed : EXIT.ok;
-}
-
-/** `robonet status accept`. */
-export async function acceptRisk(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const input = {
-    code: invocation.argument(0) ?? '',
-    undo: invocation.flag('undo'),
-    dryRun: invocation.flag('dryRun'),
-  };
-  const { code, texts } = await clientFor(invocation).call('status.accept', input, { signal: context.signal });
-  const what = printable(texts.join('; '));
-  if (input.dryRun) return sayWould(context, input.undo ? `report ${code} again` : `stop reporting that ${what}`);
-  context.output.document('status-accept', { code, texts });
-  context.output.line(input.undo ? `${code} is reported again.` : `No longer reported: ${what}.`);
-  return undefined;
 }
 
 /** `robonet nodes`. */

@@ -1,5 +1,5 @@
 /** The state of mesh-wide HTTPS, and its problems. */
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { TRUST_PATH } from './public/https.ts';
 import { HTTPS_PORT } from './public/publication.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
@@ -11,10 +11,12 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { NOT_VERIFIED } from './mesh-keys.ts';
 import { elapsedShare, OVERDUE_SHARE, URGENT_SHARE } from './renewal-policy.ts';
 
-const RENEWALS = {
-  local: remedy('repairs', 'https local --renew', null, { role: 'admin-key' }),
-  domain: remedy('repairs', 'https renew', null, { role: 'admin-key' }),
-};
+const LOCAL_RENEWAL = remedy('repairs', 'https local --renew', null, { role: 'admin-key' });
+
+function domainRenewal({ domain: entry }: Directory): Remedy {
+  const domain = entry && { ...entry.value, reissue: String(entry.revision) };
+  return remedy('repairs', 'https renew', ['ingress.set-https', { domain }], { role: 'admin-key' });
+}
 
 export function viewHttps(platform: Platform, directory: Directory, gateway: Gateway): HttpsView {
   const { authority, domain } = directory;
@@ -85,7 +87,7 @@ export function httpsProblems({ clock, members }: Platform, directory: Directory
       scope: 'mesh',
       subject: kind,
       text: `a banned node has the key of the ${kind} certificate`,
-      ...advise`Run ${RENEWALS[kind]}.`,
+      ...advise`Run ${kind === 'local' ? LOCAL_RENEWAL : domainRenewal(directory)}.`,
     });
   const expiresAt = directory.authority?.validToDate.getTime() ?? Infinity;
   if (expiresAt - clock.wall() < LIMITS.authorityWarningMs)
@@ -95,7 +97,7 @@ export function httpsProblems({ clock, members }: Platform, directory: Directory
       scope: 'mesh',
       trustsClock: true,
       text: `the local certificate ${describeExpiry(expiresAt, clock.wall())}`,
-      ...advise`Run ${RENEWALS.local}, and install the new one on each device.`,
+      ...advise`Run ${LOCAL_RENEWAL}, and install the new one on each device.`,
     });
   return problems;
 }

@@ -49,7 +49,7 @@ export async function makePlan(
   const { by, current, pendingSecret } = draft;
   const request = {
     ...options,
-    kind: target.kind,
+    kind: target.kind === 'place' ? ('spec' as const) : target.kind,
     isUnattended: target.kind === 'update' && target.pins !== undefined,
     restore: draft.restore,
     ...(undo && { action: 'undone' as const }),

@@ -33,6 +33,8 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       return updated(draft, present(), target.pins);
     case 'rollback':
       return rollback(draft, present(), target);
+    case 'place':
+      return { ...present(), on: [target.node] };
     case 'restart':
       return { ...present(), generation: parts.records.find(name).revision };
     case 'stop':

@@ -13,6 +13,7 @@ import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { shareSources } from './stored-source.ts';
 import { hasVolumes } from './volume-link.ts';
+import { preparationRequests } from './public/preparation-requests.ts';
 
 export class Preparation {
   readonly #parts: Parts;
@@ -91,10 +92,15 @@ export class Preparation {
       self.access?.admission === 'verified' &&
       self.capabilities?.sleeps !== true &&
       this.#parts.platform.settings.tasks;
-    const names = isMeantToHost ? this.needsOf(self, true).secrets.map(({ name }) => name) : [];
-    if (names.length === 0) return [];
+    if (!isMeantToHost) return [];
+    const needs = this.needsOf(self, true);
+    const names = needs.secrets.map(({ name }) => name);
+    const [first] = preparationRequests(needs);
+    if (names.length === 0 || first === undefined) return [];
     const text = `it cannot take over every app and backup, because it cannot read ${names.join(', ')}`;
-    const prepare = remedy('repairs', `node prepare ${self.name}`, null, { role: 'admin-key' });
+    const prepare = remedy('repairs', `node prepare ${self.name}`, ['approvals.request', first.operation], {
+      role: 'admin-key',
+    });
     return [{ code: 'NODE_UNPREPARED', severity: 'notice', text, ...advise`Run ${prepare}.` }];
   }
 }

@@ -225,8 +225,11 @@ export class Problems {
       const isExcluded = spec.on.length > 0 && !spec.on.includes(id);
       const next = nextStepFor(name, node, isExcluded);
       const role = roleFor(this.#parts, name);
+      const place = { name, target: { kind: 'place', node } } as const;
       const remedies = [
-        ...(isExcluded ? [] : [remedy('repairs', `service update ${name} --on ${node}`, null, { role })]),
+        ...(isExcluded
+          ? []
+          : [remedy('repairs', `service update ${name} --on ${node}`, ['services.deploy', place], { role })]),
         remedy('dismisses', `service dismiss ${name} --on ${node}`, ['services.dismiss', { name, node }], { role }),
       ];
       return {

@@ -30,6 +30,13 @@ export function move(parts: Parts, service: string, to: string): Remedy {
   });
 }
 
+export function preparation({ platform }: Parts, name: string): Remedy {
+  const node = platform.members.find(name).aid;
+  const input = { node, name, packages: true, secrets: [] };
+  const operation = { name: 'services.prepare-node', input, nodes: [node] };
+  return remedy('repairs', `node prepare ${name}`, ['approvals.request', operation], { role: 'admin-key' });
+}
+
 /** Without a quorum the command also repairs that, which only the survivor itself can do. */
 export function takeOver(parts: Parts, lost: string, survivor: string): Remedy {
   const node = nameOf(parts, lost);

@@ -2,7 +2,7 @@
 import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
-import { dismissal, move, rescue, show, takeOver } from './advice.ts';
+import { dismissal, move, preparation, rescue, show, takeOver } from './advice.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
@@ -237,7 +237,10 @@ export class Problems {
     const { pool, platform } = this.#parts;
     if (!pool.hasLargeSectors) return [];
     const text = 'its file system for volumes has sectors over 4 KiB, and cannot receive copied files from other nodes';
-    const reboot = remedy('repairs', `reboot --on ${platform.members.self().name}`, null, { role: 'admin-key' });
+    const { name } = platform.members.self();
+    const reboot = remedy('repairs', `reboot --on ${name}`, ['act', { action: 'reboot', on: [name] }], {
+      role: 'admin-key',
+    });
     const advice = advise`Keep as much space free as the volumes use, and run ${reboot}, which converts it.`;
     return [{ code: 'VOLUME_POOL_OUTDATED', severity: 'warning', text, ...advice }];
   }
@@ -260,8 +263,7 @@ export class Problems {
     const unprepared = hosts.find(({ aid }) => isOnline(this.#parts, aid) && !canReplicate(this.#parts, aid))?.name;
     const options = { role: 'admin-key' } as const;
     let advice = advise`See ${show(service)}.`;
-    if (unprepared !== undefined)
-      advice = advise`Install btrfs-progs with ${remedy('repairs', `node prepare ${unprepared}`, null, options)}.`;
+    if (unprepared !== undefined) advice = advise`Install btrfs-progs with ${preparation(this.#parts, unprepared)}.`;
     else if (!canMove(record))
       advice = advise`Run ${remedy('repairs', `service update ${service} --restart`, ['services.restart', { name: service }], options)}.`;
     return [

@@ -2,7 +2,7 @@
 import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { failureWords } from '#agent/features/cluster/approvals/public/command-words.ts';
 import type { UnaryMethod } from '#agent/platform/contract/contract.ts';
-import type { Action, ActionResult, Values } from '#agent/platform/contract/panel.ts';
+import type { Action, ActionContext, ActionResult, Values } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { isPending } from '#mesh/approvals/state.ts';
@@ -29,7 +29,8 @@ export async function perform(
   session.record(detail === '' ? label : `${label} (${detail})`);
   if (action.run !== undefined) {
     const sign = (request: string): Promise<void> => session.confirm(request, { method, input: action.input }, browser);
-    return action.run({ api: session.client, values, plan, progress: browser.progress, sign });
+    const callApproved = approvingCaller(session, browser);
+    return action.run({ api: session.client, values, plan, progress: browser.progress, sign, callApproved });
   }
   if (action.method === 'answer') {
     const { request = '', approves = false } = action.input;
@@ -43,6 +44,19 @@ export async function perform(
   if (typeof request !== 'string') return { message: action.done ?? `${label}: done.` };
   await session.confirm(request, { method, input }, browser);
   return awaitRequest(session, request, action.done ?? `${label}: done.`);
+}
+
+function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {
+  return async (method, input) => {
+    const result = await session.client.call(method, input, { timeoutMs: 0 });
+    const request = (result as { readonly request?: unknown } | null)?.request;
+    if (typeof request !== 'string') return result;
+    await session.confirm(request, { method, input }, browser);
+    const { message, tone } = await awaitRequest(session, request, '');
+    if (tone !== 'active') return result;
+    const next = `${message} If the problem remains after that, use its button again.`;
+    throw new Fault('RN-ACT-004', 'a step has not finished yet', { next });
+  };
 }
 
 /** Unlike a command, this leaves a slow request pending when it stops waiting. */

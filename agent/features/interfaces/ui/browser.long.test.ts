@@ -265,3 +265,20 @@ test.each([
   }
   expect(opened.faults).toEqual([]);
 });
+
+test("a problem's buttons accept a risk and remove a dead voter", async () => {
+  const { page: phone } = await openPage(browser, ui.url, PHONE);
+  onTestFinished(() => phone.close());
+  const codes = async () => (await attic.client.call('status.checked', {})).problems.map(({ code }) => code);
+  await click(/^Accept/, phone);
+  await click('Accept', phone.getByRole('dialog'));
+  await eventually(async () => expect(await codes()).not.toContain('ALERT_RECEIVER_MISSING'));
+  await mesh.agents[2].stop();
+  await phone.getByRole('button', { name: 'Remove shed' }).waitFor();
+  await screenshot('dead-node', phone);
+  await click('Remove shed', phone);
+  await phone.getByRole('dialog').getByText('Its identity cannot rejoin.').waitFor();
+  await click('Remove shed', phone.getByRole('dialog'));
+  await phone.getByText('shed is no longer a member.').first().waitFor();
+  expect(attic.node.status().nodes.map(({ name }) => name)).not.toContain('shed');
+});

@@ -21,7 +21,6 @@ export const MANAGER_METHODS: ReadonlySet<string> = new Set<keyof Api>([
   'services.scale',
   'volumes.restore',
   'volumes.dismiss',
-  'status.accept',
   'backups.run',
   'backups.restore-app',
 ]);

@@ -303,7 +303,7 @@ test.each([
   ['volumes.take-over-from', { node: 'a' }, 'shed', []],
   ['config.change', { rollBackTo: 3, edits: [{ key: 'tasks' }] }, null, [{ rollBackTo: 3 }]],
   ['answer', { request: 'abcd', approves: true }, null, []],
-  ['forget', { node: 'a' }, null, []],
+  ['bar', { node: 'a' }, null, []],
   ['constructor', {}, null, []],
 ])(
   'a reported remedy becomes a button only with a method and fields that the page knows: %s',

@@ -103,7 +103,7 @@ export class NodeUpdate {
         code: 'AUTOUPDATE_FAILED',
         severity: 'warning',
         text,
-        ...advise`Remove the cause, then run ${remedy('repairs', 'auto-update nodes --now', null, { role: 'admin-key' })}.`,
+        ...advise`Remove the cause, then run ${remedy('repairs', 'auto-update nodes --now', ['autoupdate.schedule-nodes', {}], { role: 'admin-key' })}.`,
       },
     ];
   }

@@ -1,5 +1,7 @@
 /** What `status` says, and whether its advice works. */
 import assert from 'node:assert/strict';
+import { ACCEPTED_KEYS } from '#agent/features/cluster/status/public/risks.ts';
+import { status as statusFeature } from '#agent/features/cluster/status/feature.ts';
 import { inject } from '../faults.ts';
 import type { SimMachine } from '../machine.ts';
 import { sleep } from '../os/time.ts';
@@ -45,6 +47,18 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await statusWithin(world, 15), /no problems/);
     await world.must('status accept ALERT_RECEIVER_MISSING --undo');
     assert.match(await statusWithin(world, 15), /no alert receiver/);
+  },
+
+  async 'a member without a key cannot accept a risk, by the method or in the store'(world) {
+    await Owner.setUp(world, 3, 0);
+    const [, member] = world.members;
+    const code = 'ALERT_RECEIVER_MISSING';
+    await assert.rejects(member.api('status.accept', { code }), /only an admin/);
+    const write = ({ host }) => host.platformFor(statusFeature).store.put(ACCEPTED_KEYS + code, ['alerts']);
+    await assert.rejects(member.inAgent(write), /approv/);
+    assert.match(await world.must('status'), /no alert receiver/);
+    await world.must(`status accept ${code}`);
+    assert.doesNotMatch(await world.must('status'), /no alert receiver/);
   },
 
   async 'a dead node under twenty apps is one entry'(world) {

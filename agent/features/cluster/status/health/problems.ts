@@ -345,18 +345,18 @@ export function memberProblems(
 }
 
 /** Removing a member needs a quorum, and must not be the first step for one that has the only copy of something. */
-function removalAdvice(status: StatusView, { name, voter }: NodeView, onlyCopies: readonly string[]): Advice | string {
+function removalAdvice(status: StatusView, { name }: NodeView, onlyCopies: readonly string[]): Advice | string {
   if ((quorumMargin(status) ?? 0) < 0) return '';
   if (onlyCopies.length > 0) {
     const preview = remedy('reads', `node forget ${name} --dry-run`, null, { role: 'admin' });
     return advise` Keep its disk: it may have the only or the newest copy of ${namesOf(onlyCopies)}. If it is permanently gone, see ${preview}.`;
   }
-  // The command removes a voter's vote first.
-  const forget = remedy('discards', `node forget ${name}`, voter ? null : ['forget', { node: name }], {
-    role: 'admin-key',
-    assumesOff: [name],
-  });
-  return advise` If it is permanently gone, run ${forget}.`;
+  return advise` If it is permanently gone, run ${forget(name, [name])}.`;
+}
+
+/** The command and the button remove a voter's vote first. */
+function forget(node: string, assumesOff: readonly string[]): Remedy {
+  return remedy('discards', `node forget ${node}`, ['forget', { node }], { role: 'admin-key', assumesOff });
 }
 
 function offlineProblem(
@@ -393,7 +393,7 @@ function offlineProblem(
 function drainProblem(node: NodeView, stage: DrainStage): Problem {
   const { name } = node;
   const undo = remedy('repairs', `node drain ${name} --undo`, ['drain', { node: name, isOver: true }]);
-  const next = advise`To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: ${undo}.`;
+  const next = advise`To return it to service: ${undo}. To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: ${forget(name, [])}.`;
   if (stage === 'done')
     return problem(
       'DRAINED',

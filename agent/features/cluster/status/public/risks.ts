@@ -4,7 +4,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 
 /** Followed by the problem's code. The value lists its `risks`. */
-export const ACCEPTED_KEYS = 'trusted/accepted/';
+export const ACCEPTED_KEYS = 'approved/accepted/';
 
 export function acceptedRisks({ store }: Pick<Platform, 'store'>, code: string): readonly unknown[] {
   const entry = store.raw.local.get(`status/${ACCEPTED_KEYS}${code}`);
@@ -13,5 +13,5 @@ export function acceptedRisks({ store }: Pick<Platform, 'store'>, code: string):
 }
 
 export function acceptance(code: string): Remedy {
-  return remedy('dismisses', `status accept ${code}`, ['status.accept', { code }]);
+  return remedy('dismisses', `status accept ${code}`, ['status.accept', { code }], { role: 'admin-key' });
 }

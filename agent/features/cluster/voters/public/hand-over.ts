@@ -1,6 +1,7 @@
 /** Moves a vote off a node that is about to leave the mesh or be removed from it. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -77,13 +78,24 @@ async function handOver(client: AgentClient, status: StatusView, context: VerbCo
   await removeVote(client, status.self, context);
 }
 
-/** Resolves once the log's configuration no longer counts the node and another voter leads. */
-export async function removeVote(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+export function removeVote(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+  context.output.note(`Removing the vote of ${printable(node.name)}.`);
+  return awaitVoteRemoval(client, node, context, async () =>
+    approved(client, await client.call('remove-voter', { node: node.aid }), context),
+  );
+}
+
+/** Calls `remove`, and resolves once the log's configuration no longer counts the node and another voter leads. */
+export async function awaitVoteRemoval(
+  client: ApiCaller,
+  node: NodeView,
+  context: Pick<VerbContext, 'signal'>,
+  remove: () => Promise<unknown>,
+): Promise<void> {
   const name = printable(node.name);
   const before = await client.call('status', {}, { signal: context.signal });
   const termMin = (before.mesh?.term ?? 0) + Number(before.mesh?.leader === node.name);
-  context.output.note(`Removing the vote of ${name}.`);
-  await approved(client, await client.call('remove-voter', { node: node.aid }), context);
+  await remove();
   await until(
     client,
     `the other voters have not taken over from ${name}`,
@@ -96,9 +108,9 @@ export async function removeVote(client: AgentClient, node: NodeView, context: V
 }
 
 async function until(
-  client: AgentClient,
+  client: ApiCaller,
   failure: string,
-  { signal }: VerbContext,
+  { signal }: Pick<VerbContext, 'signal'>,
   isDone: (status: StatusView) => boolean,
 ): Promise<void> {
   const deadline = systemClock.mono() + STEP_MS_MAX;

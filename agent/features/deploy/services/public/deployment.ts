@@ -38,6 +38,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
     version: versionPrefix.optional().describe('default: the last healthy one'),
     withData: z.boolean().optional().describe('the volumes return to the snapshot from when that version last ran'),
   }),
+  z.strictObject({ kind: z.literal('place'), node: text.min(1) }).describe('run only on this node'),
   z.strictObject({ kind: z.enum(['restart', 'stop', 'start']) }),
 ]);
 export type Target = Immutable<z.infer<typeof deployTarget>>;

@@ -1,12 +1,19 @@
 /** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
+import { randomBytes } from 'node:crypto';
+import * as z from 'zod';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { verifyAction } from './add-node.ts';
+import { forgetAction, prepareAction, restoreAction } from './node-actions.ts';
 
 /** `names` are the text fields of the remedy's input. */
-type Button = (names: Readonly<Record<string, string>>, input: Remedy['input'], api: ApiCaller) => Action;
+type Button = (names: Readonly<Record<string, string>>, input: Remedy['input'], api: ApiCaller) => Action | undefined;
+
+const reboot = z.object({ action: z.literal('reboot'), on: z.tuple([z.string().min(1)]) });
+const placement = z.object({ kind: z.literal('place'), node: z.string() });
+const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
 const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   'alerts.acknowledge': ({ alert = '' }) => ({ label: 'Acknowledge', method: 'alerts.acknowledge', input: { alert } }),
@@ -15,12 +22,18 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     label: 'Accept',
     method: 'status.accept',
     input: { code },
+    done: 'That risk is no longer reported.',
     confirm: `Accept the risk "${code.toLowerCase().replaceAll('_', ' ')}", and stop reporting it?`,
   }),
   'volumes.dismiss': ({ volume = '' }, input) => {
     const more = Array.isArray(input['more']) ? input['more'].map(String) : [];
     const confirm = `Stop reporting the lost changes of ${[volume, ...more].join(', ')}?`;
-    return { label: 'Dismiss', method: 'volumes.dismiss', input: { volume, more }, confirm };
+    return {
+      label: more.length > 0 ? 'Dismiss all' : 'Dismiss',
+      method: 'volumes.dismiss',
+      input: { volume, more },
+      confirm,
+    };
   },
   'volumes.move': ({ volume = '', to = '' }, { acceptLoss }) => ({
     label: `Use the copy on ${to}`,
@@ -85,7 +98,24 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
       return { message: 'The apps that could move have moved.' };
     },
   }),
-  'services.deploy': ({ name = '' }, { adopt }, api) => (adopt === true ? adoptAction(api, name) : keepAction(name)),
+  'services.deploy': ({ name = '' }, { adopt, target }, api) => {
+    const { data } = placement.safeParse(target);
+    if (data !== undefined) return placeAction(api, name, data.node);
+    return adopt === true ? adoptAction(api, name) : keepAction(name);
+  },
+  'ingress.set-https': () => ({
+    label: 'Renew the certificate',
+    method: 'ingress.set-https',
+    input: {},
+    confirm: "Replace the certificate of the mesh's domain, and its key?",
+    async run({ api, callApproved }) {
+      const { domain } = await api.call('ingress.https', {});
+      if (domain === null) return { message: 'The mesh has no domain. Nothing was done.', tone: 'warning' };
+      const reissue = randomBytes(8).toString('hex');
+      await callApproved('ingress.set-https', { domain: { ...domain.settings, reissue } });
+      return { message: 'A new certificate is being ordered.', tone: 'active' };
+    },
+  }),
   'services.dismiss': ({ name = '', node = '' }) => ({
     label: 'Dismiss',
     method: 'services.dismiss',
@@ -103,6 +133,28 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     method: 'drain',
     input: { node, isOver: true },
     confirm: `Let ${node} take work again?`,
+  }),
+  act: (_, input) => {
+    const node = reboot.safeParse(input).data?.on[0];
+    if (node === undefined) return undefined;
+    const confirm = `Reboot ${node}? Its apps and tasks are interrupted.`;
+    return { label: `Reboot ${node}`, method: 'act', input: { action: 'reboot', words: [], on: [node] }, confirm };
+  },
+  'approvals.request': (_, input, api) => {
+    const { data } = preparation.safeParse(input);
+    return data && prepareAction(api, data.input.name);
+  },
+  forget: ({ node = '' }, _, api) => forgetAction(api, node),
+  'autoupdate.schedule-nodes': () => ({
+    label: 'Update now',
+    method: 'autoupdate.schedule-nodes',
+    input: {},
+    confirm: "Update the nodes' packages now, one node at a time? They reboot if their schedule allows that.",
+    async run({ api, callApproved }) {
+      const { workflow } = await callApproved('autoupdate.schedule-nodes', {});
+      await api.call('workflows.run', { workflow });
+      return { message: 'The update has started.', tone: 'active' };
+    },
   }),
   'access.verify': ({ node = '' }) => verifyAction(node),
   'workflows.adopt': ({ name = '' }) => ({
@@ -135,12 +187,15 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     confirm: `End Sentinel's warnings and restrictions for ${node}, on all nodes? Find their cause first.`,
     danger: true,
   }),
-  'config.change': (_, { rollBackTo }) => ({
-    label: 'Roll back',
-    method: 'config.change',
-    input: { rollBackTo: Number(rollBackTo) },
-    confirm: `Return all settings to version ${Number(rollBackTo)}?`,
-  }),
+  'config.change': ({ restore }, { rollBackTo }, api) =>
+    restore !== undefined
+      ? restoreAction(api, restore)
+      : {
+          label: 'Roll back',
+          method: 'config.change',
+          input: { rollBackTo: Number(rollBackTo) },
+          confirm: `Return all settings to version ${Number(rollBackTo)}?`,
+        },
   'alerts.adopt': () => ({
     label: 'Take over',
     method: 'alerts.adopt',
@@ -188,6 +243,15 @@ function removal(method: 'workflows.remove' | 'ingress.remove' | 's3.remove-key'
   return { label: 'Remove', method, input: { name }, confirm: `Remove the ${kind} ${name}?`, danger: true };
 }
 
+function placeAction(api: ApiCaller, name: string, node: string): Action {
+  const request = { name, target: { kind: 'place', node } } as const;
+  return deployAction(api, { label: `Move back to ${node}`, input: request }, () => ({
+    request,
+    summary: `Run ${name} only on ${node}, with the data that it left there.`,
+    warnings: ['What it has written to folders on other nodes stays there.'],
+  }));
+}
+
 function adoptAction(api: ApiCaller, name: string): Action {
   return deployAction(api, { label: 'Take over', input: { name, adopt: true } }, async () => {
     const [service] = await api.call('services.list', { name });
@@ -222,5 +286,6 @@ export function actionsFor(api: ApiCaller, { method, input, node }: Remedy): rea
   const names = Object.entries(input).flatMap(([key, value]) =>
     typeof value === 'string' ? [[key, value] as const] : [],
   );
-  return button === undefined || node !== null ? [] : [button(Object.fromEntries(names), input, api)];
+  const action = node === null ? button?.(Object.fromEntries(names), input, api) : undefined;
+  return action === undefined ? [] : [action];
 }

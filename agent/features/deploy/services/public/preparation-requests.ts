@@ -1,0 +1,43 @@
+/** The operations that give a node what it lacks. Pure. */
+import type { Api, Declared, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
+import { Fault } from '#core/errors/fault.ts';
+
+/** The input of an operation has at most 2 KB, and a secret's name 63 characters. */
+const SECRETS_PER_REQUEST = 26;
+
+type Needs = OutputOf<Api['services.node-needs']>;
+
+interface PreparationRequest {
+  readonly operation: {
+    readonly name: 'services.prepare-node';
+    readonly input: InputOf<Declared<'operations'>['services.prepare-node']>;
+    readonly nodes: string[];
+  };
+  /** Completes "Would ...". */
+  readonly what: string;
+}
+
+export function requireReaders({ secrets }: Needs): void {
+  const unreadable = secrets.find(({ from }) => from === null);
+  if (unreadable !== undefined)
+    throw new Fault('RN-MESH-023', `no verified node that can read the secret ${unreadable.name} is online`, {
+      next: 'Start one, or set the secret again.',
+    });
+}
+
+export function preparationRequests(needs: Needs): readonly PreparationRequest[] {
+  const { node, name } = needs;
+  const length = Math.max(Number(needs.packages), Math.ceil(needs.secrets.length / SECRETS_PER_REQUEST));
+  return Array.from({ length }, (_, index) => {
+    const batch = needs.secrets.slice(index * SECRETS_PER_REQUEST, (index + 1) * SECRETS_PER_REQUEST);
+    const secrets = batch.map((secret) => secret.name);
+    const packages = needs.packages && index === 0;
+    const steps = [
+      ...(packages ? [`install Podman and btrfs-progs on ${name}`] : []),
+      ...(secrets.length > 0 ? [`let ${name} read ${secrets.join(', ')}`] : []),
+    ];
+    const nodes = [...(packages ? [node] : []), ...new Set(batch.flatMap(({ from }) => from ?? []))];
+    const input = { node, name, packages, secrets };
+    return { operation: { name: 'services.prepare-node', input, nodes }, what: steps.join(', and ') };
+  });
+}

@@ -1,0 +1,108 @@
+/** The buttons that change a node through approvals. Each shows its plan first. */
+import { createHash } from 'node:crypto';
+import { findNode } from '#agent/cli/find-node.ts';
+import { diffLines } from '#agent/features/cluster/config/public/diff-lines.ts';
+import { describeOnlyCopies } from '#agent/features/cluster/members/public/only-copies.ts';
+import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
+import { preparationRequests, requireReaders } from '#agent/features/deploy/services/public/preparation-requests.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, ActionContext, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
+import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+
+type Caller = ActionContext['api'];
+
+interface Plan extends Pick<Preview, 'steps' | 'warnings'> {
+  /** Resolves with the message to show. */
+  readonly apply: (context: ActionContext) => Promise<string>;
+}
+
+/** Applies only the plan that the person has read. */
+function planned(api: ApiCaller, planWith: (api: Caller) => Promise<Plan>): ActionSteps {
+  const previewOf = ({ steps, warnings = [] }: Plan): Preview => {
+    const text = JSON.stringify([steps, warnings]);
+    return { id: createHash('sha256').update(text).digest('hex'), steps, warnings };
+  };
+  return {
+    preview: async () => previewOf(await planWith(api)),
+    async run(context) {
+      const plan = await planWith(context.api);
+      if (previewOf(plan).id !== context.plan)
+        return { message: 'The plan has changed meanwhile. Nothing was done.', tone: 'warning' };
+      return { message: await plan.apply(context) };
+    },
+  };
+}
+
+export function prepareAction(api: ApiCaller, node: string): Action {
+  const steps = planned(api, async (caller) => {
+    const needs = await caller.call('services.node-needs', { node });
+    requireReaders(needs);
+    const requests = preparationRequests(needs);
+    return {
+      steps: requests.map(({ what }) => `This will ${what}.`),
+      async apply({ callApproved }) {
+        for (const { operation } of requests) await callApproved('approvals.request', operation);
+        return `${needs.name} is prepared.`;
+      },
+    };
+  });
+  return { label: `Prepare ${node}`, method: 'approvals.request', input: {}, ...steps };
+}
+
+export function forgetAction(api: ApiCaller, name: string): Action {
+  const steps = planned(api, async (caller) => {
+    const node = findNode(await caller.call('status', {}), name);
+    return {
+      steps: [`Permanently remove ${node.name} (${node.fingerprint}) from the mesh. Its identity cannot rejoin.`],
+      warnings: await lossesWith(caller, node),
+      async apply(context) {
+        await removeVote(context, node);
+        await context.callApproved('forget', { node: node.aid });
+        return `${node.name} is no longer a member.`;
+      },
+    };
+  });
+  return { label: `Remove ${name}`, method: 'forget', input: { node: name }, danger: true, ...steps };
+}
+
+/** `restore` is the identity of the re-flashed node. */
+export function restoreAction(api: ApiCaller, restore: string): Action {
+  const steps = planned(api, async (caller) => {
+    const { change } = await caller.call('config.change', { restore, dryRun: true }, { timeoutMs: 0 });
+    const board = (await caller.call('config.reflashed', {})).find(({ aid }) => aid === restore);
+    const former = (await caller.call('status', {})).nodes.find(({ aid }) => aid === board?.formerAid);
+    return {
+      steps: [
+        ...(former ? [`Permanently close the former identity of ${former.name} (${former.fingerprint}).`] : []),
+        ...(change ? diffLines(change) : []),
+      ],
+      warnings: former ? await lossesWith(caller, former) : [],
+      async apply(context) {
+        if (former !== undefined) {
+          await removeVote(context, former);
+          await context.callApproved('close', { node: former.aid, replacedBy: restore });
+        }
+        await context.callApproved('config.change', { restore });
+        return 'Its old name and labels are being applied.';
+      },
+    };
+  });
+  return { label: 'Restore its name', method: 'config.change', input: { restore }, danger: true, ...steps };
+}
+
+async function lossesWith(api: Caller, { aid: node, name }: NodeView): Promise<readonly string[]> {
+  const { holdings } = await api.call('members.holdings', { node });
+  const dependants = await api.call('approvals.all-dependants', { node }, { timeoutMs: 0 });
+  const copies = holdings.filter(mayBeOnlyCopy);
+  return [
+    ...(copies.length > 0 ? [`${describeOnlyCopies(name, copies)}. The mesh loses it.`] : []),
+    ...dependants.map(({ what, ends }) => `${ends ? 'This stops' : 'You must still change this'}: ${what}.`),
+  ];
+}
+
+async function removeVote({ api, callApproved, progress }: ActionContext, node: NodeView): Promise<void> {
+  if (!node.voter || node.self) return;
+  progress(`Removing the vote of ${node.name}…`);
+  await awaitVoteRemoval(api, node, new AbortController(), () => callApproved('remove-voter', { node: node.aid }));
+}

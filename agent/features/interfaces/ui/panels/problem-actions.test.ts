@@ -1,0 +1,73 @@
+import { globSync, readFileSync } from 'node:fs';
+import { expect, test, vi } from 'vitest';
+import { actionsFor } from './problem-actions.ts';
+
+/** Each pattern matches the arguments of `remedy`. */
+const EXCEPTIONS = {
+  "it needs one node's own socket": /role: 'local'|store rebuild/,
+  'it prints credentials': /store s3 --rotate/,
+  '`store prune` frees stored data for good': /objects\/health.ts: 'discards', words, call/,
+  'the request is answered on its own page': /\['(answer|workflows\.(approve|answer))'/,
+  "the private key is made on the admin's computer": /https local --renew|name certificate|recovery-key/,
+  "it installs the command's own release": /update --everywhere/,
+  'the owner must tell the clones apart at the machines': /\['settle'/,
+  'the command reads or writes the backup itself': /^agent\/features\/maintenance\/backups\/.*, null\b/s,
+};
+
+function* changingRemedies() {
+  for (const path of globSync('agent/**/*.ts').filter((each) => !each.endsWith('.test.ts'))) {
+    for (const rest of readFileSync(path, 'utf8')
+      .split(/\bremedy\((?!\s*'reads')/)
+      .slice(1)) {
+      let end = 0;
+      for (let depth = 1; depth > 0 && end < rest.length; end += 1) depth += { '(': 1, ')': -1 }[rest[end]] ?? 0;
+      yield `${path}: ${rest.slice(0, end)}`;
+    }
+  }
+}
+
+const buttonsOf = (method, input, api = {}) => actionsFor(api, { method, input, node: null });
+
+test('every remedy that changes something has a button, or a reason for having none', () => {
+  const inputs = {
+    act: { action: 'reboot', on: ['a'] },
+    'approvals.request': { name: 'services.prepare-node', input: { name: 'a' } },
+  };
+  const without = [...changingRemedies()].filter((call) => {
+    const method = /\[\s*'([\w.-]+)',/.exec(call)?.[1];
+    return buttonsOf(method, inputs[method] ?? {}).length === 0;
+  });
+  expect(without).not.toEqual([]);
+  expect(without.filter((call) => !Object.values(EXCEPTIONS).some((pattern) => pattern.test(call)))).toEqual([]);
+});
+
+test.each([
+  ['act', { action: 'shutdown', on: ['a'] }],
+  ['act', { action: 'reboot', on: [] }],
+  ['approvals.request', { name: 'plugins.install', input: { name: 'a' } }],
+])('a member gets no button for %s with %j', (method, input) => {
+  expect(buttonsOf(method, input)).toEqual([]);
+});
+
+test.each([
+  ['forget', { node: 'a' }, ['forget']],
+  ['config.change', { restore: 'new' }, ['close', 'config.change']],
+])('%s names the data that is lost, and refuses if the person has not read that', async (method, input, calls) => {
+  const holdings = [];
+  const results = {
+    status: { nodes: [{ aid: 'old', name: 'a', fingerprint: 'F' }] },
+    'members.holdings': { holdings },
+    'approvals.all-dependants': [],
+    'config.change': { change: null },
+    'config.reflashed': [{ aid: 'new', formerAid: 'old' }],
+  };
+  const context = { api: { call: async (name) => results[name] }, callApproved: vi.fn() };
+  const [{ preview, run }] = buttonsOf(method, input, context.api);
+  const stale = await preview();
+  holdings.push({ kind: 'volume', name: 'wiki', folder: 'wiki', text: 'the volumes of wiki' });
+  expect(await run({ ...context, plan: stale.id })).toMatchObject({ tone: 'warning' });
+  const { id, warnings } = await preview();
+  expect(warnings).toEqual([expect.stringContaining('the volumes of wiki')]);
+  await run({ ...context, plan: id });
+  expect(context.callApproved.mock.calls.map(([name]) => name)).toEqual(calls);
+});
