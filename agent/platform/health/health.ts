@@ -31,6 +31,8 @@ export interface Problem extends Advice {
   readonly explains?: readonly string[] | undefined;
   /** It is listed as a consequence of the problem that explains the first of these facts. */
   readonly dependsOn?: readonly string[] | undefined;
+  /** Its next step fails while a fact in `dependsOn` is false, and is left out until then. */
+  readonly waitsForCause?: boolean | undefined;
   /** What `robonet status accept CODE` records. The feature leaves out the risks that are accepted. */
   readonly risks?: readonly string[] | undefined;
 }
@@ -45,6 +47,8 @@ export interface LoopOptions {
   /** A round that takes longer is a problem until it ends. Default: 5 minutes. */
   readonly roundMsMax?: Millis;
   readonly dependsOn?: Problem['dependsOn'];
+  /** For work that each service has, so that their failures share a line. */
+  readonly shared?: Pick<Problem, 'service' | 'summary'>;
 }
 
 /** For rounds whose time grows with the amount of data. */
@@ -157,6 +161,7 @@ export class HealthRegistry {
       if (earlier === undefined) this.#log('warning', `${activity} failed: ${messageOf(error)}`);
       const lacksQuorum = isFault(error) && error.code === STORE_ERRORS.unavailable;
       const problem = {
+        ...options.shared,
         code: 'BACKGROUND_FAILING',
         severity,
         subject: activity,

@@ -65,7 +65,8 @@ export class Holder {
       this.failure = undefined;
     } catch (error) {
       this.failure = { text: messageOf(error), next: isFault(error) ? error.next : undefined };
-      if (isFault(error, 'RN-VOLUME-003')) this.replicator.brokenSince ??= sinceBoot();
+      const isDiskFailure = isFault(error, 'RN-VOLUME-003') || this.#set.parts.pool.isDiskFull;
+      if (isDiskFailure) this.replicator.brokenSince ??= sinceBoot();
       throw error;
     }
   }

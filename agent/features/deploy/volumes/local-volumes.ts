@@ -180,7 +180,11 @@ export class LocalVolumes {
     const onFailure = (error: unknown): void =>
       this.#sides.get(set.service)?.set === set ? ignoreLostQuorum(error) : undefined;
     void this.#parts.platform.health
-      .loop(activity, { ...LONG_ROUNDS, dependsOn: [fact('disk', set.self), fact('storing', set.service)] })
+      .loop(activity, {
+        ...LONG_ROUNDS,
+        dependsOn: [fact('disk', set.self), fact('storing', set.service)],
+        shared: { service: set.service, summary: 'work on the volumes keeps failing' },
+      })
       .run(() => step().catch(onFailure))
       .finally(() => this.#running.delete(activity));
   }

@@ -64,7 +64,11 @@ export const good = z.object({
     .default(false)
     .describe('the folder was found empty, at or after the last run that a person started'),
 });
-export const failure = z.object({ cause: z.string(), next: z.string() });
+export const failure = z.object({
+  cause: z.string(),
+  next: z.string(),
+  service: z.string().max(100).optional().describe('whose volumes could not be read'),
+});
 export type Failure = z.infer<typeof failure>;
 const outcome = z.union([z.strictObject({ good }), z.strictObject({ failure })]);
 export type Outcome = z.infer<typeof outcome>;

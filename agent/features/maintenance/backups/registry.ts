@@ -166,9 +166,11 @@ export class Registry {
     } else if (known !== undefined) {
       const cause = outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX);
       const next = outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX);
-      await this.#results
-        .as(by)
-        .put(keyOf(where), { ...where, lastGood: known.lastGood, lastFailure: { cause, next, at } });
+      await this.#results.as(by).put(keyOf(where), {
+        ...where,
+        lastGood: known.lastGood,
+        lastFailure: { ...outcome.failure, cause, next, at },
+      });
     }
     const byHand = this.#results.local
       .list('')

@@ -98,6 +98,10 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       code: 'BACKUP_FAILED',
       text: `${what} failed: ${lastFailure.cause} (${last})`,
       explains,
+      ...(lastFailure.service !== undefined && {
+        dependsOn: [fact('storing', lastFailure.service)],
+        waitsForCause: true,
+      }),
       ...advise`${isAnywhere ? '' : `On ${host}: `}${lastFailure.next} ${more}`,
     };
   }

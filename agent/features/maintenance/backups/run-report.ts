@@ -42,7 +42,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
   const { report, generation, ...rest } = result;
   const failure =
     failureOf(result, shellWord(place.path)) ??
-    volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0] ??
+    volumes?.failed.map(({ name: _name, ...each }) => each)[0] ??
     stateFailureOf(state);
   const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0) + (state?.bytes ?? 0);
   const apps = state?.items.filter(({ kind }) => kind === SERVICE);

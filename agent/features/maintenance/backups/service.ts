@@ -222,7 +222,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       ...registry.list().flatMap((backup) => {
         const problem = problemOf(backup, clock.wall());
         const host = members.list().find(({ name }) => name === backup.host);
-        return problem === undefined ? [] : [{ ...problem, dependsOn: host && [fact('online', host.aid)] }];
+        if (problem === undefined || host === undefined) return problem ?? [];
+        return [{ ...problem, dependsOn: [fact('online', host.aid), ...(problem.dependsOn ?? [])] }];
       }),
       ...missingProblem(holdings(), clock.wall()),
       ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),

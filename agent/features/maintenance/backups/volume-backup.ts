@@ -79,6 +79,7 @@ export class VolumeBackup {
           : `Check \`robonet volume show ${service}\` and \`robonet status\`.${own.some(({ kind }) => kind === 'local') ? ' A local volume must not change while it is copied; give it copies, or stop the service for the backup.' : ''}`;
         failed.push({
           name: service,
+          service,
           cause: `the volumes of ${service} could not be copied: ${messageOf(error)}`,
           next,
         });

@@ -28,12 +28,14 @@ export function withCauses(problems: readonly Located[]): readonly Located[] {
   return problems
     .map((each) => ({ ...each, causes: chainOf(each) }))
     .filter(({ problem, causes }) => causes.length === 0 || !isVague(problem) || problem.severity === 'critical')
-    .map(withoutEarlyDismissal);
+    .map(withoutEarlyStep);
 }
 
-/** While a service is down, a dismissal that waits for its health would fail. */
-function withoutEarlyDismissal(located: Located): Located {
+/** Leaves out a step that would fail while the cause lasts, such as a dismissal that waits for its service's health. */
+function withoutEarlyStep(located: Located): Located {
   const { problem, causes: [cause] = [] } = located;
+  if (cause !== undefined && problem.waitsForCause === true)
+    return { ...located, problem: { ...problem, next: 'Remove the cause first.', remedies: [] } };
   const isServiceDown = problem.service !== undefined && cause?.problem.service === problem.service;
   if (!isServiceDown || problem.remedies?.[0]?.effect !== 'dismisses') return located;
   return { ...located, problem: { ...problem, next: 'Get the service running first.', remedies: [] } };

@@ -33,6 +33,7 @@ const problem = z.object({
   summary: z.string().optional(),
   explains: words.optional(),
   dependsOn: words.optional(),
+  waitsForCause: z.boolean().optional(),
   risks: words.optional(),
   remedies: z.array(remedySchema).readonly().optional().catch(undefined),
 });
