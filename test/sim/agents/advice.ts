@@ -34,9 +34,8 @@ export class AdviceFollower {
   }
 
   /** Takes the first step that changes something, if a problem that `isWanted` has one. */
-  async step(isWanted: (problem: ListedProblem) => boolean): Promise<void> {
+  async step(isWanted: (problem: ListedProblem) => boolean, reader = this.#world.terminal()): Promise<void> {
     const world = this.#world;
-    const reader = world.terminal();
     const { problems = [] } = (await reader?.api('status.checked')) ?? {};
     const lines = entriesOf(problems)
       .filter(({ severity }) => severity !== 'notice')

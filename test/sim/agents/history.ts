@@ -15,6 +15,10 @@ export class History {
     this.#isVerbose = isVerbose;
   }
 
+  get hasFailed(): boolean {
+    return this.#violation !== undefined;
+  }
+
   note(text: string): void {
     this.#add(text, true);
   }
@@ -36,8 +40,8 @@ export class History {
   }
 
   #add(text: string, isShown: boolean): void {
-    if (this.#violation !== undefined) return;
-    this.#trace.update(`${now()} ${text}`);
+    if (this.hasFailed && !this.#isVerbose) return;
+    if (!this.hasFailed) this.#trace.update(`${now()} ${text}`);
     if (isShown) this.#lines.push(`${(now() / 1_000).toFixed(1).padStart(7)} ${text}`);
   }
 }

@@ -13,8 +13,13 @@ const FAILOVER_MS = 90_000;
 /** The owner leaves the mesh to itself for this long. */
 const PATIENCE_MS = 50_000;
 const WARNING_MS = 300_000;
-/** They report what has really happened, and stay until the owner acts. */
-const LASTING_CODES = /^(?:SERVICE_STALLED|STATE_LOST|BACKUP_FAILED|RESTORE_INCOMPLETE)$/;
+/** They report what has really happened, or an open request, and stay until the owner acts. */
+const LASTING_CODES = /^(?:SERVICE_STALLED|STATE_LOST|BACKUP_FAILED|RESTORE_INCOMPLETE|APPROVAL_WANTED)$/;
+
+interface Warnings {
+  readonly machine: SimMachine;
+  readonly text: string;
+}
 
 async function checkExplained(world: World, app: App, outage: string, canReturn: boolean): Promise<void> {
   for (const machine of world.members) {
@@ -41,18 +46,18 @@ function hasLostWrites(world: World, app: App): boolean {
   return app.lost.length > 0 || heads.some((head) => writesMissingFrom(head, app.head).length > 0);
 }
 
-/** The problems of all nodes, other than notices and losses that are real or that nobody can rule out. */
-async function warnings(world: World): Promise<readonly string[]> {
+/** The problems of the first node that has any, other than notices and losses that are real or that nobody can rule out. */
+async function warnings(world: World): Promise<Warnings | undefined> {
   const isRealLoss = ({ code, service }): boolean =>
     code === 'VOLUME_CHANGES_LOST' &&
     (world.faults.hasDestroyed || world.apps.some((app) => app.name === service && hasLostWrites(world, app)));
   for (const machine of world.members) {
     const { problems = [] } = (await machine.api('status.checked')) ?? {};
     const standing = problems.filter((problem) => problem.severity !== 'notice' && !isRealLoss(problem));
-    if (standing.length > 0)
-      return standing.map(({ code, text, next }) => `${code} on ${machine.name}: ${text}. ${next}`);
+    const lines = standing.map(({ code, text, next }) => `${code} on ${machine.name}: ${text}. ${next}`);
+    if (lines.length > 0) return { machine, text: lines.join('\n') };
   }
-  return [];
+  return undefined;
 }
 
 /** Destroys a machine. The apps that `status` says survive that must serve again by themselves. */
@@ -105,15 +110,15 @@ export async function checkRecovery(
     if (outage === null) await world.data.checkStated(app, app.holder!, app.lost);
     else await checkExplained(world, app, outage!, canReturn(app));
   }
-  let standing: readonly string[] = [];
+  let standing: Warnings | undefined;
   const isQuiet = async (): Promise<boolean> => {
     standing = await warnings(world);
-    if (standing.length > 0) await follower.step(needsOwner);
-    return standing.length === 0;
+    if (standing !== undefined) await follower.step(needsOwner, standing.machine);
+    return standing === undefined;
   };
   // A machine that a scenario has left off is a cause that has not ended.
   const isWhole = outages.every((outage) => outage === null) && world.members.every(({ isOn }) => isOn);
   const leftMs = world.faults.hasDestroyed ? WARNING_MS : WARNING_MS - (now() - endedAt);
-  if (isWhole && !(await world.until(isQuiet, leftMs, 6_000))) world.history.fail('warnings-end', standing.join('\n'));
+  if (isWhole && !(await world.until(isQuiet, leftMs, 6_000))) world.history.fail('warnings-end', standing!.text);
   follower.checkCopies();
 }

@@ -19,9 +19,13 @@ async function runJob(job: Job, scenario: Scenario | undefined): Promise<Outcome
   };
   for (const event of ['unhandledRejection', 'uncaughtException']) process.removeAllListeners(event).on(event, onCrash);
   const play = (): Promise<void> => scenario?.(world) ?? playPlan(world, job.steps, steps);
-  await runInVirtualTime(world.main, () => Promise.race([play(), history.failed]), onCrash).catch((error) =>
-    history.fail('script', error.stack),
-  );
+  const playAndInspect = async (): Promise<void> => {
+    await Promise.race([play(), history.failed]);
+    if (!history.hasFailed || job.isVerbose !== true) return;
+    for (const line of ['status --verbose', ...world.apps.map(({ name }) => `volume show ${name}`)])
+      await world.robonet(line);
+  };
+  await runInVirtualTime(world.main, playAndInspect, onCrash).catch((error) => history.fail('script', error.stack));
   for (const call of refusedCalls.splice(0)) history.fail('only-ports', call);
   const outcome = { job: { ...job, steps }, virtualMs: now(), ...history.close() };
   world.close();
