@@ -130,7 +130,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       code: 'BACKUP_INCOMPLETE',
       severity: 'warning',
       text: `${what} holds no secrets and no sources of apps`,
-      ...advise`On your own computer, run ${remedy('repairs', 'store recovery-key', null, { role: 'admin-key' })}. Then back up again.`,
+      ...advise`On your own computer, run ${remedy('repairs', 'store recovery-key', null, { role: 'admin-key' })}. Then back up again with ${run}.`,
     };
   const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
   const found = findingOf(backup);
