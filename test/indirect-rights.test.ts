@@ -153,6 +153,7 @@ const ROUTES = {
     ['backups.forget', { path: scheduled }, 'waits'],
     ['backups.schedule', { node: 'b', path: scheduled, everyMs: 60_000, keep: 1, systemDisk: false }, 'waits'],
     ['backups.set-recovery-key', () => ({ key: readers[0].key }), 'waits'],
+    ['backups.inherit', { key: '0'.repeat(64), recoveryKey: null, formerMeshes: [] }, 'waits'],
     ['backups.credentials', { path: scheduled }, 'refused'],
     ['backups.restore-app', { name }, 'refused'],
     ['services.drill', { name, bytes: 0 }, 'refused'],

@@ -134,6 +134,7 @@ export const contract = {
   errors,
   events: {
     NAME_CHANGED: 'a name was added or removed',
+    FORMER_MESH: 'A node of the mesh that this one was restored from is running, with old data.',
     NAME_CONFLICT: 'another device answers for a published name, so the mesh does not',
     NAME_UNSERVED: 'no node can answer for a published name or hold its floating address',
     BACKEND_UNREACHABLE: 'a proxy cannot connect to any backend of a name, although they count as healthy',
@@ -157,6 +158,8 @@ export interface Page {
 export interface Ingress {
   /** Serves the web page under a name, which wins over those of services. */
   setPage(page: Page | undefined): void;
+  /** The ids of the meshes that this one was restored from. Their nodes lose every name that both have. */
+  setFormerMeshes(ids: readonly string[]): void;
   linksOf(publication: Publication): string[];
   /** Where a container of this node reaches each published host. An undefined address is this node. */
   hosts(): readonly { readonly host: string; readonly service: string | null; readonly address: string | undefined }[];

@@ -60,7 +60,7 @@ export class Gateway {
       (node) => directory.proxies.local.list(`${node}/proxy`).entries[0]?.value.addresses ?? [],
     );
     this.reachability = new Reachability(this.networks);
-    this.names = new MulticastNames(() => `robonet=${platform.node.ownStatus().mesh?.id.slice(0, 16) ?? ''}`);
+    this.names = new MulticastNames(() => platform.node.ownStatus().mesh?.id ?? '');
     this.keys = new MeshKeys(platform, directory, secrets);
     this.certificates = new Certificates(platform, secrets, directory, this.keys);
     this.#web = new WebServer({

@@ -30,4 +30,6 @@ export const INGRESS_LIMITS = {
   /** How long a stopping agent tries to tell the others that it is no proxy any more. */
   withdrawMs: SECOND,
   retryMs: 10 * SECOND,
+  /** A node leaves a name alone for this long after it last heard it from a mesh that was restored from its own. */
+  replacedMs: DAY,
 } as const;

@@ -15,16 +15,19 @@ const FREE_MS = 5_000;
 /** The host names, and whether this node answers for each on that LAN. */
 type Choice = (lan: Lan) => ReadonlyMap<string, boolean>;
 
+const tagOf = (meshId: string): string => `robonet=${meshId.slice(0, 16)}`;
+
 export class MulticastNames {
-  readonly #tag: () => string;
+  formerMeshes: readonly string[] = [];
+  readonly #meshId: () => string;
   readonly #links = new Map<string, { readonly lan: Lan; readonly socket: Socket; readonly responder: Responder }>();
   readonly #probed = new Set<{ readonly name: string }>();
   #lastFree: { readonly name: string; readonly until: number } | undefined;
   #choice: Choice = () => new Map();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(tag: () => string) {
-    this.#tag = tag;
+  constructor(meshId: () => string) {
+    this.#meshId = meshId;
   }
 
   /** Rejects if a socket cannot be opened. */
@@ -50,6 +53,16 @@ export class MulticastNames {
   /** The address of another device that answers for the name. */
   holderOf(name: string): string | undefined {
     return [...this.#links.values()].map(({ responder }) => responder.holderOf(name)).find((holder) => holder != null);
+  }
+
+  /** Whether a mesh that was restored from this one has the name. */
+  isReplaced(name: string): boolean {
+    return [...this.#links.values()].some(({ responder }) => responder.isReplaced(name));
+  }
+
+  /** The addresses of the nodes of former meshes that have asked for a name lately. */
+  formerNodes(): string[] {
+    return [...this.#links.values()].flatMap(({ responder }) => responder.formerNodes(systemClock.mono()));
   }
 
   async probe(lans: readonly Lan[], name: string): Promise<string | undefined> {
@@ -87,14 +100,21 @@ export class MulticastNames {
     const drop = (): void => {
       if (this.#links.get(lan.address)?.socket === socket && this.#links.delete(lan.address)) socket.close();
     };
+    // A new name is not taken from them: the restore may be a trial beside a mesh that is in use.
+    const formerTags = (name: string): string[] =>
+      this.formerMeshes.length > 0 && this.#choice(lan).has(name) ? this.formerMeshes.map(tagOf) : [];
     // After a failed send the link is opened and probed again, as after a change of cable.
-    const responder = new Responder(lan.address, this.#tag(), (packet, to) =>
-      socket.send(
-        encode(packet),
-        to?.port ?? MDNS_PORT,
-        to?.address ?? GROUP,
-        (error) => error && to === undefined && drop(),
-      ),
+    const responder = new Responder(
+      lan.address,
+      tagOf(this.#meshId()),
+      (packet, to) =>
+        socket.send(
+          encode(packet),
+          to?.port ?? MDNS_PORT,
+          to?.address ?? GROUP,
+          (error) => error && to === undefined && drop(),
+        ),
+      formerTags,
     );
     this.#links.set(lan.address, { lan, socket, responder });
     socket.on('error', drop).on('message', (bytes, from) => {

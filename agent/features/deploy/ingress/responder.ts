@@ -9,6 +9,8 @@ const ANNOUNCEMENTS = 2;
 const REPEAT_MS = 1_000;
 /** Nodes learn of a change at different times, so the former one answers a little longer. */
 const OVERLAP_MS = 3_000;
+/** Precedes the tag of a mesh that the sender's was restored from. */
+const REPLACES = 'replaces ';
 
 export interface Sender {
   readonly address: string;
@@ -21,6 +23,8 @@ interface Entry {
   dueAt: number;
   /** The address of the device that has the name. */
   holder: string | undefined;
+  /** Until then the name is not used even if it is free, because a mesh that was restored from this one had it. */
+  replacedUntil?: number | undefined;
   isChosen: boolean;
   answersUntil: number;
   announcements: number;
@@ -31,10 +35,19 @@ export class Responder {
   readonly #address: string;
   readonly #tag: string;
   readonly #send: (packet: Packet, to?: Sender) => void;
+  readonly #formerTags: (name: string) => readonly string[];
+  /** By address, when each was last heard. */
+  readonly #formerNodes = new Map<string, number>();
   readonly #names = new Map<string, Entry>();
 
   /** Every packet carries `tag` in a TXT record, so that the nodes of one mesh do not take each other for a conflict. */
-  constructor(address: string, tag: string, send: (packet: Packet, to?: Sender) => void) {
+  constructor(
+    address: string,
+    tag: string,
+    send: (packet: Packet, to?: Sender) => void,
+    formerTags: (name: string) => readonly string[] = () => [],
+  ) {
+    this.#formerTags = formerTags;
     this.#address = address;
     this.#tag = tag;
     this.#send = send;
@@ -65,6 +78,15 @@ export class Responder {
     return entry?.holder ?? (entry?.steps === 0 ? null : undefined);
   }
 
+  isReplaced(name: string): boolean {
+    return this.#names.get(name)?.replacedUntil !== undefined;
+  }
+
+  formerNodes(now: number): string[] {
+    for (const [address, at] of this.#formerNodes) if (now - at > 3 * LIMITS.retryMs) this.#formerNodes.delete(address);
+    return [...this.#formerNodes.keys()];
+  }
+
   tick(now: number): void {
     for (const [name, entry] of this.#names) {
       if (entry.steps > 0 && now >= entry.dueAt) {
@@ -75,7 +97,14 @@ export class Responder {
             questions: [{ name, type: 'ANY' as RecordType }],
             authorities: this.#records(name, false),
           });
-        else Object.assign(entry, { holder: undefined, announcements: entry.isChosen ? ANNOUNCEMENTS : 0 });
+        else if (now < (entry.replacedUntil ?? 0))
+          Object.assign(entry, { steps: PROBES + 1, dueAt: now + LIMITS.retryMs });
+        else
+          Object.assign(entry, {
+            holder: undefined,
+            replacedUntil: undefined,
+            announcements: entry.isChosen ? ANNOUNCEMENTS : 0,
+          });
       }
       if (entry.steps > 0 || entry.announcements === 0 || now - entry.sentAt < REPEAT_MS) continue;
       entry.announcements -= 1;
@@ -85,10 +114,15 @@ export class Responder {
 
   receive(packet: Packet, from: Sender, now: number): void {
     const { answers = [], authorities = [], additionals = [], questions = [] } = packet;
-    const isOurs = [...answers, ...authorities, ...additionals].some(
-      (record) => record.type === 'TXT' && String(record.data) === this.#tag,
+    const tags = [...answers, ...authorities, ...additionals].flatMap((record) =>
+      record.type === 'TXT' ? [{ name: record.name.toLowerCase(), tag: String(record.data) }] : [],
     );
-    if (isOurs) return;
+    if (tags.some(({ tag }) => tag === this.#tag)) return;
+    const isFormer = tags.some(({ name, tag }) => this.#names.has(name) && this.#formerTags(name).includes(tag));
+    if (isFormer) this.#formerNodes.set(from.address, now);
+    if (isFormer && packet.type === 'response') return this.#defend(answers);
+    for (const { name, tag } of tags)
+      if (!isFormer && tag === REPLACES + this.#tag) this.#giveUp(name, from.address, now);
     if (packet.type === 'response')
       return from.port === MDNS_PORT ? this.#onResponse([...answers, ...additionals], now) : undefined;
     for (const question of questions) {
@@ -97,7 +131,7 @@ export class Responder {
       if (entry === undefined) continue;
       const proposed = authorities.filter((record) => record.name.toLowerCase() === name);
       if (entry.steps > 0) {
-        if (this.#losesTo(proposed))
+        if (!isFormer && this.#losesTo(proposed))
           Object.assign(entry, { steps: PROBES + 1, dueAt: Math.max(entry.dueAt, now + REPEAT_MS) });
       } else if (!entry.isChosen && now >= entry.answersUntil) continue;
       else if (from.port !== MDNS_PORT) {
@@ -109,6 +143,22 @@ export class Responder {
       } else if (now - entry.sentAt >= (proposed.length > 0 ? TICK_MS : REPEAT_MS)) this.#multicast(name, entry, now);
       else if (entry.isChosen) entry.announcements ||= 1;
     }
+  }
+
+  /** The announcement makes the former mesh's node probe again, and lose. */
+  #defend(records: readonly Answer[]): void {
+    for (const { name } of records) {
+      const entry = this.#names.get(name.toLowerCase());
+      if (entry?.isChosen === true) entry.announcements ||= 1;
+    }
+  }
+
+  #giveUp(name: string, holder: string, now: number): void {
+    const entry = this.#names.get(name);
+    if (entry === undefined) return;
+    // It goes on probing, so that the other mesh can report this node.
+    if (entry.replacedUntil === undefined) Object.assign(entry, { steps: PROBES + 1, dueAt: now + LIMITS.retryMs });
+    Object.assign(entry, { holder, replacedUntil: now + LIMITS.replacedMs });
   }
 
   /** A conflict during probing decides. A later one starts the probing again (section 9). */
@@ -155,6 +205,9 @@ export class Responder {
     return [
       { ...common, type: 'A', data: this.#address },
       { ...common, type: 'TXT', data: this.#tag },
+      ...this.#formerTags(name)
+        .slice(-8)
+        .map((tag): Answer => ({ ...common, type: 'TXT', data: REPLACES + tag })),
     ];
   }
 }

@@ -78,6 +78,9 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         sync();
         if (hasNewName) loading.wake();
       },
+      setFormerMeshes: (ids) => {
+        gateway.names.formerMeshes = ids;
+      },
       setPage: (page) => {
         directory.page = page;
         sync();

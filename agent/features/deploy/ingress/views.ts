@@ -69,6 +69,15 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
       { code: 'CERTIFICATE_EXPIRING', severity: 'warning', scope: 'mesh', subject: name, text, ...advice, explains },
     ];
   });
+  for (const address of gateway.names.formerNodes())
+    problems.push({
+      code: 'FORMER_MESH',
+      severity: 'warning',
+      scope: 'mesh',
+      subject: address,
+      text: `a node of the former mesh is running at ${address}, with the data from before the restore`,
+      next: 'Copy what you need from it, and switch it off. To reuse it, write a new card and provision it.',
+    });
   const noDns = gateway.servesDns ? gateway.listeners.failureOf(DNS_PORT, 'udp') : undefined;
   if (noDns !== undefined)
     problems.push({
@@ -153,7 +162,13 @@ function problemsOf(publication: Publication, directory: Directory, gateway: Gat
       )
       .join('; ') || 'its nodes are offline';
   const holder = gateway.names.holderOf(`${name}.local`);
-  if (holder !== undefined)
+  if (gateway.names.isReplaced(`${name}.local`))
+    add(
+      'NAME_CONFLICT',
+      `${name}.local is taken by the mesh at ${holder ?? ''}, which was restored from the backup of this one`,
+      'Switch this node off. To keep this mesh instead, switch that one off and restart this node.',
+    );
+  else if (holder !== undefined)
     add(
       'NAME_CONFLICT',
       `${name}.local is taken by the device at ${holder}`,

@@ -2,7 +2,6 @@
 import { mkdir } from 'node:fs/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
-import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { counted } from '#agent/features/storage/objects/public/wording.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -20,7 +19,7 @@ import { errors } from './storage/errors.ts';
 import { addressOf } from './storage/address.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
 import { partsOf } from './parts-option.ts';
-import { handOverKey, recoveryFileOfMesh } from './recovery-key.ts';
+import { handOverKey, keyOfBackups, recoveryFileOfMesh } from './recovery-key.ts';
 import { isSuccessor } from './restore-record.ts';
 import { omissionsOf, StateBackup, stateOfMesh } from './state-backup.ts';
 import { openTarget, placeOf, type Target } from './target.ts';
@@ -49,7 +48,7 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
     const running = { ...context, signal };
     // A scheduled run takes nothing from root's own files.
     const keys = invocation.flag('scheduled')
-      ? { storeKey: await client.call('objects.key', {}, patient(running)), secretsKeys: [], targets: {} }
+      ? { storeKey: await keyOfBackups(client, running), secretsKeys: [], targets: {} }
       : await recoveryFileOfMesh(client, running);
     // A run may read back what an interrupted one has uploaded, which must not take as long again.
     const target = await openTarget(typed, keys, invocation, running, invocation.flag('drill') ? 'both' : 'uploads');
@@ -138,7 +137,26 @@ async function checkTarget(
     const why = found === 'other-files' ? 'is not empty' : 'holds the backup of another store';
     throw new Fault(objectErrors['RN-OBJECT-008'], `${place.path} ${why}`, { next: 'Choose a new folder.' });
   }
+  if (found === 'ours') await refuseIfReplaced(folder, invocation);
   return disk?.mountPoint ?? '/';
+}
+
+/** A mesh that returns after its backup was restored elsewhere would make its old data the newest generation. */
+async function refuseIfReplaced(folder: BackupFolder, invocation: Invocation): Promise<void> {
+  const saved = await SavedState.open(folder, undefined, []).catch((error: unknown) =>
+    isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error),
+  );
+  const writers = saved?.manifest.lineage ?? [];
+  if (writers.length <= 1) return;
+  const { lineage = [] } = await clientFor(invocation).call('backups.recovery-key', {});
+  if (writers.at(-1) === lineage.at(-1) || lineage.length > writers.length) return;
+  throw new Fault(
+    objectErrors['RN-OBJECT-008'],
+    `another mesh was restored from ${folder.path}, and backs up to it now`,
+    {
+      next: 'If it has replaced this mesh, switch these nodes off. Otherwise choose a new folder.',
+    },
+  );
 }
 
 async function preview(

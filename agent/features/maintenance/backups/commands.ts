@@ -155,6 +155,16 @@ const recoveryKey: VerbSpec = {
   run: async (invocation, context) => (await import('./recovery-key.ts')).recoveryKey(invocation, context),
 };
 
+const storeKey: VerbSpec = {
+  name: 'key',
+  summary: 'print the recovery key',
+  description: 'It decrypts the store and its backups. Keep it away from the nodes and from the backup.',
+  options: [{ flags: '--import <file>', text: 'give the key to this node, after all nodes that had it were lost' }],
+  examples: [['robonet store key', 'print it, to save it in a password manager']],
+  exits: [agentSilent],
+  run: async (invocation, context) => (await import('./store-key-command.ts')).key(invocation, context),
+};
+
 const restoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
   summary: 'undo changes of an object or a folder, or restore a backup',
@@ -235,5 +245,5 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
 });
 
 export const commandsFor = (features: LoadFeatures): readonly CommandGroup[] => [
-  { parent: 'store', commands: [restoreFor(features), backup, list, drill, recoveryKey] },
+  { parent: 'store', commands: [storeKey, restoreFor(features), backup, list, drill, recoveryKey] },
 ];

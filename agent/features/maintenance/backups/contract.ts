@@ -7,7 +7,7 @@ import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { key as publicKey } from '#agent/features/security/secrets/public/schemas.ts';
-import { exported, optionalParts, savedBlob } from './state/manifest.ts';
+import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
 import { isRemoteAddress, parseAddress } from './storage/address.ts';
 
 export const VERSIONS_PER_CALL = 1_000;
@@ -229,6 +229,7 @@ export const contract = {
       input: z.strictObject({}),
       output: z.object({
         key: publicKey.nullable(),
+        lineage: lineage.optional(),
         canSetAtOnce: z.boolean().describe('the caller would wait for nobody'),
       }),
     },
@@ -239,6 +240,22 @@ export const contract = {
       safeguard: 'approval',
       timeline: 'replace the recovery key of backups',
       input: z.strictObject({ key: publicKey }),
+      output: requested,
+    },
+    'backups.key': {
+      summary: "The key that encrypts backups: the store's, unless a restore has brought another.",
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.string(),
+    },
+    'backups.inherit': {
+      summary: 'Continue the backups of the mesh that this one was restored from, under its keys.',
+      role: 'admin',
+      risk: 'high',
+      safeguard: 'approval',
+      timeline: 'keep the recovery key of a restored backup',
+      input: z.strictObject({ key: z.hex().length(64), recoveryKey: publicKey.nullable(), formerMeshes: lineage }),
       output: requested,
     },
     'backups.credentials': {

@@ -36,6 +36,7 @@ const requested = z.strictObject({ request: requestId });
 
 export const outputs = defineOutputs({
   'backups.schedule': requested,
+  'backups.inherit': requested,
   'backups.forget': requested,
   'backups.set-recovery-key': requested,
 });

@@ -84,7 +84,9 @@ function requireBackup({ found, isNested }: Target, typed: string, keyFile: stri
   if (found === 'other-key' || (found === 'empty' && isNested))
     throw new Fault(
       errors['RN-OBJECT-008'],
-      keyFile === undefined ? 'the backup is from another mesh' : `${keyFile} is not the key of this backup`,
+      keyFile === undefined
+        ? 'the backup is from another mesh'
+        : `${keyFile} is not the key of this backup: it has a typing error, or is another mesh's`,
       {
         next: 'Add --key-file FILE with the recovery key, or the `store.key`, of the mesh that made it.',
       },

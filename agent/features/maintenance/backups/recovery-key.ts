@@ -4,6 +4,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import {
+  grouped,
   ownRecoveryFile,
   readRecoveryFile,
   type RecoveryFile,
@@ -26,8 +27,16 @@ export function privateKeyOf(digits: string): KeyObject {
   return createPrivateKey({ key: Buffer.from(PKCS8_PREFIX + digits, 'hex'), format: 'der', type: 'pkcs8' });
 }
 
+export function keyOfBackups(client: AgentClient, context: VerbContext): Promise<string> {
+  return client
+    .call('backups.key', {}, patient(context))
+    .catch((error: unknown) =>
+      isFault(error, 'RN-AGENT-008') ? client.call('objects.key', {}, patient(context)) : Promise.reject(error),
+    );
+}
+
 export async function recoveryFileOfMesh(client: AgentClient, context: VerbContext): Promise<RecoveryFile> {
-  return ownRecoveryFile(await client.call('objects.key', {}, patient(context)), context.env);
+  return ownRecoveryFile(await keyOfBackups(client, context), context.env);
 }
 
 /** Before a backup: creates the key if the mesh has none, and adds a target's credentials to its file. */
@@ -64,8 +73,9 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
   const isNew = invocation.flag('new') || (key === null && name === undefined);
   const fits =
     file.storeKey === own.storeKey && file.secretsKeys.some((each) => publicKeyOf(privateKeyOf(each)) === key);
+  if (name !== undefined && !fits) throw misfitOf(name, file, own.storeKey);
   if (!isNew && !fits)
-    throw new Fault(errors['RN-BACKUP-009'], `${name ?? 'this computer'} does not have the mesh's recovery key`, {
+    throw new Fault(errors['RN-BACKUP-009'], "this computer does not have the mesh's recovery key", {
       next: 'Check your copy with --key-file FILE. If it is lost, make another with --new, and back up again.',
     });
   if (invocation.flag('dryRun')) return sayWould(context, isNew ? ['create a recovery key'] : []);
@@ -73,6 +83,24 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
   context.output.document('store-recovery-key', { path, isNew });
   context.output.line(printable(`${path} is the mesh's recovery key. ${ADVICE}`));
   if (isNew) context.output.note('It opens the secrets of the generations that are made from now on.');
+}
+
+function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {
+  const fault = (text: string, effect = errors['RN-BACKUP-009'].effect): Fault =>
+    new Fault(errors['RN-BACKUP-009'], text, {
+      effect,
+      next: 'Compare it with the original, which `robonet backup key` shows on the computer that made it.',
+    });
+  const expected = grouped(storeKey).split('-');
+  const wrong = grouped(file.storeKey)
+    .split('-')
+    .flatMap((group, index) => (group === expected[index] ? [] : [index + 1]));
+  const opensNothing = 'This copy opens nothing in the backups.';
+  if (wrong.length === expected.length) return fault(`${name} is the recovery key of another mesh`, opensNothing);
+  if (wrong.length > 0)
+    return fault(`${name} has a typing error in group ${wrong.join(', ')} of its first key`, opensNothing);
+  if (file.secretsKeys.length === 0) return fault(`${name} lacks the line "secrets key"`);
+  return fault(`the secrets key in ${name} has a typing error, or was replaced with --new`);
 }
 
 /** The private half is on the disk before anything is sealed to it. Returns the file's path. */

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { access, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
+import { INHERITANCE, inheritance } from './inheritance.ts';
 import { ANY_NODE, SCHEDULES } from './keys.ts';
 import { keyOf, RECOVERY_KEY, RESULTS, schedule } from './registry.ts';
 
@@ -19,6 +20,9 @@ export const rules: readonly WriteRule[] = [
     return ended && [loss(`end the backups to ${ended.path}`)];
   }),
   onDelete(RESULTS, (key, { names }) => (names(SCHEDULES).includes(key) ? [] : undefined)),
+  onPut(INHERITANCE, inheritance, (rest) =>
+    rest === '' ? [access("encrypt all later backups with another mesh's key, and take its names over")] : undefined,
+  ),
   onPut(RECOVERY_KEY, z.string(), (rest, key) =>
     rest === '' ? [access(`set the recovery key ${key}, whose holder can read every secret of the mesh`)] : undefined,
   ),

@@ -70,7 +70,10 @@ export class SavedState {
       const value = unseal(blobName(kind, id), envelope, privateKeyOf(key));
       if (value !== undefined) return value;
     }
-    const why = keys.length === 0 ? 'this key lacks the line "secrets key"' : 'it was sealed to another secrets key';
+    const why =
+      keys.length === 0
+        ? 'this key lacks the line "secrets key"'
+        : 'the secrets key has a typing error, or it was sealed to another secrets key';
     throw new Fault(errors['RN-BACKUP-009'], `${why}; give the whole recovery key with --key-file`);
   }
 

@@ -11,6 +11,7 @@ import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
 import { readBackup } from './backup-disk.ts';
 import type { Bucket } from './generations.ts';
+import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './inheritance.ts';
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
 import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
@@ -81,7 +82,13 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       platform.loop('looking for data without a backup', { every: 3 * CHECK_MS, startNow: true, wakeOn }, findData);
       const activity = 'starting scheduled backups';
       platform.loop(activity, { every: CHECK_MS }, () => scheduler.check());
-      const check = (): void => void health.loop(activity).run(() => scheduler.check());
+      const check = (): void => {
+        void health.loop(activity).run(() => scheduler.check());
+        health.loop('keeping names from the former mesh').runUntilDone(async () => {
+          const former = formerMeshesOf(platform);
+          if (former.length > 0) (await platform.use('ingress')).setFormerMeshes(former);
+        });
+      };
       unsubscribe = store.onChange('approved/', check);
       check();
     },
@@ -107,12 +114,14 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           () => false,
         );
         const isEnough = authority.actsAsAdmin(principal) && (platform.node.policy().admins ?? 1) <= 1;
-        return { key: registry.recoveryKey(), canSetAtOnce: hasQuorum && isEnough };
+        return { key: registry.recoveryKey(), lineage: lineageOf(platform), canSetAtOnce: hasQuorum && isEnough };
       },
       'backups.set-recovery-key': async ({ key }) => {
         const writes = [{ kind: 'put', key: RECOVERY_KEY, value: key }] as const;
         return { request: (await store.requestApproval({ writes }, 'set the recovery key of backups')).request };
       },
+      'backups.key': (_, { principal }) => backupKeyOf(platform.as(principal)),
+      'backups.inherit': (input) => requestInheritance(platform, input),
       'backups.credentials': ({ path }, { principal }) => {
         if (principal.kind !== 'agent' && !authority.actsAsAdmin(principal))
           throw new Fault('RN-MESH-131', "the credentials of a backup need an admin's key");

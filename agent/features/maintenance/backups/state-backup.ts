@@ -102,7 +102,7 @@ export class StateBackup {
     const parts = [...(given ?? this.#earlier?.parts ?? [])];
     const listing = await stateOfMesh(this.#client, parts, this.#context);
     if (listing === undefined) return undefined;
-    const { key } = await this.#client.call('backups.recovery-key', {});
+    const { key, lineage } = await this.#client.call('backups.recovery-key', {});
     const failed = listing.unlisted.map(({ kind, error }) => ({ name: `each ${kind}`, error }));
     const items = this.#carryOver((item) => listing.unlisted.some(({ kind }) => kind === item.kind));
     for (const item of listing.items.map((each) => withInconsistency(each, volumes)))
@@ -118,16 +118,20 @@ export class StateBackup {
         const isWhole = item.blobs.every(({ id }) => this.#blobs.has(blobName(item.kind, id)));
         items.push(isWhole ? item : earlier);
       }
+    const unrestored = lineage !== undefined && lineage.length > 1 ? await this.#carryUnrestored(items) : [];
+    items.push(...unrestored);
     // An earlier copy of an app may need an image or a secret that the mesh no longer has.
     const needed = new Set(items.flatMap(({ needs }) => needs));
     for (const item of items) needed.delete(keyOf(item));
-    if (failed.length > 0) items.push(...this.#carryOver((item) => needed.has(keyOf(item))));
+    if (failed.length + unrestored.length > 0) items.push(...this.#carryOver((item) => needed.has(keyOf(item))));
 
     const nodes = (await this.#client.call('status', {})).nodes.map(({ name }) => name).sort();
     const outdated = [...(volumes?.failed ?? []), ...failed].map(({ name }) => name);
     const manifest: Manifest = {
       parts,
       nodes,
+      lineage,
+      recoveryKey: key,
       volumes: volumes?.generation,
       items,
       omitted: listing.omitted,
@@ -159,6 +163,16 @@ export class StateBackup {
       }
       this.#blobs.set(name, entries);
     }
+  }
+
+  /** What a restore has left out must stay in the backup, so that the restore can be repeated. */
+  async #carryUnrestored(present: readonly SavedItem[]): Promise<SavedItem[]> {
+    const last = await this.#client.call('backups.last-restore', {});
+    if (last === null) return [];
+    const mayBeMissing = (item: SavedItem): boolean =>
+      !last.isFinished || last.more > 0 || last.missing.includes(titleOf(item).slice(0, 100));
+    const keys = new Set(present.map(keyOf));
+    return this.#carryOver((item) => !keys.has(keyOf(item)) && mayBeMissing(item));
   }
 
   #carryOver(isWanted: (item: SavedItem) => boolean): SavedItem[] {

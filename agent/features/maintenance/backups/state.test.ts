@@ -233,7 +233,7 @@ test('a member without a key can neither redirect a backup, change its key, nor 
     await b.client.call('backups.schedule', { path: 'other:home', everyMs: 86_400_000, keep: 1, systemDisk: false }),
   ];
   for (const { request } of requests) expect((await b.client.call('request', { request })).phase).toBe('open');
-  expect(await b.client.call('backups.recovery-key', {})).toEqual({ key, canSetAtOnce: false });
+  expect(await b.client.call('backups.recovery-key', {})).toMatchObject({ key, canSetAtOnce: false });
   await expect(b.client.call('backups.credentials', { path: 'other:home' })).rejects.toThrow("admin's key");
   const read = (id) => text(b.client.stream('backups.blob', { kind: 'secret', id }));
   await expect(read('token outdated')).rejects.toThrow('another version');

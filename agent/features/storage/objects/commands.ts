@@ -76,15 +76,6 @@ const verbs: readonly VerbSpec[] = [
     exits: [[EXIT.failed, 'some data has no intact copy, or a node could not be checked'], agentSilent],
     run: async (invocation, context) => (await import('./status-command.ts')).scrub(invocation, context),
   },
-  {
-    name: 'key',
-    summary: 'print the recovery key',
-    description: 'It decrypts the store and its backups. Keep it away from the nodes and from the backup.',
-    options: [{ flags: '--import <file>', text: 'give the key to this node, after all nodes that had it were lost' }],
-    examples: [['robonet store key', 'print it, to save it in a password manager']],
-    exits: [agentSilent],
-    run: async (invocation, context) => (await import('./key-command.ts')).key(invocation, context),
-  },
 ];
 
 export const commands: readonly CommandGroup[] = [

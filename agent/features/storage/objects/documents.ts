@@ -62,6 +62,7 @@ export const documents = {
   'store-rebuild': documentOf('store-rebuild', rebuildStatus.shape).describe('`store rebuild`'),
   'store-key': documentOf('store-key', {
     key: z.string(),
+    backupKey: z.string().optional().describe('opens the backups of a mesh that was restored from another'),
     secretsKeys: z.array(z.string()).describe("the keys of the backups' secrets, if this computer has them"),
     dataKeys: z.array(z.string()).describe('the keys that replaced it for new data'),
   }).describe('`store key`'),

@@ -10,6 +10,11 @@ export const BACKUP_SCHEDULE = 'backup schedule';
 
 export const optionalParts = z.array(z.enum(OPTIONAL_PARTS)).describe('what a backup holds only on request');
 
+export const lineage = z
+  .array(z.string().max(64))
+  .max(100)
+  .describe('ids of meshes, each restored from the one before; empty if unknown');
+
 export const savedBlob = z.object({
   id: z.string().max(1_000),
   access: z.enum(['private', 'host']).optional(),
@@ -38,6 +43,10 @@ export type Exported = z.infer<typeof exported>;
 export const manifestSchema = z.object({
   parts: optionalParts,
   nodes: z.array(z.string()),
+  /** Ends with the mesh that wrote it. */
+  lineage: lineage.optional(),
+  /** The public key that its secrets are sealed to. */
+  recoveryKey: z.string().nullish(),
   /** The generation of volumes from the same run. */
   volumes: z.int().optional(),
   items: z.array(savedItem),

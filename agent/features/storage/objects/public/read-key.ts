@@ -2,6 +2,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { errors } from './errors.ts';
 
+export const KEY_DIGITS = 64;
 const KEY_FILE_BYTES_MAX = 65_536;
 
 /** Accepts the key with or without its dashes, in either case, on one line or several. */
@@ -15,12 +16,27 @@ export function readText(path: string): string {
   return file.text;
 }
 
-export function parseKey(text: string, path: string): string {
-  const secret = text
-    .replaceAll(/^\s*#.*$/gmu, '')
+/** The letters O, I and L are no hexadecimal digits, so they stand for those that they look like. */
+export function digitsOf(text: string): string {
+  return text
     .replaceAll(/[\s\p{Pd}]/gu, '')
-    .toLowerCase();
-  if (!/^[0-9a-f]{64}$/.test(secret))
-    throw new Fault(errors['RN-OBJECT-008'], `${path} does not hold a recovery key, which has 64 hexadecimal digits`);
-  return secret;
+    .toLowerCase()
+    .replaceAll('o', '0')
+    .replaceAll(/[il]/g, '1');
+}
+
+export function parseKey(text: string, source: string): string {
+  const secret = digitsOf(text.replaceAll(/^\s*#.*$/gmu, ''));
+  if (/^[0-9a-f]{64}$/.test(secret)) return secret;
+  const wrongAt = secret.search(/[^0-9a-f]/);
+  const isSimilar = secret.replaceAll(/[^0-9a-f]/g, '').length > Math.max(KEY_DIGITS / 2, secret.length - 8);
+  if (!isSimilar)
+    throw new Fault(errors['RN-OBJECT-008'], `${source} does not hold a recovery key, which has 64 hexadecimal digits`);
+  const what =
+    wrongAt < 0
+      ? `it has ${secret.length} instead of 64 hexadecimal digits`
+      : `group ${Math.floor(wrongAt / 8) + 1} has a character other than 0-9 and a-f`;
+  throw new Fault(errors['RN-OBJECT-008'], `${source} has a typing error: ${what}`, {
+    next: 'Compare it with the printed key.',
+  });
 }

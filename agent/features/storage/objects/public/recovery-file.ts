@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { asInvokingUser, type Environment } from '#mesh/driver/operator/user-folder.ts';
 import { errors } from './errors.ts';
-import { parseKey, readText } from './read-key.ts';
+import { digitsOf, KEY_DIGITS, parseKey, readText } from './read-key.ts';
 import { StoreKey } from './store-key.ts';
 
 export interface RecoveryFile {
@@ -21,19 +21,47 @@ export interface RecoveryFile {
 }
 
 const HEADING = '# The recovery key of a roboNet mesh.';
+const TARGET = /^[ \t#]*target +(\S.*?) ?: *(\{.*)$/gimu;
+const LABELLED = /^[\s#]*(secrets?|data|backup)[\s_-]*key\s*[:=]?(.*)$/iu;
 
 export function grouped(secret: string): string {
   return secret.replaceAll(/.{8}(?!$)/g, '$&-');
 }
 
 export function readRecoveryFile(path: string): RecoveryFile {
-  const text = readText(path);
-  const targets = [...text.matchAll(/^\s*#\s*target (.+?): (\{.*)$/gmu)];
+  return parseRecoveryFile(readText(path), path);
+}
+
+/** Also as a person retypes it: in any case and spacing, and with or without the `#` and the label of the secrets key. */
+export function parseRecoveryFile(text: string, source: string): RecoveryFile {
+  const labelled: { readonly label: string; digits: string }[] = [];
+  let plain = '';
+  const lines = text.replaceAll(TARGET, '').split(/[\r\n]+|(?<=[\da-f]{4} {0,9})(?=#? ?secrets? ?key)/iu);
+  for (const line of lines) {
+    const [, label, rest = ''] = LABELLED.exec(line) ?? [];
+    const last = labelled.at(-1);
+    // A comment of the owner may begin with the same words.
+    const isKey =
+      label !== undefined && (/[\da-f]{8}/.test(digitsOf(rest)) || (plain !== '' && /:[\s\da-f]*$/i.test(line)));
+    if (isKey) labelled.push({ label: label.toLowerCase(), digits: digitsOf(rest) });
+    else if (/^\s*#|robonet|restic/i.test(line)) continue;
+    else if (last !== undefined && last.digits.length < KEY_DIGITS) last.digits += digitsOf(line);
+    else plain += digitsOf(line);
+  }
+  const keysOf = (wanted: string): string[] =>
+    labelled
+      .filter(({ label }) => wanted.startsWith(label))
+      .map(({ digits }) => parseKey(digits, `the ${wanted} key in ${source}`));
+  const parts = plain.length % KEY_DIGITS === 0 ? plain.match(/.{64}/g) : null;
+  const [first = '', ...unlabelled] = (parts ?? [plain]).map((digits) => parseKey(digits, source));
   return {
-    storeKey: parseKey(text, path),
+    // `store key` prints that line on a mesh that has inherited its backups.
+    storeKey: keysOf('backup')[0] ?? first,
     hasHeading: text.includes(HEADING),
-    secretsKeys: Array.from(text.matchAll(/^\s*#\s*secrets key:(.*)$/gimu), ([, key = '']) => parseKey(key, path)),
-    targets: Object.fromEntries(targets.map(([, address = '', credentials = '']) => [address, credentials])),
+    secretsKeys: [...unlabelled, ...keysOf('secrets')],
+    targets: Object.fromEntries(
+      Array.from(text.matchAll(TARGET), ([, address = '', credentials = '']) => [address, credentials]),
+    ),
   };
 }
 
@@ -60,7 +88,7 @@ export function ownRecoveryFile(storeKey: string, env: Environment): RecoveryFil
 export function saveRecoveryFile(file: RecoveryFile, env: Environment): string {
   const lines = [
     `${HEADING} Keep every line, in a safe place away from the nodes.`,
-    '# To restore: robonet store restore --from TARGET --key-file THIS_FILE',
+    '# To restore: robonet backup restore --from TARGET --key-file THIS_FILE',
     ...recoveryLines(file),
   ];
   return asInvokingUser(env, (folder) => {

@@ -2,9 +2,11 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { readKey, readText, parseKey } from './public/read-key.ts';
-import { patient } from './public/transfer.ts';
-import { grouped, ownRecoveryFile, recoveryLines } from './public/recovery-file.ts';
+import { readKey, readText, parseKey } from '#agent/features/storage/objects/public/read-key.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
+import { grouped, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
+import { recoveryFileOfMesh } from './recovery-key.ts';
+
 /** A comment to earlier releases, and to a restore from a backup, which needs only the first key. */
 const DATA_KEY_LABEL = '# data key:';
 
@@ -19,14 +21,24 @@ export async function key(invocation: Invocation, context: VerbContext): Promise
     file === undefined ? await client.call('objects.data-keys', {}, patient(context)).catch(none) : readDataKeys(file);
   if (file !== undefined)
     await client.call('objects.import-key', { secret, ...(dataKeys.length > 0 && { dataKeys }) }, patient(context));
-  const recovery = ownRecoveryFile(secret, context.env);
+  const recovery = await recoveryFileOfMesh(client, context);
+  const backupKey = recovery.storeKey === secret ? undefined : grouped(recovery.storeKey);
   const secretsKeys = recovery.secretsKeys.map(grouped);
-  context.output.document('store-key', { key: grouped(secret), dataKeys: dataKeys.map(grouped), secretsKeys });
+  context.output.document('store-key', {
+    key: grouped(secret),
+    dataKeys: dataKeys.map(grouped),
+    secretsKeys,
+    backupKey,
+  });
   if (file !== undefined) {
     context.output.line('imported the key; the other verified nodes fetch it from this one');
     return;
   }
-  context.output.line(...recoveryLines(recovery), ...dataKeys.map((each) => `${DATA_KEY_LABEL} ${grouped(each)}`));
+  context.output.line(
+    ...recoveryLines({ ...recovery, storeKey: secret }),
+    ...dataKeys.map((each) => `${DATA_KEY_LABEL} ${grouped(each)}`),
+  );
+  if (backupKey !== undefined) context.output.line(`# backup key: ${backupKey}`);
   if (secretsKeys.length === 0)
     context.output.note('This opens no secrets in a backup. For the key that does, run `robonet store recovery-key`.');
 }
