@@ -49,6 +49,10 @@ export function rescue(
   const { holder, standbys, isPinned } = record;
   const offline = [holder, ...standbys].filter((node) => memberOf(parts, node) !== undefined && !isOnline(parts, node));
   const assumesOff = offline.map((node) => nameOf(parts, node));
+  const repairs = parts.platform.node.ownStatus().mesh?.repairs ?? [];
+  const beforeRepair = repairs.flatMap(({ kind, nodes }) => (kind === 'unfollowed' ? nodes : []));
+  if (newest !== undefined && beforeRepair.includes(newest))
+    return { next: `let ${newest} adopt the quorum repair, after which its copy can be used` };
   const lacksVoters = offline.includes(holder) && !hasVotersForFailover(parts, { holder, standbys: [] });
   if (newest !== undefined && memberOf(parts, holder) !== undefined && (isPinned || lacksVoters)) {
     const name = nameOf(parts, holder);
