@@ -63,11 +63,13 @@ function checkUndisturbed({ history }: World, app: App, { holder, starts }: Base
 }
 
 function checkFailover(
-  { history }: World,
+  { history, faults: log }: World,
   app: App,
   { kind, machines, from }: Period,
   faults: readonly Period[],
 ): void {
+  // A holder is pinned while a voter is away, and needs a moment after its return.
+  if (log.recent(from).some(({ until }) => until > from - SETTLE_MS && until < now())) return;
   const isOneLastingFault = faults.every((fault) => fault.kind === kind && fault.until > now());
   const isStuck = app.holder === machines[0] && app.servedAt >= from - 1_000 && app.wanted === 'running';
   if (isOneLastingFault && isStuck && now() - from > FAILOVER_MS[kind])

@@ -16,10 +16,14 @@ const NODE_OPTIONS = [
   '--single-threaded-gc',
 ];
 
+/** A process keeps some memory of every job. */
+const JOBS_PER_PROCESS = 100;
+
 export class Simulator {
   readonly #folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'robonet-sim-'));
   readonly #program = join(this.#folder, 'simulator.mjs');
   readonly #idle: ChildProcess[] = [];
+  readonly #jobCounts = new WeakMap<ChildProcess, number>();
 
   /** `changes` break the product, to show that a check can fail. */
   static async build(changes: readonly SourceChange[] = []): Promise<Simulator> {
@@ -69,7 +73,11 @@ export class Simulator {
     return new Promise((resolve, reject) => {
       const onExit = (): void => reject(new Error(`the simulator ended during ${JSON.stringify(request)}`));
       worker.once('exit', onExit).once('message', (response) => {
-        this.#idle.push(worker.off('exit', onExit));
+        const count = (this.#jobCounts.get(worker) ?? 0) + 1;
+        this.#jobCounts.set(worker, count);
+        worker.off('exit', onExit);
+        if (count < JOBS_PER_PROCESS) this.#idle.push(worker);
+        else worker.disconnect();
         resolve(response as Response);
       });
       worker.send(request);
