@@ -262,6 +262,7 @@ declare module '#core/node/command-line/invocation.ts' {
     door: true;
     env: true;
     envFile: true;
+    exclude: true;
     file: true;
     fromStore: true;
     input: true;

@@ -1,4 +1,4 @@
-/** How the agent and the provisioner install Podman, btrfs-progs for volumes, and arping for floating addresses. */
+/** How the agent and the provisioner install Podman, btrfs-progs for volumes, restic for backups, and arping for floating addresses. */
 
 export const PODMAN_PACKAGES = [
   'podman',
@@ -9,6 +9,7 @@ export const PODMAN_PACKAGES = [
   'iptables',
   'nftables',
   'btrfs-progs',
+  'restic',
   'iputils-arping',
 ];
 

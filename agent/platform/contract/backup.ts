@@ -77,8 +77,10 @@ export interface StateKindOn<Host, Value> {
   list(platform: Host, parts: readonly OptionalPart[]): Promise<StateItem<Value>[]> | StateItem<Value>[];
   /** Any member may ask for any id, so only a kind with `blobAccess` may return something confidential. */
   readBlob?(platform: Host, id: string): AsyncIterable<Uint8Array>;
-  /** `private` text is sealed to the recovery key before it leaves its node. `host` files are read in every run. */
+  /** `private` text is sealed to the recovery key before it leaves its node. `host` files are compared in every run. */
   blobAccess?(id: string): 'private' | 'host' | undefined;
+  /** Where a `host` blob is on this node, without links. Throws unless it may be read. */
+  hostPath?(platform: Host, id: string): Promise<string>;
   /** Whether the mesh's item is of no use with only these nodes. It then returns with an app that was lost. */
   isLost?(value: Value, nodes: Restore['nodes']): boolean;
   /** For an item that the mesh lacks. It changes nothing. */

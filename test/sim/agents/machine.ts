@@ -11,6 +11,8 @@ import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import type { Rng } from '#core/random/random.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
+import { RESTIC } from '#agent/features/maintenance/backups/restic/port.ts';
+import { fakeRestic } from './fakes/restic.ts';
 import { fakeBackupDisk } from './fakes/backup-disk.ts';
 import type { FakeHost, VolumeFiles } from './fakes/host.ts';
 import { FakeVolumeDisk } from './fakes/volume-disk.ts';
@@ -228,6 +230,7 @@ export class SimMachine implements NetworkHost, FakeHost {
   #open<Calls extends object>(port: Port<Calls>): Calls {
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);
+    if (port === RESTIC) return fakeRestic(this, this.workloads.hostFolders);
     if (port === listenersPort) {
       const sockets = listenersPort.linux(FOLDERS);
       const ready = (name: string): Promise<void> => this.call(`listeners.${name}`, 20, () => undefined);

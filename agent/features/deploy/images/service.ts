@@ -1,6 +1,6 @@
 /** The images feature inside the running agent. */
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
-import { missingSupport } from '#agent/features/deploy/volumes/public/support.ts';
+import { hasRestic, missingSupport } from '#agent/features/deploy/volumes/public/support.ts';
 import { containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
@@ -104,7 +104,7 @@ function ignoreLostQuorum(error: unknown): void {
 
 async function setUp(platform: Platform): Promise<string> {
   const engine = platform.workloads.containers;
-  const wasThere = engine.isInstalled() && missingSupport() === null;
+  const wasThere = engine.isInstalled() && missingSupport() === null && hasRestic();
   if (!wasThere) await engine.install();
   platform.announce({ skills: containerSkills(engine) });
   return wasThere ? 'Podman was already installed' : 'Podman is installed';

@@ -19,6 +19,15 @@ export async function* packHostPath(platform: Platform, name: string, path: stri
   }
 }
 
+export async function resolveHostPath(platform: Platform, name: string, path: string): Promise<string> {
+  requireGrant(platform, name, path);
+  try {
+    return await platform.machine.use(HOST_PATHS).resolve(path);
+  } catch (error) {
+    throw faultOf(path, error);
+  }
+}
+
 /** Returns false, and changes nothing, if the path holds files. */
 export async function fillHostPath(
   platform: Platform,

@@ -4,7 +4,7 @@ import { dataPathsOf } from './public/host-data.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import type { OptionalPart, StateItem } from '#agent/platform/contract/backup.ts';
 import type { Platform, StateKind } from '#agent/platform/feature.ts';
-import { packHostPath } from './backup-host-paths.ts';
+import { packHostPath, resolveHostPath } from './backup-host-paths.ts';
 import { planService } from './backup-restore.ts';
 import { blobId, parseBlobId, savedService, type SavedService } from './saved-service.ts';
 import { Records } from './records.ts';
@@ -76,6 +76,7 @@ const services: StateKind<SavedService> = {
         JSON.stringify((await wholeSource(platform, service, reference, platform.authority.ofAgent('backups'))).source),
       );
   },
+  hostPath: (platform, id) => resolveHostPath(platform, parseBlobId(id).service, parseBlobId(id).reference),
   plan: planService,
 };
 

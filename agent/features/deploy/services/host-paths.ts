@@ -9,6 +9,8 @@ import { HOST_PATHS_SCRIPT } from './shell/scripts.ts';
 export interface HostPaths {
   /** `unknown` inside a folder that the agent may not enter. A device counts as a file. */
   kindOf(path: string): Promise<'file' | 'folder' | 'missing' | 'unknown'>;
+  /** The path without links. Throws if it or its disk is missing. */
+  resolve(path: string): Promise<string>;
   /** A tar archive. Throws if the path or its disk is missing. */
   pack(path: string): AsyncIterable<Uint8Array>;
   /** Returns false, and changes nothing, if the path holds files. A broken archive leaves it empty. */
@@ -40,6 +42,7 @@ const linux: HostPaths = {
     lookups.set(path, lookup);
     return lookup;
   },
+  resolve: (path) => runAsRoot(scriptFor('resolve', path)),
   pack: (path) => streamAsRoot(scriptFor('pack', path)),
   fill: async (path, archive) => {
     const staging = await runAsRoot(scriptFor('stage', path));
@@ -63,6 +66,14 @@ const linux: HostPaths = {
 
 export const HOST_PATHS: Port<HostPaths> = {
   name: 'the disk of a host path',
-  deadlines: { kindOf: MINUTE, create: MINUTE, pack: HOUR, remove: HOUR, fill: 14 * DAY, unpack: 14 * DAY },
+  deadlines: {
+    kindOf: MINUTE,
+    create: MINUTE,
+    resolve: HOUR,
+    pack: HOUR,
+    remove: HOUR,
+    fill: 14 * DAY,
+    unpack: 14 * DAY,
+  },
   linux: () => linux,
 };

@@ -259,6 +259,11 @@ export interface VolumeUndo {
   readonly skips: { name: string; reason: string }[];
 }
 
+export interface HeldFolder {
+  readonly path: string;
+  readonly release?: () => void;
+}
+
 export interface Volumes {
   /** For a plan: the window of the service's volumes on these nodes, unless it demands one. Undefined without standbys. */
   windowOn(service: string, nodes: readonly string[]): Promise<number | undefined>;
@@ -286,6 +291,8 @@ export interface Volumes {
   holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
   /** Why no standby would take over if the holder failed now, or null. */
   whyNoFailover(service: string): Promise<string | null>;
+  /** For reading on the holder: a local volume, or a volume in a snapshot, which is kept until it is released. */
+  holdFolder(service: string, name: string, snapshot: string | undefined): HeldFolder;
   /** Where a volume is on this node, which must be its holder. */
   folderOf(service: string, name: string): Promise<string>;
   /** Call while the service is not running, and start it at once. Throws if the data is not here. */

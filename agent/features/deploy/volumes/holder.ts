@@ -4,7 +4,7 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { isLiveLost, openLive, pathOf, prepare } from './contents.ts';
-import type { Update, VolumeLayout, VolumePlan } from './contract.ts';
+import type { HeldFolder, Update, VolumeLayout, VolumePlan } from './contract.ts';
 import { refused, unavailable } from './public/errors.ts';
 import { fetchSnapshot } from './fetch.ts';
 import { packFolder } from './folders.ts';
@@ -254,6 +254,15 @@ export class Holder {
       this.replicator.hold(snapshot)();
       return snapshot;
     });
+  }
+
+  holdFolder(name: string, snapshot: string | undefined): HeldFolder {
+    const { record, copy, service } = this.#set;
+    const kind = record.volumes[name];
+    if (kind === 'local' && snapshot === undefined) return { path: pathOf(this.#set, name, kind) };
+    if (kind !== 'replicated' || snapshot === undefined || !copy.snapshots.includes(snapshot))
+      throw refused(`the holder of ${service} has no such volume or snapshot`, 'Try again.');
+    return { path: `${copy.snapshotPath(snapshot)}/${name}`, release: this.replicator.hold(snapshot) };
   }
 
   async *packSnapshot(name: string, snapshot: string, path?: string): AsyncGenerator<Uint8Array> {

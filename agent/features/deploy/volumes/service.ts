@@ -234,6 +234,7 @@ export function start(platform: Platform): Service<'volumes'> {
       beginUpdate: async (service, update) => local.holder(service).beginUpdate(update),
       commitUpdate: async (service, version) => local.holder(service).commitUpdate(version),
       undoUpdate: async (service) => local.find(service)?.holder?.undoUpdate(),
+      holdFolder: (service, name, snapshot) => local.holder(service).holdFolder(name, snapshot),
       folderOf: async (service, name) => local.holder(service).folderOf(name),
       attach: async (service, volumes) => {
         await local.create(service).catch(ignoreLostQuorum);

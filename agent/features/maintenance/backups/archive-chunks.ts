@@ -5,12 +5,6 @@ const CHUNK_BYTES_MAX = 8 * CHUNK_BYTES_MIN;
 /** One block in 2,048 ends a chunk, which gives 2 MiB on average. */
 const BOUNDARY_BITS = 11;
 const SAMPLED_OFFSETS = [0, 148, 256, 508];
-/** The headers of a file this large get a chunk of their own, because every write changes their date. */
-const LARGE_FILE_BYTES = 4 * CHUNK_BYTES_MAX;
-/** With the extended header before it. */
-const HEADER_BYTES = 4 * BLOCK_BYTES;
-const HEADER = { size: 124, sizeEnd: 136, magic: 257 } as const;
-const MAGIC = Buffer.from('ustar').readInt32LE();
 
 /** Each chunk is valid until the next is requested. Files in an archive start at block boundaries, so no rolling hash is needed. */
 export async function* chunksOf(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -24,23 +18,15 @@ export async function* chunksOf(archive: AsyncIterable<Uint8Array> | Iterable<Ui
       at = at + part.length;
       length = length + part.length;
       for (; end <= length; end += BLOCK_BYTES) {
-        const isHeader = isHeaderOfLargeFile(buffer, end - BLOCK_BYTES);
         const isEnd = end === CHUNK_BYTES_MAX || (end >= CHUNK_BYTES_MIN && isBoundary(buffer, end - BLOCK_BYTES));
-        if (!isHeader && !isEnd) continue;
-        const start = isHeader ? Math.max(0, end - HEADER_BYTES) : 0;
-        if (start > 0) yield buffer.subarray(0, start);
-        yield buffer.subarray(start, end);
+        if (!isEnd) continue;
+        yield buffer.subarray(0, end);
         buffer.copyWithin(0, end, length);
         length -= end;
         end = 0;
       }
     }
   if (length > 0) yield buffer.subarray(0, length);
-}
-
-function isHeaderOfLargeFile(buffer: Buffer, block: number): boolean {
-  if (buffer.readInt32LE(block + HEADER.magic) !== MAGIC) return false;
-  return Number.parseInt(buffer.toString('latin1', block + HEADER.size, block + HEADER.sizeEnd), 8) >= LARGE_FILE_BYTES;
 }
 
 function isBoundary(buffer: Buffer, block: number): boolean {

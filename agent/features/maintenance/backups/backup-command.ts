@@ -18,6 +18,7 @@ import { diskFault, locate, lockFolder, readFstab, whyUnmounted } from './disk.t
 import { errors } from './storage/errors.ts';
 import { addressOf } from './storage/address.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
+import { excludesOf } from './exclusions.ts';
 import { partsOf } from './parts-option.ts';
 import { handOverKey, keyOfBackups, recoveryFileOfMesh } from './recovery-key.ts';
 import { isSuccessor } from './restore-record.ts';
@@ -34,6 +35,7 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
   const typed = invocation.argument(0) ?? '';
   if (typed === '')
     throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
+  excludesOf(invocation); // a wrong one must not count as a failed run
   const place = await placeOf(client, typed);
   const record = async (outcome: Outcome): Promise<boolean> =>
     client.call('backups.record', { ...place, outcome }).then(
@@ -176,6 +178,7 @@ async function preview(
     ...volumes.map((volume) => `copy the changes of volume ${referenceOf(volume)}`),
     ...(state === undefined ? [] : [`copy ${countKinds(state.items)}`]),
     ...[...(state === undefined ? [] : omissionsOf(state)), ALWAYS_OMITTED].map((text) => `leave out ${text}`),
+    ...(excludesOf(invocation) ?? earlier?.manifest.excludes ?? []).map((path) => `leave out ${path}`),
     ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
     ...expired.map((number) => `delete generation ${number}`),
   );
@@ -196,7 +199,7 @@ async function copyAll(
   // All kinds of generation get the corrected time if this computer's clock is behind.
   const time = Math.max(startedAt, result.report.done.length > 0 ? (dated ?? 0) : 0);
   const series = { ...options, keep, time };
-  const stateBackup = await StateBackup.open(client, context, folder, series);
-  const volumes = await new VolumeBackup(client, context, folder).run(series);
+  const stateBackup = await StateBackup.open(client, context, folder, series, excludesOf(invocation));
+  const volumes = await new VolumeBackup(client, context, folder, stateBackup.excludes).run(series);
   return { result, volumes, state: await stateBackup.run(partsOf(invocation), volumes) };
 }

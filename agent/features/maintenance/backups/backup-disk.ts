@@ -7,44 +7,54 @@ import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.t
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { READ_BACKUP } from './shell/scripts.ts';
+import type { DiskFile } from './storage/node-storage.ts';
 
 /** `path` is relative to `folder`. One that does not exist is empty. */
 export interface BackupDisk {
-  /** Each entry's name and size. */
-  list(folder: string, path: string): Promise<[string, number][]>;
-  read(folder: string, path: string): AsyncIterable<Uint8Array>;
+  /** Each entry's name and size, down to this depth of subfolders. */
+  list(folder: string, path: string, depth?: number): Promise<[string, number][]>;
+  read(folder: string, path: string, range?: DiskFile['range']): AsyncIterable<Uint8Array>;
 }
 
 export const BACKUP_DISK: Port<BackupDisk> = {
   name: 'the disk of the backup',
   deadlines: { list: 15 * MINUTE, read: 5 * MINUTE },
   linux: () => ({
-    list: async (folder, path) => {
-      const printed = await runAsRoot({ script: READ_BACKUP, words: ['list', folder, path] });
+    list: async (folder, path, depth = 1) => {
+      const printed = await runAsRoot({ script: READ_BACKUP, words: ['list', folder, path, String(depth)] });
       const rows = printed.split('\0').slice(0, -1);
       return rows.map((row) => [row.slice(row.indexOf(' ') + 1), Number.parseInt(row, 10)]);
     },
-    read: (folder, path) => streamAsRoot({ script: READ_BACKUP, words: ['read', folder, path] }),
+    read: (folder, path, range) => {
+      const part = range === undefined ? [] : [`skip=${range.offset}`, `count=${range.length}`];
+      return streamAsRoot({ script: READ_BACKUP, words: ['read', folder, path, ...part] });
+    },
   }),
 };
 
-const FOLDER = /^(?:mesh-[0-9a-f]{8}\/)?(?:(?:volumes|mesh)\/)?(?:(?:data|generations|expected)\/)?$/;
-const FILE = /^(?:backup\.json|index|restarted|[0-9a-f]{32}(?:\.\d+)?|\d+(?:\.[ab]|\.damaged-\d+)?)$/;
+const FOLDER =
+  /^(?:mesh-[0-9a-f]{8}\/)?(?:(?:volumes|mesh|restic\/volumes|restic\/host-paths)\/)?(?:(?:data|overflow|generations|expected|index|damaged)\/(?:[0-9a-f]{2}\/)?)?$/;
+const FILE = /^(?:backup\.json|index|restarted|[0-9a-f]{64}|[0-9a-f]{32}(?:\.\d+)?|\d+(?:\.[ab]|\.damaged-\d+)?)$/;
+
+type Request = DiskFile & { readonly path: string };
+
+export async function* readBackup(platform: Platform, file: Request, by: Principal): AsyncGenerator<Uint8Array> {
+  if (!platform.authority.actsAsAdmin(by))
+    throw new Fault('RN-MESH-131', "only an admin may read a backup on a node's disk", { next: USE_ADMIN_KEY });
+  yield* readDisk(platform, file);
+}
 
 /** Yields the file `name`, or without a name the folder's files as JSON. Root reads them, so only a backup's are offered. */
-export async function* readBackup(
-  { authority, machine }: Platform,
-  { path, folder, name }: { readonly path: string; readonly folder: string; readonly name?: string | undefined },
-  by: Principal,
+export async function* readDisk(
+  { machine }: Platform,
+  { path, folder, name, range }: Request,
 ): AsyncGenerator<Uint8Array> {
-  if (!authority.actsAsAdmin(by))
-    throw new Fault('RN-MESH-131', "only an admin may read a backup on a node's disk", { next: USE_ADMIN_KEY });
   if (!path.startsWith('/') || !FOLDER.test(folder) || (name !== undefined && !FILE.test(name)))
     throw new Fault('RN-CLI-001', 'that is not a file of a backup');
   const disk = machine.use(BACKUP_DISK);
   const isBackup = (await disk.list(path, '')).some(([entry]) => /^(?:generations|mesh-\w{8})$/.test(entry));
   if (name === undefined) {
-    const entries = isBackup ? await disk.list(path, folder) : [];
+    const entries = isBackup ? await disk.list(path, folder, /(?:data|overflow)\/$/.test(folder) ? 2 : 1) : [];
     yield Buffer.from(JSON.stringify(entries.filter(([entry]) => FILE.test(entry))));
-  } else if (isBackup) yield* disk.read(path, folder + name);
+  } else if (isBackup) yield* disk.read(path, folder + name, range);
 }

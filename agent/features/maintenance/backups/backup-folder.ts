@@ -13,9 +13,11 @@ import {
   entryList,
   type Generation,
   generationRecord,
+  type StoredFile,
   totalBytes,
 } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { Repository } from './restic/repository.ts';
 import type { Storage } from './storage/storage.ts';
 
 const FORMAT = 2;
@@ -28,9 +30,13 @@ const FORMAT_1_GENERATION = 1;
 const EXPECTED = 'expected';
 /** In that folder: an earlier backup at this path is gone, and no good run has reported that yet. */
 const RESTARTED = 'restarted';
+/** In that folder: generations have expired, and restic has not freed their space yet. */
+const UNPRUNED = 'unpruned';
 /** What file systems and desktops put on an empty disk, and what a run that was cut off at once leaves. */
 const LITTER =
   /^(?:lost\+found|System Volume Information|\$RECYCLE\.BIN|\.Trash.*|\.Spotlight-V100|\.fseventsd|\.DS_Store|backup\.json\.part)$/;
+
+type Cursor = 'verified' | 'verified-packs';
 
 const marker = z.object({ format: z.int(), key: z.string() });
 const unusable = (text: string, next?: string): Fault =>
@@ -39,6 +45,10 @@ const unusable = (text: string, next?: string): Fault =>
 export class BackupFolder {
   readonly storage: Storage;
   readonly data: DataFiles;
+  /** Has the snapshots that the generations of a subfolder list. */
+  readonly repository: Repository;
+  /** The text of `backup.json`. */
+  readonly marker: string;
   /** For messages. */
   readonly path: string;
   readonly #key: StoreKey;
@@ -52,7 +62,10 @@ export class BackupFolder {
     this.path = subfolder === '' ? storage.name : `${storage.name}/${subfolder}`;
     this.#key = key;
     this.#subfolder = subfolder;
-    this.data = new DataFiles(storage, key, this.#at('data'));
+    this.marker = `${JSON.stringify({ format: FORMAT, key: key.id })}\n`;
+    this.repository = new Repository(storage, key, subfolder === 'mesh' ? 'restic/host-paths' : 'restic/volumes');
+    // The metadata of an object is its owner's, and never names a snapshot.
+    this.data = new DataFiles(storage, key, this.#at(''), subfolder === '' ? undefined : this.repository);
   }
 
   /** The backup of volumes within this one. */
@@ -86,7 +99,7 @@ export class BackupFolder {
 
   /** Creates or upgrades the folder, and clears what an interrupted run has left. */
   async prepare(): Promise<void> {
-    const text = `${JSON.stringify({ format: FORMAT, key: this.#key.id })}\n`;
+    const text = this.marker;
     if (this.#subfolder !== '') await this.storage.prepare(this.#subfolder);
     if ((await this.#get('backup.json'))?.toString() !== text) await this.#put('backup.json', Buffer.from(text));
     for (const folder of ['data', 'generations', EXPECTED]) await this.storage.prepare(this.#at(folder));
@@ -117,6 +130,14 @@ export class BackupFolder {
 
   async wasRestarted(): Promise<boolean> {
     return (await this.#expected()).includes(RESTARTED);
+  }
+
+  needsPrune(): Promise<boolean> {
+    return this.#isExpected(UNPRUNED);
+  }
+
+  setNeedsPrune(isNeeded: boolean): Promise<void> {
+    return isNeeded ? this.#expect(UNPRUNED) : this.#stopExpecting(UNPRUNED);
   }
 
   /** Call when a run has reported them. */
@@ -199,10 +220,7 @@ export class BackupFolder {
 
   /** This run's share of the files to read back. */
   async dueForVerification(files: readonly Entry[], verifiesAll: boolean): Promise<Entry[]> {
-    // A remote target may refuse to overwrite a cursor, so its sample is random.
-    const cursor = this.storage.isRemote
-      ? randomBytes(16).toString('hex')
-      : ((await this.#get('verified'))?.toString() ?? '');
+    const cursor = await this.#cursor('verified');
     if (verifiesAll) return dueForVerification(files, cursor, Infinity);
     if (!this.storage.isRemote)
       return dueForVerification(files, cursor, Math.max(LIMITS.verifyBytesMin, totalBytes(files) / LIMITS.verifyRuns));
@@ -210,9 +228,26 @@ export class BackupFolder {
     return dueForVerification(small, cursor, LIMITS.verifyBytesRemote).slice(0, REMOTE_READS_MAX);
   }
 
+  async packsDueForVerification(packs: readonly StoredFile[], verifiesAll: boolean): Promise<StoredFile[]> {
+    const cursor = await this.#cursor('verified-packs');
+    if (verifiesAll) return dueForVerification(packs, cursor, Infinity);
+    if (this.storage.isRemote)
+      return dueForVerification(packs, cursor, LIMITS.verifyBytesRemote).slice(0, REMOTE_READS_MAX);
+    return dueForVerification(
+      packs,
+      cursor,
+      Math.max(LIMITS.verifyPackBytesMin, totalBytes(packs) / LIMITS.verifyRuns),
+    );
+  }
+
   /** The last version that was read back. */
-  async writeCursor(version: string): Promise<void> {
-    if (!this.storage.isRemote) await this.#put('verified', Buffer.from(version));
+  async writeCursor(version: string, name: Cursor = 'verified'): Promise<void> {
+    if (!this.storage.isRemote) await this.#put(name, Buffer.from(version));
+  }
+
+  /** A remote target may refuse to overwrite a cursor, so its sample is random. */
+  async #cursor(name: Cursor): Promise<string> {
+    return this.storage.isRemote ? randomBytes(16).toString('hex') : ((await this.#get(name))?.toString() ?? '');
   }
 
   /** From a remote target, the second copy is downloaded only if there is a doubt. */

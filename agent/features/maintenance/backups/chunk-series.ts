@@ -1,18 +1,25 @@
-/** Generations whose entries are the chunks of streams, in order. Equal chunks share a file. */
+/** Generations whose entries are snapshots of restic, or the chunks of streams in order. Equal chunks share a file. */
+import type { AgentClient } from '#agent/api/client.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { chunksOf } from './archive-chunks.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { errors } from './storage/errors.ts';
-import type { Entry } from './generations.ts';
+import type { Failure } from './contract.ts';
+import { type Entry, snapshotOf } from './generations.ts';
 import { Inventory } from './inventory.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { archiveOf } from './restic/archive.ts';
+import { type Files, type SnapshotOptions, Snapshots } from './snapshots.ts';
 
 /** Transfers overlap, so that the latency of a remote target does not limit them. */
 const CHUNKS_AT_ONCE = 4;
+/** The only member of the archive of a host path that is a file. */
+const SINGLE_FILE = '.robonet-file';
 
-export interface SeriesOptions {
+export interface SeriesOptions extends SnapshotOptions {
   readonly keep: number;
-  readonly time: number;
-  readonly verifiesAll: boolean;
 }
 
 export interface SeriesResult {
@@ -20,10 +27,13 @@ export interface SeriesResult {
   readonly generation: number | undefined;
   readonly copiedBytes: number;
   readonly verifiedBytes: number;
-  /** Damaged chunks that could not be copied again, and generations that were set aside. */
+  /** Damaged chunks and snapshots that could not be copied again, and generations that were set aside. */
   readonly lostChunks: number;
   readonly lostGenerations: number;
+  readonly pruneFailure?: Failure | undefined;
 }
+
+const isChunk = (entry: Entry): boolean => snapshotOf(entry) === undefined;
 
 /** Keeps a rejection from counting as unhandled while its promise waits in a queue. */
 function queued<Value>(promise: Promise<Value>): Promise<Value> {
@@ -31,7 +41,14 @@ function queued<Value>(promise: Promise<Value>): Promise<Value> {
   return promise;
 }
 
+/** The content of a snapshot is a tar archive. */
 export async function* contentOf(folder: BackupFolder, entries: readonly Entry[]): AsyncGenerator<Uint8Array> {
+  const snapshot = entries[0] && snapshotOf(entries[0]);
+  if (snapshot !== undefined) {
+    const root = await folder.repository.root(snapshot.tree);
+    yield* archiveOf(folder.repository, root, root.type === 'dir' ? '.' : SINGLE_FILE);
+    return;
+  }
   const reading: Promise<Uint8Array[]>[] = [];
   for (const entry of entries) {
     reading.push(queued(Array.fromAsync(folder.data.read(entry))));
@@ -40,15 +57,16 @@ export async function* contentOf(folder: BackupFolder, entries: readonly Entry[]
   for (const chunk of reading) yield* await chunk;
 }
 
-/** Throws if a chunk is damaged or missing. */
+/** Throws if a part is damaged or missing. */
 export async function verifyContent(folder: BackupFolder, entries: readonly Entry[]): Promise<void> {
-  for (const entry of entries) await Array.fromAsync(folder.data.read(entry));
+  await Array.fromAsync(contentOf(folder, entries), ({ length }) => length);
 }
 
 /** One run's changes to a series. */
 export class ChunkSeries {
   /** The streams of the newest generation, by name. */
   readonly earlier: ReadonlyMap<string, Entry[]>;
+  readonly snapshots: Snapshots;
   readonly #folder: BackupFolder;
   readonly #inventory: Inventory;
   readonly #options: SeriesOptions;
@@ -57,7 +75,14 @@ export class ChunkSeries {
   #copiedBytes = 0;
   #verifiedBytes = 0;
 
-  private constructor(folder: BackupFolder, inventory: Inventory, options: SeriesOptions, signal: AbortSignal) {
+  private constructor(
+    folder: BackupFolder,
+    inventory: Inventory,
+    snapshots: Snapshots,
+    options: SeriesOptions,
+    signal: AbortSignal,
+  ) {
+    this.snapshots = snapshots;
     this.earlier = Map.groupBy(inventory.newest?.entries ?? [], ({ name }) => name);
     this.#folder = folder;
     this.#inventory = inventory;
@@ -66,14 +91,33 @@ export class ChunkSeries {
   }
 
   /** Prunes, repairs and verifies what is there. */
-  static async open(folder: BackupFolder, options: SeriesOptions, signal: AbortSignal): Promise<ChunkSeries> {
+  static async open(
+    client: AgentClient,
+    context: VerbContext,
+    folder: BackupFolder,
+    options: SeriesOptions,
+  ): Promise<ChunkSeries> {
     await folder.prepare();
     const inventory = await Inventory.read(folder);
-    await inventory.prune(options.keep);
+    const snapshots = new Snapshots(client, context, folder, options);
+    const series = new ChunkSeries(folder, inventory, snapshots, options, context.signal);
+    // A lower --keep makes room on a full disk, which has none for repacking. `finish` does that, and reports a failure.
+    if (await series.#expire()) await series.#prune(0);
     await inventory.repair();
-    const series = new ChunkSeries(folder, inventory, options, signal);
-    await series.#verify(inventory.files());
+    await series.#verify(inventory.files().filter(isChunk));
     return series;
+  }
+
+  /** `archive` is read only from a node that cannot run restic. */
+  async copyFiles(files: Files, archive: () => AsyncIterable<Uint8Array>): Promise<Entry[]> {
+    const { name, etag, source } = files;
+    const snapshot = await this.snapshots.copy(files, this.earlier.get(name)?.[0]).catch(async (error: unknown) => {
+      // The part that has filled the disk must leave room for the other apps.
+      if ((error as NodeJS.ErrnoException).code === 'ENOSPC') await this.#prune(0);
+      throw error;
+    });
+    if (snapshot !== undefined) return [snapshot];
+    return ('snapshot' in source ? this.unchanged(name, etag) : undefined) ?? this.copy(name, etag, archive());
   }
 
   /** The stream's earlier entries, if they have this ETag and all of their files. */
@@ -108,7 +152,9 @@ export class ChunkSeries {
     const folder = this.#folder;
     const inventory = this.#inventory;
     const { keep, time } = this.#options;
-    if (JSON.stringify(entries) !== JSON.stringify([...this.earlier.values()].flat()))
+    const hasChanged = JSON.stringify(entries) !== JSON.stringify([...this.earlier.values()].flat());
+    const keepsFewer = keep < (inventory.newest?.keep ?? 0);
+    if (hasChanged)
       await inventory.write({
         number: await folder.nextNumber(),
         time,
@@ -117,9 +163,21 @@ export class ChunkSeries {
         entries,
         fallbacks: [],
       });
-    await inventory.prune(keep);
+    await this.#expire();
+    const lostSnapshots = await this.snapshots.finish(inventory.files());
+    const every = keep < LIMITS.pruneEveryGenerations || keepsFewer || !hasChanged ? 1 : LIMITS.pruneEveryGenerations;
+    const isDue = (inventory.newest?.number ?? 0) % every === 0 && (await folder.needsPrune());
+    // A failed upload resumes from its packs, and restic refuses to prune while a snapshot lacks a part.
+    const mayPrune = isDue && !this.snapshots.hasUnfinishedUpload && lostSnapshots === 0;
+    const pruneFailure = mayPrune ? await this.#prune(LIMITS.repackBytesMax) : undefined;
+    if (mayPrune && pruneFailure === undefined) await folder.setNeedsPrune(false);
     const lostGenerations = await folder.countSetAside();
-    const listed = new Set(inventory.files().map(({ version }) => version));
+    const listed = new Set(
+      inventory
+        .files()
+        .filter(isChunk)
+        .map(({ version }) => version),
+    );
     // A damaged or vanished generation may list more than is known, and a failed upload resumes from its chunks.
     const mayNeedUnlisted =
       lostGenerations + (await folder.vanished()).length > 0 || (hasFailures && folder.storage.isRemote);
@@ -128,10 +186,11 @@ export class ChunkSeries {
         if (!listed.has(version)) await folder.data.remove({ version, size: 0 });
     return {
       generation: inventory.newest?.number,
-      copiedBytes: this.#copiedBytes,
-      verifiedBytes: this.#verifiedBytes,
-      lostChunks: [...listed].filter((version) => !this.#present.has(version)).length,
+      copiedBytes: this.#copiedBytes + this.snapshots.writer.copiedBytes,
+      verifiedBytes: this.#verifiedBytes + this.snapshots.writer.verifiedBytes,
+      lostChunks: [...listed].filter((version) => !this.#present.has(version)).length + lostSnapshots,
       lostGenerations,
+      pruneFailure,
     };
   }
 
@@ -141,6 +200,28 @@ export class ChunkSeries {
       if (await this.#isIntact(entry)) continue;
       await this.#folder.data.setAside(entry);
       this.#present.delete(entry.version);
+    }
+  }
+
+  /** Deletes the generations beyond `keep`. Returns whether a snapshot has gone with them. */
+  async #expire(): Promise<boolean> {
+    const countSnapshots = (): number => this.#inventory.files().filter((entry) => !isChunk(entry)).length;
+    const before = countSnapshots();
+    await this.#inventory.prune(this.#options.keep);
+    if (countSnapshots() === before) return false;
+    await this.#folder.setNeedsPrune(true);
+    return true;
+  }
+
+  /** A failure must not keep the rest of the mesh from being copied. */
+  async #prune(repackBytesMax: number): Promise<Failure | undefined> {
+    try {
+      if (await this.#folder.storage.canDelete()) await this.snapshots.prune(this.#inventory.files(), repackBytesMax);
+      return undefined;
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      const next = isFault(error) ? error.next : 'Check the disk, and run the backup again.';
+      return { cause: `the space of expired generations was not freed: ${messageOf(error)}`, next };
     }
   }
 

@@ -55,6 +55,11 @@ const backup: VerbSpec = {
       flags: '--include <parts>',
       text: 'also images (the pulled ones), host-paths, both with a comma, or none (default: as before)',
     },
+    {
+      flags: '--exclude <path>',
+      text: 'leave out APP/VOLUME/FOLDER or a folder in a host path, or none; repeatable (default: as before)',
+      repeatable: true,
+    },
     credentials,
     bandwidth,
     { flags: '--verify', text: 'read back every file, however large the backup is', conflicts: ['on', 'off', 'every'] },

@@ -8,6 +8,7 @@ import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { key as publicKey } from '#agent/features/security/secrets/public/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
+import { backupJob, excludes, job } from './restic/job.ts';
 import { isRemoteAddress, parseAddress } from './storage/address.ts';
 
 export const VERSIONS_PER_CALL = 1_000;
@@ -75,6 +76,7 @@ export type Outcome = z.infer<typeof outcome>;
 
 export const scheduleOptions = z.object({
   parts: optionalParts.readonly().optional(),
+  excludes: excludes.optional().describe('paths inside volumes and host paths that are left out'),
   bytesPerSecond: count.optional().describe('for a remote target; 0 is no limit'),
   drillEveryMs: count.optional().describe('a drill follows the first good run after this time; 0 is never'),
 });
@@ -136,7 +138,27 @@ const backupFile = z.object({
   path,
   folder: z.string().max(100).describe('inside the backup: empty, or ending with a slash'),
   name: z.string().max(100).optional(),
+  range: z.object({ offset: count, length: count }).optional(),
 });
+const selection = {
+  target: path.optional().describe('a known backup; default: the newest that an online node can read'),
+  path: z.string().max(4_096).default('').describe('APP/VOLUME/PATH, or the full path inside a host path'),
+  asOf: time.optional(),
+};
+const asArchive = z.boolean().optional().describe('a file comes as a tar archive too');
+const fileRequest = z.object({ ...selection, asArchive, isListing: z.boolean() });
+export type FileRequest = z.infer<typeof fileRequest>;
+
+const fileType = z.enum(['file', 'folder', 'link', 'other']);
+export const fileListing = z.object({
+  time: time.describe('when these files were copied'),
+  times: z.array(time).describe('of all copies of the volume or host path, oldest first'),
+  type: fileType.describe('of the path'),
+  entries: z.array(z.object({ name: z.string(), type: fileType, bytes: count, modifiedAt: time })),
+  more: count.describe('the number of the other entries'),
+});
+export type FileListing = z.infer<typeof fileListing>;
+
 const running = z.object({ isRunning: z.boolean() });
 const requested = z.custom<{ readonly request: string | null }>();
 
@@ -175,6 +197,19 @@ export const contract = {
       input: backupFile,
       output: 'bytes',
     },
+    'backups.restic-here': {
+      summary: 'Run restic on a volume or host path of this node. It sends its requests, and takes the responses.',
+      access: 'work',
+      input: backupJob.extend({ isScheduled: z.boolean() }),
+      upload: 'bytes',
+      output: 'bytes',
+    },
+    'backups.browse-here': {
+      summary: 'Files of a backup that this node can read, or their listing as JSON.',
+      access: 'work',
+      input: fileRequest,
+      output: 'bytes',
+    },
     'backups.blob-here': {
       summary: "Content of a feature's state on this node. Private content is sealed to the recovery key.",
       access: 'work',
@@ -205,6 +240,30 @@ export const contract = {
       input: z.strictObject({ parts: optionalParts.default([]) }),
       output: exported,
       streams: 'items',
+    },
+    'backups.restic': {
+      summary: "Run restic on the caller's repository. It sends its requests, and takes the responses as the upload.",
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ job }),
+      upload: true,
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
+    'backups.files': {
+      summary: "A folder in a backup. Without a path, the backup's volumes and host paths.",
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ ...selection, node: nodeReference.optional() }),
+      output: fileListing,
+    },
+    'backups.fetch': {
+      summary: 'A file from a backup, or a folder as a tar archive.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ ...selection, asArchive, node: nodeReference.optional() }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
     },
     'backups.blob': {
       summary: 'Content that `backups.state` refers to. Private content is sealed to the recovery key.',

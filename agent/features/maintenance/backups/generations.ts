@@ -6,6 +6,7 @@ import { objectInfo } from '#agent/features/storage/objects/public/object-info.t
 import { keptSettings } from '#agent/features/storage/s3/public/settings-schema.ts';
 import { DAY } from '#core/time/time.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import type { Snapshot } from './restic/writer.ts';
 
 /** The version names a file, so a backup from elsewhere must not choose it freely. */
 export const entryList = z.array(
@@ -16,6 +17,15 @@ export const entryList = z.array(
   }),
 );
 export type Entry = z.infer<typeof entryList>[number];
+
+/** Undefined unless the entry of a series is a snapshot in its repository. Its size is then that of the files. */
+export function snapshotOf({
+  metadata: { tree, time = '', path = '' },
+}: Pick<Entry, 'metadata'>): Snapshot | undefined {
+  return tree === undefined ? undefined : { tree, time, path };
+}
+
+export type StoredFile = Pick<Entry, 'version' | 'size'>;
 
 export const bucket = z.object({ name: z.string().regex(/^[^/\p{Cc}]{1,255}$/u), settings: keptSettings });
 export type Bucket = z.infer<typeof bucket>;
@@ -109,11 +119,15 @@ export function keepOfSchedule(
 }
 
 /** The files to read back in this run: those after the cursor, round the end, until the budget is used. */
-export function dueForVerification(files: readonly Entry[], cursor: string, budgetBytes: number): Entry[] {
+export function dueForVerification<File extends StoredFile>(
+  files: readonly File[],
+  cursor: string,
+  budgetBytes: number,
+): File[] {
   // By the random end of a version. In the order of time, the cursor would follow the new files and never return to the old ones.
   const keyOf = (version: string): string => version.slice(-8) + version;
   const sorted = files.toSorted((a, b) => (keyOf(a.version) < keyOf(b.version) ? -1 : 1));
-  const isAfter = ({ version }: Entry): boolean => keyOf(version) > keyOf(cursor);
+  const isAfter = ({ version }: File): boolean => keyOf(version) > keyOf(cursor);
   let left = budgetBytes;
   return [...sorted.filter(isAfter), ...sorted.filter((file) => !isAfter(file))].filter(({ size }) => {
     left -= size;
@@ -121,7 +135,7 @@ export function dueForVerification(files: readonly Entry[], cursor: string, budg
   });
 }
 
-export function totalBytes(entries: readonly Entry[]): number {
+export function totalBytes(entries: readonly StoredFile[]): number {
   return entries.reduce((sum, { size }) => sum + size, 0);
 }
 

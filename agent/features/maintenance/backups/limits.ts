@@ -1,5 +1,5 @@
 /** Limits of store backups. */
-import { HOUR, MINUTE } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 
 export const BACKUP_LIMITS = {
   /** Generations that a backup keeps unless `--keep` was given. A schedule keeps at least this many days of runs. */
@@ -8,6 +8,14 @@ export const BACKUP_LIMITS = {
   keepMax: 1_000,
   /** A run reads back at least this much of the backup, and at least one part in `verifyRuns`. */
   verifyBytesMin: 1024 ** 3,
+  /** The same for restic's packs. */
+  verifyPackBytesMin: 128 * 1024 ** 2,
+  /** restic frees the space of expired generations once in this many, unless fewer are kept. */
+  pruneEveryGenerations: 7,
+  /** One prune rewrites at most this much of packs that are partly in use. */
+  repackBytesMax: 2 * 1024 ** 3,
+  /** Entries in the listing of a backup's folder. The others are counted, and can be fetched. */
+  listedFilesMax: 10_000,
   /** Every file of a backup in a folder is read back within this many runs. */
   verifyRuns: 30,
   /** From a remote target, a run reads back about this much each of objects, volumes and the mesh's state. */
@@ -19,7 +27,7 @@ export const BACKUP_LIMITS = {
   /** A failed scheduled run is repeated after a minute, and then at doubling intervals up to this one. */
   retryMsMax: HOUR,
   /** A scheduled run is stopped after this time, and the next one resumes it. */
-  runMsMax: 24 * HOUR,
+  runMsMax: 7 * DAY,
   /** Schedules of a mesh; more are refused. Also the backups made by hand that it remembers; the oldest is forgotten. */
   destinationsMax: 16,
 } as const;

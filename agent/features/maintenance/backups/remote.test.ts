@@ -14,6 +14,10 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
+import { startFaultyProxy } from '#test/kit/faulty-proxy.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { errors } from './storage/errors.ts';
 import { Rclone } from './storage/rclone.ts';
 import { withLock } from './target-lock.ts';
 
@@ -25,9 +29,13 @@ const put = (content) => a.client.call('objects.put', { name: 'doc' }, { body: [
 const intercept = (handle) => {
   const { request } = Rclone.prototype;
   vi.spyOn(Rclone.prototype, 'request').mockImplementation(async function (...values) {
-    if (handle(...values) === 'fail') throw await this.failure();
+    if (handle(...values) === 'fail') throw new Fault(errors['RN-BACKUP-005'], 'denied');
     return request.apply(this, values);
   });
+};
+const shortenWaits = () => {
+  const sleep = systemClock.sleep.bind(systemClock);
+  vi.spyOn(systemClock, 'sleep').mockImplementation((ms, options) => sleep(options ? ms : Math.min(ms, 20), options));
 };
 
 beforeAll(async () => {
@@ -63,6 +71,26 @@ test("the address and the recovery key are enough to restore from another mesh's
   expect((await buffer(friend.client.stream('objects.get', { name: 'doc' }))).equals(content)).toBe(true);
 });
 
+test('a bucket with Object Lock takes a backup and returns it, although requests fail or break off', async () => {
+  const other = await startAgents(['friend']);
+  onTestFinished(() => other.stop());
+  const { out } = await other.agents[0].robonet(['store', 's3', '--listen', '127.0.0.1:19453', '--env']);
+  const proxy = await startFaultyProxy(19_453, { failsOneIn: 12, hasObjectLock: true });
+  onTestFinished(() => proxy.close());
+  writeFileSync(path('faulty.env'), out.replaceAll('19453', String(proxy.port)));
+  const options = ['s3://locked/home', '--credentials', path('faulty.env')];
+  const content = randomBytes(2_500_000);
+  await put(content);
+  const made = await store('backup', ...options);
+  expect(made.code, made.err).toBe(0);
+  await put('other');
+  proxy.faults.cutsLargeDownloads = 2;
+  const restored = await store('restore', 'doc', '--from', ...options);
+  expect(restored.code, restored.err).toBe(0);
+  expect((await buffer(a.client.stream('objects.get', { name: 'doc' }))).equals(content)).toBe(true);
+  expect(proxy.faults.cutsLargeDownloads).toBe(0);
+}, 60_000);
+
 test('a target that refuses deletes and overwrites keeps every generation, in the layout of a folder', async () => {
   intercept((method, file) => method !== 'GET' && existsSync(path(`disk/locked/${file}`)) && 'fail');
   await put('first');
@@ -90,7 +118,11 @@ test('a cut upload of a generation is no damage, and a repair never overwrites t
 
 test('a download that fails is not taken for a damaged generation', async () => {
   await store('backup', path('disk/flaky'));
-  intercept((method, file) => method === 'GET' && /^generations\/./.test(file) && rmSync(path(`disk/flaky/${file}`)));
+  shortenWaits();
+  intercept(
+    (method, file) =>
+      method === 'GET' && /^generations\/./.test(file) && rmSync(path(`disk/flaky/${file}`), { force: true }),
+  );
   expect((await backup('flaky')).err).toContain('cannot be reached');
   expect(readdirSync(path('disk/flaky/generations'))).toEqual(['1.b']);
 });

@@ -13,6 +13,7 @@ export const rules: readonly WriteRule[] = [
     const node = host === ANY_NODE ? ANY_NODE : nameOf(host);
     return [
       access(`copy ${what} to ${path} as root on ${node} every ${formatLimit(everyMs)}, keeping ${keep} generations`),
+      ...(value.excludes ?? []).map((excluded) => loss(`leave ${excluded} out of that backup`)),
     ];
   }),
   onDelete(SCHEDULES, (key, { current }) => {

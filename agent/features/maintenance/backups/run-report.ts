@@ -43,7 +43,9 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
   const failure =
     failureOf(result, shellWord(place.path)) ??
     volumes?.failed.map(({ name: _name, ...each }) => each)[0] ??
-    stateFailureOf(state);
+    stateFailureOf(state) ??
+    volumes?.pruneFailure ??
+    state?.pruneFailure;
   const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0) + (state?.bytes ?? 0);
   const apps = state?.items.filter(({ kind }) => kind === SERVICE);
   const good = {

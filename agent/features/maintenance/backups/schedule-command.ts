@@ -18,6 +18,7 @@ import type { Destination } from './contract.ts';
 import { ANY_NODE } from './keys.ts';
 import { keepOfSchedule } from './generations.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
+import { excludesOf } from './exclusions.ts';
 import { partsOf } from './parts-option.ts';
 import { handOverKey } from './recovery-key.ts';
 import { storeCredentials } from './schedule-credentials.ts';
@@ -51,6 +52,7 @@ export async function backupOrSchedule(invocation: Invocation, context: VerbCont
 function hasSettings(invocation: Invocation): boolean {
   const values = [
     partsOf(invocation),
+    excludesOf(invocation),
     invocation.number('keep'),
     invocation.number('bandwidth'),
     invocation.text('credentials'),
@@ -96,7 +98,7 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
     if (hasSettings(invocation))
       throw new Fault(
         'RN-CLI-001',
-        '--include, --bandwidth, --credentials, --keep and --system-disk change a schedule',
+        '--include, --exclude, --bandwidth, --credentials, --keep and --system-disk change a schedule',
         {
           next: 'Add --every with its interval.',
         },
@@ -122,6 +124,7 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
       keep,
       systemDisk: invocation.flag('systemDisk'),
       parts: partsOf(invocation) ?? known?.schedule?.parts,
+      excludes: excludesOf(invocation) ?? known?.schedule?.excludes,
       bytesPerSecond: invocation.number('bandwidth') ?? known?.schedule?.bytesPerSecond,
       drillEveryMs: invocation.number('drillEvery') ?? known?.schedule?.drillEveryMs,
     };

@@ -190,6 +190,7 @@ export class Scheduler {
       ...['--scheduled', '--quiet', '--keep', String(keep)],
       ...(systemDisk ? ['--system-disk'] : []),
       ...['--include', parts?.join() || 'none'],
+      ...['none', ...(schedule.excludes ?? [])].map((excluded) => `--exclude=${excluded}`),
       ...(bytesPerSecond > 0 ? ['--bandwidth', `${bytesPerSecond}B`] : []),
       ...(attempts.wantsDrill || this.#isDrillDue(schedule) ? ['--drill'] : []),
     ];

@@ -1,3 +1,4 @@
+import { json } from 'node:stream/consumers';
 import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -5,7 +6,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import { authorOf } from '#agent/features/storage/objects/public/author.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import { type AppBackup, lastRestore, type Place } from './contract.ts';
+import { type AppBackup, fileListing, lastRestore, type Place } from './contract.ts';
 import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
@@ -45,6 +46,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
   };
   const policy: ExportPolicy = {
     recoveryKey: () => registry.recoveryKey(),
+    runsSchedule: (node) =>
+      registry.schedules().some((each) => registry.whyEnded(each) === null && scheduler.runnersOf(each).includes(node)),
     mayReadHostPaths: (node) =>
       registry
         .schedules()
@@ -105,6 +108,21 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.list': () => registry.list(),
       'backups.apps': apps,
       'backups.state': ({ parts }) => listState(platform, parts),
+      async *'backups.restic'({ job }, context) {
+        yield* (await import('./restic-jobs.ts')).runJob(platform, job, context);
+      },
+      'backups.files': async (input, context) => {
+        const { browse } = await import('./browse-service.ts');
+        return fileListing.parse(await json(browse(platform, registry, { ...input, isListing: true }, context)));
+      },
+      async *'backups.fetch'(input, context) {
+        yield* (await import('./browse-service.ts')).browse(
+          platform,
+          registry,
+          { ...input, isListing: false },
+          context,
+        );
+      },
       'backups.blob': (blob, context) => readBlob(platform, blob, context),
       'backups.read': ({ node, ...file }, { principal, signal }) =>
         platform.as(principal).streams.open(node, 'backups.read-here', file, { signal }),
@@ -226,6 +244,12 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         yield true;
       },
       'backups.read-here': (file, { principal }) => readBackup(platform, file, principal),
+      async *'backups.restic-here'(job, context) {
+        yield* (await import('./restic-jobs.ts')).runJobHere(platform, policy, job, context);
+      },
+      async *'backups.browse-here'(request, context) {
+        yield* (await import('./browse-service.ts')).browseHere(platform, registry, request, context);
+      },
       'backups.blob-here': (blob, { principal }) => readBlobHere(platform, policy, blob, principal),
     },
     problems: () => [

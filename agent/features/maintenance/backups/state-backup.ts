@@ -5,11 +5,22 @@ import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { ChunkSeries, type SeriesOptions, type SeriesResult } from './chunk-series.ts';
+import { patternsWithin } from './exclusions.ts';
 import { isTargetFault } from './storage/errors.ts';
 import { type Entry, totalBytes } from './generations.ts';
-import { blobName, keyOf, MANIFEST, type Manifest, type SavedItem, SERVICE, titleOf } from './state/manifest.ts';
+import {
+  blobName,
+  hostPathOf,
+  keyOf,
+  MANIFEST,
+  type Manifest,
+  type SavedItem,
+  SERVICE,
+  titleOf,
+} from './state/manifest.ts';
 import { readManifest } from './saved-state.ts';
 import type { VolumeResult } from './volume-backup.ts';
 
@@ -60,6 +71,8 @@ function withInconsistency(item: SavedItem, volumes: VolumeResult | undefined): 
 }
 
 export class StateBackup {
+  /** Those that were given, or else those of the last run. */
+  readonly excludes: readonly string[];
   readonly #client: AgentClient;
   readonly #context: VerbContext;
   readonly #series: ChunkSeries;
@@ -67,7 +80,14 @@ export class StateBackup {
   /** By name, the blobs of the next generation. */
   readonly #blobs = new Map<string, Entry[]>();
 
-  private constructor(client: AgentClient, context: VerbContext, series: ChunkSeries, earlier: Manifest | undefined) {
+  private constructor(
+    client: AgentClient,
+    context: VerbContext,
+    series: ChunkSeries,
+    earlier: Manifest | undefined,
+    excludes: readonly string[] | undefined,
+  ) {
+    this.excludes = excludes ?? earlier?.excludes ?? [];
     this.#client = client;
     this.#context = context;
     this.#series = series;
@@ -80,8 +100,9 @@ export class StateBackup {
     context: VerbContext,
     backup: BackupFolder,
     options: SeriesOptions,
+    excludes?: readonly string[],
   ): Promise<StateBackup> {
-    const series = await ChunkSeries.open(backup.mesh(), options, context.signal);
+    const series = await ChunkSeries.open(client, context, backup.mesh(), options);
     const entries = series.unchanged(MANIFEST, '');
     const earlier =
       entries &&
@@ -91,7 +112,7 @@ export class StateBackup {
         return undefined;
       }));
     if (earlier?.volumes !== undefined) await backup.volumes().expectGeneration(earlier.volumes);
-    return new StateBackup(client, context, series, earlier);
+    return new StateBackup(client, context, series, earlier, excludes);
   }
 
   /** Without `given`, it includes the same parts as the last run. Undefined for an older agent. */
@@ -112,7 +133,10 @@ export class StateBackup {
       } catch (error) {
         this.#context.signal.throwIfAborted();
         if (!isFault(error) || isTargetFault(error)) throw error;
-        failed.push({ name: titleOf(item), error: messageOf(error) });
+        failed.push({
+          name: titleOf(item),
+          error: messageOf(error) + (isFault(error, 'RN-BACKUP-020') ? ` (${error.next})` : ''),
+        });
         const [earlier = item] = this.#carryOver((other) => keyOf(other) === keyOf(item));
         // With an earlier copy of a host path, the present definition is whole, and it matches the volumes.
         const isWhole = item.blobs.every(({ id }) => this.#blobs.has(blobName(item.kind, id)));
@@ -129,12 +153,13 @@ export class StateBackup {
     const outdated = [...(volumes?.failed ?? []), ...failed].map(({ name }) => name);
     const manifest: Manifest = {
       parts,
+      ...(this.excludes.length > 0 && { excludes: [...this.excludes] }),
       nodes,
       lineage,
       recoveryKey: key,
       volumes: volumes?.generation,
       items,
-      omitted: listing.omitted,
+      omitted: [...listing.omitted, ...this.#omittedFiles(volumes)],
       outdated,
     };
     const written = await this.#series.copy(MANIFEST, '', [Buffer.from(JSON.stringify(manifest))]);
@@ -151,16 +176,33 @@ export class StateBackup {
     };
   }
 
+  #omittedFiles(volumes: VolumeResult | undefined): string[] {
+    const roots = [...(volumes?.names ?? []), ...[...this.#blobs.keys()].flatMap((name) => hostPathOf(name) ?? [])];
+    const applied = this.excludes.filter((path) => roots.some((root) => patternsWithin(root, [path]).length > 0));
+    for (const path of this.excludes.filter((each) => !applied.includes(each)))
+      this.#context.output.note(printable(`--exclude ${path} is in none of ${roots.join(', ') || 'the volumes'}`));
+    const advice = 'it changed while it was copied; if it holds a database, give it copies';
+    return [
+      ...applied.map((path) => `${path} (excluded)`),
+      ...(volumes?.changed ?? []).map((name) => `one point in time for ${name} (${advice})`),
+    ];
+  }
+
   async #copyBlobs({ kind, blobs }: SavedItem, recoveryKey: string | null): Promise<void> {
     for (const { id, on, access } of blobs) {
       const name = blobName(kind, id);
       const etag = access === 'private' ? recoveryKey : '';
       if (etag === null || this.#blobs.has(name)) continue;
-      let entries = access === 'host' ? undefined : this.#series.unchanged(name, etag);
-      if (entries === undefined) {
+      const read = (): AsyncIterable<Uint8Array> => {
         const content = this.#client.stream('backups.blob', { kind, id, on }, { signal: this.#context.signal });
-        entries = await this.#series.copy(name, etag, withProgress(content, this.#context, { bytes: 0 }));
-      }
+        return withProgress(content, this.#context, { bytes: 0 });
+      };
+      const source = { kind, id, node: on?.[0] ?? '' };
+      const files = { name, etag, path: hostPathOf(name) ?? name, source, excludes: this.excludes };
+      const entries =
+        access === 'host'
+          ? await this.#series.copyFiles(files, read)
+          : (this.#series.unchanged(name, etag) ?? (await this.#series.copy(name, etag, read())));
       this.#blobs.set(name, entries);
     }
   }

@@ -260,11 +260,29 @@ test('a definition that nobody approved gets no host path and no secret', async 
   const { streams } = b.platform('backups');
   await expect(text(streams.open('a', 'backups.blob-here', blob))).rejects.toThrow('only an admin');
   await expect(text(a.client.stream('backups.blob', blob))).rejects.toThrow('not an approved host path');
+  const job = { source: { ...blob, node: a.platform('backups').members.self().aid }, excludes: [] };
+  const restic = ({ client }) => text(client.stream('backups.restic', { job }, { body: [] }));
+  const here = streams.open('a', 'backups.restic-here', { ...job, isScheduled: true });
+  await expect(text(here)).rejects.toThrow('only an admin');
+  await expect(restic(b)).rejects.toThrow('only an admin');
+  await expect(restic(a)).rejects.toThrow('not an approved host path');
   const fill = ({ client }) =>
     client.call('services.fill-host-path', { name: 'forged', node: 'a', path: '/srv/robonet-test' }, { body: [] });
   await expect(fill(b)).rejects.toThrow('only an admin');
   await expect(fill(a)).rejects.toThrow('not an approved host path');
   expect(await drillOnB({ spec: { command: ['env'], secrets: { TOKEN: 'token' } } })).toContain('no longer approved');
+});
+
+test('only an admin reads the files of a protected or removed app, or of a host path', async () => {
+  const job = { source: { service: 'idle', volume: 'data' }, excludes: [] };
+  await expect(text(b.client.stream('backups.restic', { job }, { body: [] }))).rejects.toThrow('only an admin');
+  for (const wanted of ['idle/data', 'forged/../idle/data', 'removed/data', '/srv/films']) {
+    const request = { target: path('backup'), path: wanted, isListing: false };
+    const here = b.platform('backups').streams.open('a', 'backups.browse-here', request);
+    await expect(text(here)).rejects.toThrow('only an admin');
+  }
+  const listing = a.client.call('backups.files', { target: path('backup'), path: 'idle/data' });
+  await expect(listing).rejects.toThrow('the backup has no idle/data');
 });
 
 test("a drill uses the backup's secrets if it has the recovery key, and otherwise only unchanged ones", async () => {

@@ -70,13 +70,13 @@ export function openOnNode(
 ): Promise<Target> {
   return identify(keys, {}, (subfolder) => {
     const prefix = subfolder === undefined ? '' : `${subfolder}/`;
-    return nodeStorage(posix.join(path, subfolder ?? ''), (folder, name) =>
-      client.stream('backups.read', { node, path, folder: prefix + folder, name }, { signal }),
+    return nodeStorage(posix.join(path, subfolder ?? ''), (file) =>
+      client.stream('backups.read', { node, path, ...file, folder: prefix + file.folder }, { signal }),
     );
   });
 }
 
-async function identify(
+export async function identify(
   keys: RecoveryFile,
   toKeep: Target['toKeep'],
   openStorage: (subfolder: string | undefined) => Promise<Storage> | Storage,

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +5,6 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { chunksOf } from './archive-chunks.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { chooseGeneration } from './open-backup.ts';
 import { VolumeBackup } from './volume-backup.ts';
@@ -26,18 +24,19 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder.path, { recursive: true }));
 
-/** The agent's side. A volume whose content is null fails while it is read. */
+/** An agent of version 0.3, which sends archives. A volume whose content is null fails while it is read. */
 const client = {
   call: async (method) =>
     method === 'volumes.checkpoint'
       ? JSON.stringify(contents)
       : { volumes: Object.keys(contents).map((name) => ({ service: 'db', name, kind: 'replicated' })), removed },
-  async *stream(_, { volume }) {
+  async *stream(method, { volume }) {
+    if (method === 'backups.restic') throw new Fault('RN-AGENT-008', 'no such method');
     yield Buffer.from(contents[volume.slice('db/'.length)]);
   },
 };
-const run = (options = {}) =>
-  new VolumeBackup(client, { signal: new AbortController().signal }, folder).run({ keep: 2, time: 0, ...options });
+const quiet = { signal: new AbortController().signal, output: { note: () => undefined } };
+const run = (options = {}) => new VolumeBackup(client, quiet, folder).run({ keep: 2, time: 0, ...options });
 const files = () => readdirSync(join(folder.volumes().path, 'data'));
 
 async function newest() {
@@ -83,20 +82,6 @@ test('a volume leaves the backup only with a record of its removal, or by choice
   expect(await run({ allowsShrink: true })).toMatchObject({ names: [], failed: [] });
 });
 
-test("a large file's new date changes only a small chunk", async () => {
-  const sh = (script) => execFileSync('sh', ['-c', script], { cwd: folder.path, maxBuffer: Infinity });
-  sh('seq 400000 >before; truncate -s 32M large');
-  const chunksAt = async (date) => {
-    const archive = sh(`touch -d ${date} large; tar -c --format=pax --pax-option=delete=atime before large`);
-    const chunks = await Array.fromAsync(chunksOf([archive]), (chunk) => Buffer.from(chunk));
-    expect(Buffer.concat(chunks).equals(archive)).toBe(true);
-    return chunks;
-  };
-  const first = await chunksAt('2020-01-01');
-  const changed = (await chunksAt('2021-01-01')).filter((chunk) => !first.some((each) => each.equals(chunk)));
-  expect(changed.map(({ length }) => length)).toEqual([2_048]);
-});
-
 test('a restore fails for a volume whose holder has left, and leaves the other one as it is', async () => {
   await run();
   const volumes = ['data', 'files'].map((name) => ({ service: 'db', name, isOrphaned: name === 'data' }));
@@ -130,7 +115,7 @@ test.each([
       writes -= 1;
     },
   };
-  const { failed, inconsistent } = await new VolumeBackup(busy, { signal: new AbortController().signal }, folder).run({
+  const { failed, inconsistent } = await new VolumeBackup(busy, quiet, folder).run({
     keep: 2,
     time: 0,
   });

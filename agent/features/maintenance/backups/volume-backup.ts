@@ -1,6 +1,6 @@
 /**
- * Copies the mesh's volumes into the backup's folder `volumes`, which has generations of its own. An entry is a chunk of a volume's tar
- * archive: its name is `SERVICE/VOLUME`, its version a keyed hash of its content, and its ETag the snapshot.
+ * Copies the mesh's volumes into the backup's folder `volumes`, which has generations of its own. An entry's name is
+ * `SERVICE/VOLUME`, and its ETag the volume's snapshot.
  */
 import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
@@ -26,6 +26,8 @@ export interface VolumeResult extends SeriesResult {
   readonly failed: readonly (Failure & { readonly name: string })[];
   /** The services whose volumes are from different times, because a local one changed during the copy. */
   readonly inconsistent: readonly string[];
+  /** The volumes that changed during the copy, and are their service's only one. */
+  readonly changed?: readonly string[];
 }
 
 interface ServiceCopy {
@@ -47,8 +49,10 @@ export class VolumeBackup {
   readonly #client: AgentClient;
   readonly #context: VerbContext;
   readonly #folder: BackupFolder;
+  readonly #excludes: readonly string[];
 
-  constructor(client: AgentClient, context: VerbContext, backup: BackupFolder) {
+  constructor(client: AgentClient, context: VerbContext, backup: BackupFolder, excludes: readonly string[] = []) {
+    this.#excludes = excludes;
     this.#client = client;
     this.#context = context;
     this.#folder = backup.volumes();
@@ -59,24 +63,27 @@ export class VolumeBackup {
     const folder = this.#folder;
     const { volumes, removed } = await volumesOfMesh(this.#client, this.#context);
     if (volumes.length === 0 && (await folder.numbers()).length === 0) return undefined;
-    const series = await ChunkSeries.open(folder, options, this.#context.signal);
+    const series = await ChunkSeries.open(this.#client, this.#context, folder, options);
+    // It may take longer than a holder keeps a snapshot.
+    await series.snapshots.verify();
     const { earlier } = series;
     const next = new Map(earlier);
     const failed: VolumeResult['failed'][number][] = [];
     const inconsistent: string[] = [];
+    const changed: string[] = [];
     for (const [service, own] of Map.groupBy(volumes, (volume) => volume.service)) {
       try {
         // All of a service's volumes are from one run, or its database would not match its files.
         const { archives, isConsistent } = await this.#copyService(service, own, series);
         for (const [name, entries] of archives) next.set(name, entries);
-        if (!isConsistent) inconsistent.push(service);
+        if (!isConsistent && own.length > 1) inconsistent.push(service);
+        else if (!isConsistent) changed.push(...archives.keys());
       } catch (cause) {
         this.#context.signal.throwIfAborted();
         if (isTargetFault(cause)) throw cause;
         const error = diskFault(cause, folder.path);
-        const next = isFault(error, 'RN-BACKUP-002')
-          ? error.next
-          : `Check \`robonet volume show ${service}\` and \`robonet status\`.${own.some(({ kind }) => kind === 'local') ? ' A local volume must not change while it is copied; give it copies, or stop the service for the backup.' : ''}`;
+        const hasAdvice = isFault(error) && error.code.startsWith('RN-BACKUP-');
+        const next = hasAdvice ? error.next : `Check \`robonet volume show ${service}\` and \`robonet status\`.`;
         failed.push({
           name: service,
           service,
@@ -100,10 +107,10 @@ export class VolumeBackup {
 
     const entries = [...next.values()].flat();
     const result = await series.finish(entries, failed.length > 0);
-    return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed, inconsistent };
+    return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed, inconsistent, changed };
   }
 
-  /** Repeats an inconsistent copy only once, because each attempt reads the local volumes whole. */
+  /** Repeats an inconsistent copy only once, because a busy service never stops writing. */
   async #copyService(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
     const first = await this.#copyOnce(service, volumes, series);
     if (first.isConsistent) return first;
@@ -117,20 +124,23 @@ export class VolumeBackup {
   /** Local volumes have no snapshot. They match the others if they stay unchanged from before the snapshot until they are read. */
   async #copyOnce(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
     const archives = new Map<string, Entry[]>();
-    const local = volumes.filter(({ kind }) => kind === 'local').map(referenceOf);
-    const replicated = volumes.filter(({ kind }) => kind !== 'local').map(referenceOf);
-    const mayDiffer = local.length > 0 && volumes.length > 1;
-    const before = mayDiffer ? await this.#fingerprint(service) : undefined;
+    const copy = async (volume: string, snapshot?: string, isFollowed?: boolean): Promise<void> => {
+      const name = referenceOf({ service, name: volume });
+      const etag = snapshot ?? LOCAL;
+      const source = { service, volume, ...(snapshot !== undefined && { snapshot, isFollowed }) };
+      const files = { name, path: name, etag, source, excludes: this.#excludes };
+      archives.set(name, await series.copyFiles(files, () => this.#export(name, etag)));
+    };
+    const local = volumes.filter(({ kind }) => kind === 'local');
+    const replicated = volumes.filter(({ kind }) => kind !== 'local');
+    const before = local.length > 0 ? await this.#fingerprint(service) : undefined;
     // The holder keeps the snapshot only while it is read, so those volumes come first.
     let snapshot: string | undefined;
-    for (const name of replicated) {
+    for (const { name } of replicated) {
       snapshot ??= await this.#client.call('volumes.checkpoint', { volume: service }, patient(this.#context));
-      archives.set(
-        name,
-        series.unchanged(name, snapshot) ?? (await series.copy(name, snapshot, this.#export(name, snapshot))),
-      );
+      await copy(name, snapshot, name !== replicated.at(-1)?.name);
     }
-    for (const name of local) archives.set(name, await series.copy(name, LOCAL, this.#export(name, LOCAL)));
+    for (const { name } of local) await copy(name);
     return { archives, isConsistent: before === undefined || before === (await this.#fingerprint(service)) };
   }
 

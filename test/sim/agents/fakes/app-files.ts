@@ -16,6 +16,7 @@ export function fakeHostPaths(host: FakeHost, folders: Map<string, Uint8Array>):
   };
   const paths: HostPaths = {
     kindOf: (path) => host.call('paths.kindOf', 1, () => (folders.has(path) ? 'folder' : 'missing')),
+    resolve: (path) => host.call('paths.resolve', 5, () => archiveOf(path) && path),
     async *pack(path) {
       yield await host.call('paths.pack', 100, () => Buffer.from(archiveOf(path)));
     },

@@ -10,10 +10,15 @@ SINGLE_FILE=.robonet-file
 STAGING=.robonet-restore
 staging=$path/$STAGING
 
-pack() {
+resolve() {
   [ -e "$path" ] || refuse 'it does not exist'
   # The empty mount point of an absent disk must not replace the backup of its files.
   host_path "$path"
+  printf %s "$(realpath "$path")"
+}
+
+pack() {
+  resolve >/dev/null
   if [ -d "$path" ]; then exec tar "$@" --sort=name -c -f - -C "$path" .; fi
   exec tar "$@" -c -h -f - --transform="s/.*/$SINGLE_FILE/" -C "$(dirname "$path")" "./$(basename "$path")"
 }

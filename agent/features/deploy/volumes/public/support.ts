@@ -7,6 +7,9 @@ export const VOLUME_RECORDS = 'volumes/trusted/sets/';
 /** What a node announces if it can. */
 export const REPLICATION_SKILL = 'btrfs';
 
+/** Backups need it on the holder. */
+export const hasRestic = (): boolean => ['/usr/bin', '/usr/local/bin'].some((folder) => existsSync(`${folder}/restic`));
+
 /** What it lacks, or null. */
 export function missingSupport(): string | null {
   if (!existsSync('/run/systemd/system')) return 'it has no systemd';

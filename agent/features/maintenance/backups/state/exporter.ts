@@ -20,6 +20,7 @@ interface BlobReference {
 export interface ExportPolicy {
   recoveryKey(): string | null;
   mayReadHostPaths(node: string): boolean;
+  runsSchedule(node: string): boolean;
 }
 
 export async function* listState(platform: Platform, parts: readonly OptionalPart[]): AsyncGenerator<Exported> {
@@ -44,8 +45,7 @@ export async function* readBlob(
   { principal, signal }: ApiContext,
 ): AsyncGenerator<Uint8Array> {
   const access = (await kindsOf(platform.features)).get(kind)?.state.blobAccess?.(id);
-  // The other node cannot tell this node's scheduled run from a user of its socket.
-  if (access === 'host' && principal.kind !== 'agent' && !platform.authority.actsAsAdmin(principal)) throw onlyAdmins();
+  if (access === 'host') checkHostCaller(platform, principal);
   let failure: unknown = new Fault('RN-MESH-023', 'no node that can read it is online');
   for (const { aid } of platform.members.online().filter((node) => on.includes(node.aid))) {
     let hasBegun = false;
@@ -74,8 +74,7 @@ export async function* readBlobHere(
   const { feature, state } = (await kindsOf(platform.features)).get(kind) ?? {};
   if (feature === undefined || state?.readBlob === undefined) throw new Fault('RN-AGENT-008', `${kind} has no blobs`);
   const access = state.blobAccess?.(id);
-  const mayReadHost = platform.authority.actsAsAdmin(principal) || policy.mayReadHostPaths(principal.node);
-  if (access === 'host' && !mayReadHost) throw onlyAdmins();
+  if (access === 'host') checkHostReader(platform, policy, principal);
   const content = state.readBlob(platform.platformOf(feature), id);
   if (access !== 'private') {
     yield* content;
@@ -86,6 +85,28 @@ export async function* readBlobHere(
   const key = policy.recoveryKey();
   if (key === null) throw new Fault('RN-MESH-131', 'the mesh has no recovery key');
   yield Buffer.from(JSON.stringify(seal(blobName(kind, id), await text(content), [{ aid: 'recovery', key }])));
+}
+
+export async function hostPathHere(
+  platform: Platform,
+  policy: ExportPolicy,
+  { kind, id }: BlobReference,
+  principal: Principal,
+): Promise<string> {
+  checkHostReader(platform, policy, principal);
+  const { feature, state } = (await kindsOf(platform.features)).get(kind) ?? {};
+  if (feature === undefined || state?.hostPath === undefined)
+    throw new Fault('RN-AGENT-008', `${kind} has no host paths`);
+  return state.hostPath(platform.platformOf(feature), id);
+}
+
+/** The node with the path cannot tell this node's scheduled run from a user of its socket. */
+export function checkHostCaller({ authority }: Platform, principal: Principal): void {
+  if (principal.kind !== 'agent' && !authority.actsAsAdmin(principal)) throw onlyAdmins();
+}
+
+function checkHostReader({ authority }: Platform, policy: ExportPolicy, principal: Principal): void {
+  if (!authority.actsAsAdmin(principal) && !policy.mayReadHostPaths(principal.node)) throw onlyAdmins();
 }
 
 function onlyAdmins(): Fault {

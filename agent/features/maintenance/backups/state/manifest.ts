@@ -42,6 +42,7 @@ export type Exported = z.infer<typeof exported>;
 
 export const manifestSchema = z.object({
   parts: optionalParts,
+  excludes: z.array(z.string()).optional(),
   nodes: z.array(z.string()),
   /** Ends with the mesh that wrote it. */
   lineage: lineage.optional(),
@@ -59,6 +60,8 @@ export type Manifest = z.infer<typeof manifestSchema>;
 export const keyOf = ({ kind, name }: Pick<SavedItem, 'kind' | 'name'>): string => `${kind} ${name}`;
 export const titleOf = ({ kind, name, label }: SavedItem): string => `${kind} ${label ?? name}`;
 export const blobName = (kind: string, id: string): string => `${kind} ${id}`;
+/** Undefined unless the blob of this name is a host path of a service. */
+export const hostPathOf = (name: string): string | undefined => /^service host \S+ (\/.*?)\/?$/s.exec(name)?.[1];
 
 /** The item after those that it needs. */
 export function withNeeds(item: SavedItem, items: readonly SavedItem[]): SavedItem[] {

@@ -86,6 +86,22 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  'RN-BACKUP-020': {
+    title: 'a node cannot run restic',
+    why: 'restic reads volumes and host paths on the node that has them. A scheduled backup installs it if apt works.',
+    effect: 'The backup keeps its earlier copy of those files.',
+    next: 'Run `robonet image setup --on NODE`, or `sudo apt install restic` there.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
+  'RN-BACKUP-021': {
+    title: 'restic has failed',
+    why: 'It could not read a file or ran out of memory, or the target has damaged what it wrote.',
+    effect: 'The backup keeps its earlier copy of those files.',
+    next: 'Check the node with `robonet doctor`, and run the backup again. --exclude leaves out an unreadable file.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
 });
 
 /** A failure of a remote target ends a run, because it would repeat for every file. */

@@ -1,12 +1,14 @@
 /** A backup in a folder of this computer. */
 import { lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { syncFolder } from '#agent/features/storage/objects/public/sync-folder.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Content, Storage } from './storage.ts';
 
 const READ_BYTES = 256 * 1024;
+/** These are created when they get their first file. */
+const ON_DEMAND = /(?:^|\/)(?:restic|overflow)(?:\/|$)/;
 
 export function ifExists<Value>(reading: Promise<Value>): Promise<Value | undefined> {
   return reading.catch((error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? undefined : Promise.reject(error)));
@@ -16,6 +18,7 @@ export class LocalStorage implements Storage {
   readonly name: string;
   readonly isRemote: boolean = false;
   readonly hasAtomicUploads: boolean = false;
+  readonly #prepared = new Map<string, Promise<void>>();
 
   constructor(path: string) {
     this.name = path;
@@ -23,15 +26,45 @@ export class LocalStorage implements Storage {
 
   async prepare(folder: string): Promise<void> {
     const path = join(this.name, folder);
+    // After its disk was unmounted, the backup's own folder must not be made again.
+    if (ON_DEMAND.test(folder)) await lstat(join(this.name, 'backup.json'));
     await mkdir(path, { recursive: true });
     if (!(await lstat(path)).isDirectory()) throw new Fault(errors['RN-OBJECT-008'], `${path} is a link, not a folder`);
     for (const name of await this.list(folder))
-      if (/^(?:[0-9a-f]{32}|\d+(?:\.[ab])?)\.part$/.test(name)) await rm(join(path, name));
+      if (/^(?:[0-9a-f]{32,64}(?:\.\d+)?|\d+(?:\.[ab])?)\.part$/.test(name)) await rm(join(path, name));
     await syncFolder(dirname(path));
   }
 
   async list(folder: string): Promise<string[]> {
     return (await ifExists(readdir(join(this.name, folder)))) ?? [];
+  }
+
+  async sizes(folder: string): Promise<Map<string, number>> {
+    const sizes = new Map<string, number>();
+    for (const name of await this.list(folder)) {
+      const found = await ifExists(lstat(join(this.name, folder, name)));
+      if (found?.isFile() === true) sizes.set(name, found.size);
+      if (found?.isDirectory() === true) for (const file of await this.sizes(`${folder}/${name}`)) sizes.set(...file);
+    }
+    return sizes;
+  }
+
+  async read(path: string, offset: number, length: number): Promise<Buffer> {
+    const file = await ifExists(open(join(this.name, path)));
+    const bytes = Buffer.allocUnsafe(length);
+    let filled = 0;
+    try {
+      while (file !== undefined && filled < length) {
+        const { bytesRead } = await file.read(bytes, filled, length - filled, offset + filled);
+        if (bytesRead === 0) break;
+        filled += bytesRead;
+      }
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error;
+    } finally {
+      await file?.close();
+    }
+    return bytes.subarray(0, filled);
   }
 
   async size(path: string): Promise<number | undefined> {
@@ -45,6 +78,7 @@ export class LocalStorage implements Storage {
 
   /** Follows no link at either name, and frees the space of a write that fails. */
   async put(path: string, _size: number, content: Content): Promise<void> {
+    await this.#prepareParent(path);
     const final = join(this.name, path);
     const partial = `${final}.part`;
     await rm(partial, { force: true });
@@ -62,6 +96,7 @@ export class LocalStorage implements Storage {
   }
 
   async rename(from: string, to: string): Promise<void> {
+    await this.#prepareParent(to);
     await ifExists(rename(join(this.name, from), join(this.name, to)));
   }
 
@@ -79,5 +114,13 @@ export class LocalStorage implements Storage {
 
   close(): Promise<void> {
     return Promise.resolve();
+  }
+
+  async #prepareParent(path: string): Promise<void> {
+    const folder = posix.dirname(path);
+    if (!ON_DEMAND.test(folder)) return;
+    const prepared = this.#prepared.get(folder) ?? this.#prepareParent(folder).then(() => this.prepare(folder));
+    this.#prepared.set(folder, prepared);
+    await prepared;
   }
 }

@@ -5,12 +5,8 @@ import { promisify } from 'node:util';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Environment } from '#mesh/driver/operator/user-folder.ts';
+import { INSTALL_PACKAGE } from '../shell/scripts.ts';
 import { errors } from './errors.ts';
-
-const INSTALL_RCLONE = `command -v rclone && exit
-export DEBIAN_FRONTEND=noninteractive
-apt-get -q update
-apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends --no-remove rclone ca-certificates`;
 
 const execute = promisify(execFile);
 
@@ -43,7 +39,7 @@ export async function startRclone(words: readonly string[], env: Environment): P
 
 /** For a scheduled run, which has root's rights. */
 export async function installRclone(): Promise<void> {
-  await execute('/bin/sh', ['-c', INSTALL_RCLONE]).catch((cause: unknown) => {
+  await execute('/bin/sh', ['-c', INSTALL_PACKAGE, 'sh', 'rclone', 'ca-certificates']).catch((cause: unknown) => {
     throw new Fault(errors['RN-BACKUP-006'], 'rclone is not installed, and apt could not install it', { cause });
   });
 }

@@ -22,7 +22,14 @@ const LOG_CHARACTERS_MAX = 4_000;
 const LOG_DELAY_MS = 100;
 /** The server spreads a folder called `data` over subfolders. Under other names they stay as in a local backup. */
 const DATA_FOLDERS = ['data', 'volumes/data', 'mesh/data'];
-const FLAGS = ['--config=', '--contimeout=15s', '--timeout=2m', '--low-level-retries=3', '--buffer-size=0'];
+const FLAGS = [
+  '--config=',
+  '--contimeout=15s',
+  '--timeout=2m',
+  '--low-level-retries=3',
+  '--buffer-size=0',
+  '--checkers=3',
+];
 
 export interface Connection {
   readonly address: Address;
@@ -43,6 +50,8 @@ export class Rclone {
   readonly #ended: Promise<unknown>;
   readonly #env: Environment;
   #log = '';
+  /** A bucket with Object Lock demands checksums, which rclone sends only for an upload of unknown length. */
+  #hidesLengths = false;
 
   private constructor(connection: Connection, child: Child, folder: string, env: Environment) {
     this.#env = env;
@@ -90,17 +99,22 @@ export class Rclone {
     }
   }
 
+  get hasEnded(): boolean {
+    return this.#session.destroyed || this.#session.closed;
+  }
+
   /** The response's body, or undefined for the status 404. An error of `upload.content` is thrown as it is. */
   async request(
     method: 'GET' | 'POST' | 'DELETE',
     path: string,
     upload?: { readonly size: number; readonly content: Content },
+    range?: string,
   ): Promise<AsyncIterable<Uint8Array> | undefined> {
-    if (this.#session.destroyed || this.#session.closed) throw await this.failure();
+    if (this.hasEnded) throw await this.failure();
     const headers = { ':method': method, ':path': urlOf(path), accept: 'application/vnd.x.restic.rest.v2' };
     const cancel = new AbortController();
     const stream = this.#session.request(
-      { ...headers, ...(upload && { 'content-length': upload.size }) },
+      { ...headers, range, ...(upload && !this.#hidesLengths && { 'content-length': upload.size }) },
       { signal: cancel.signal },
     );
     const responded = new Promise<number | undefined>((resolve) => {
@@ -113,7 +127,7 @@ export class Rclone {
         throw error;
       });
     const status = await responded;
-    if (status === 200 && method === 'GET') return this.#bodyOf(stream);
+    if (status === (range === undefined ? 200 : 206) && method === 'GET') return this.#bodyOf(stream);
     stream.resume();
     if (status === 200) return undefined;
     cancel.abort();
@@ -126,6 +140,7 @@ export class Rclone {
     await systemClock.sleep(LOG_DELAY_MS);
     this.#connection.signal.throwIfAborted();
     const { address } = this.#connection;
+    this.#hidesLengths ||= /Content-MD5|x-amz-checksum|status ?code: 400/i.test(this.#log);
     if (!lastEntryOf(this.#log).includes('list failed')) return faultOf(address, this.#log);
     // The server logs a failed listing without its cause.
     const listing = runRclone(['lsf', `${topOf(address)}/generations`, ...FLAGS, '--low-level-retries=1'], this.#env);
@@ -193,7 +208,7 @@ function environmentOf({ address, credentials, env }: Connection, knownHosts: st
       const text = refersToRemotes ? value.replaceAll(/(?<=^|[\s="])[\w.-]+(?=:)/g, asVariable) : value;
       variables[`RCLONE_CONFIG_${asVariable(remote)}_${option}`.toUpperCase()] = text;
     }
-  return { ...variables, AWS_EC2_METADATA_DISABLED: 'true' };
+  return { ...variables, AWS_EC2_METADATA_DISABLED: 'true', GOGC: '50' };
 }
 
 function optionsOf(address: Address, given: Options, knownHosts: string): Options {
@@ -201,10 +216,22 @@ function optionsOf(address: Address, given: Options, knownHosts: string): Option
   if (address.kind === 'sftp') {
     const { user, host, port } = address;
     const withoutShell = { shell_type: 'none', disable_hashcheck: 'true', set_modtime: 'false' };
-    return { ...withoutShell, ...given, type: 'sftp', user, host, port, known_hosts_file: knownHosts };
+    // Hetzner's Storage Box allows ten connections, and each upstream has its own.
+    return {
+      ...withoutShell,
+      idle_timeout: '5s',
+      ...given,
+      type: 'sftp',
+      user,
+      host,
+      port,
+      known_hosts_file: knownHosts,
+    };
   }
   const endpoint = address.endpoint ?? given['endpoint'] ?? '';
-  return { provider: endpoint === '' ? 'AWS' : 'Other', no_head: 'true', ...given, type: 's3', endpoint };
+  // A token of R2 for objects may not create a bucket, not even one that exists.
+  const r2 = /\.r2\.cloudflarestorage\.com\/?$/.test(endpoint) && { provider: 'Cloudflare', no_check_bucket: 'true' };
+  return { provider: endpoint === '' ? 'AWS' : 'Other', no_head: 'true', ...r2, ...given, type: 's3', endpoint };
 }
 
 function faultOf({ text }: Address, log: string): Fault {
@@ -224,6 +251,12 @@ function faultOf({ text }: Address, log: string): Fault {
     return new Fault(errors['RN-BACKUP-005'], `the certificate of ${text} is not trusted (${distrust})`, {
       next: 'Append it to the file of --credentials, and use an address that it names. On a mesh, `robonet store s3 --print-cert` prints it.',
     });
+  if (/unauthenticated: |invalid_grant/.test(last))
+    return new Fault(errors['RN-BACKUP-005'], `${text} refuses its token${detail}`, {
+      next: 'Run `rclone config reconnect REMOTE:`, and give --credentials again. OneDrive needs rclone 1.67 or later.',
+    });
+  // Google Drive calls a rate limit a quota.
+  if (/rateLimitExceeded/i.test(last)) return new Fault(errors['RN-BACKUP-007'], `${text} limits the rate${detail}`);
   // Version 3 of SFTP has no code for a full disk.
   if (/no space|quota|Insufficient ?Storage|StorageFull|cap.exceeded|status code: 507|SSH_FX_FAILURE/i.test(last))
     return new Fault(errors['RN-BACKUP-008'], `${text} is full, or takes no more data${detail}`);

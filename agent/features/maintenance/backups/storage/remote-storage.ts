@@ -1,17 +1,21 @@
 /** A backup on a remote of rclone. Each folder is listed once, and that listing says which files exist. */
 import { posix } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { Readable } from 'node:stream';
+import { buffer, text } from 'node:stream/consumers';
 import * as z from 'zod';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
-import { SECOND } from '#core/time/time.ts';
 import { type Connection, Rclone } from './rclone.ts';
 import type { Content, Storage } from './storage.ts';
 
-const UPLOAD_ATTEMPTS = 3;
+/** The waits between them double, and add up to 25 s. */
+const ATTEMPTS = 9;
+/** Until the target has responded once, and for a request that it may always refuse. */
+const FEW_ATTEMPTS = 4;
+const FIRST_WAIT_MS = 100;
 const PROBE = 'expected/probe';
-/** The others have subfolders, which a listing would include. */
-const LISTED_FOLDERS = new Set(['data', 'generations', 'expected']);
+/** The folder whose listing has a path. A listing includes the files in subfolders. */
+const LISTED_FOLDER = /^(?:.*\/)?(?:data|overflow|generations|expected|index|keys|snapshots|damaged)(?=\/)/;
 
 /** rclone's types of remote that show a file only once it is complete. */
 const ATOMIC_TYPES = new Set(['s3', 'b2', 'azureblob', 'google cloud storage', 'drive', 'dropbox']);
@@ -26,6 +30,7 @@ export class RemoteStorage implements Storage {
   /** By folder, the size of each file. Writes and deletes keep it current. */
   readonly #listings = new Map<string, Promise<Map<string, number>>>();
   #canDelete: Promise<boolean> | undefined;
+  #hasResponded = false;
 
   private constructor({ address, credentials }: Connection, rclone: Rclone) {
     const type = address.kind === 'rclone' ? credentials.remotes[address.remote]?.['type'] : address.kind;
@@ -46,35 +51,35 @@ export class RemoteStorage implements Storage {
     return [...(await this.#listingOf(folder)).keys()];
   }
 
+  sizes(folder: string): Promise<ReadonlyMap<string, number>> {
+    return this.#listingOf(folder);
+  }
+
   async size(path: string): Promise<number | undefined> {
     return (await this.#siblingsOf(path))?.get(posix.basename(path));
   }
 
   /** rclone answers 404 to any failed look-up, and may end a failed download early. Neither must pass for damage. */
   async get(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {
-    if ((await this.#siblingsOf(path)) === undefined) return this.#rclone.request('GET', path);
+    if ((await this.#siblingsOf(path)) === undefined) return this.#getUnlisted(path);
     const size = await this.size(path);
-    return size === undefined ? undefined : this.#download(path, size);
+    return size === undefined ? undefined : this.#download(path, 0, size);
+  }
+
+  read(path: string, offset: number, length: number): Promise<Buffer> {
+    return buffer(this.#download(path, offset, offset + length));
   }
 
   async put(path: string, size: number, content: Content): Promise<void> {
     const siblings = await this.#siblingsOf(path);
-    for (let attempt = 1; ; attempt += 1)
-      try {
-        await this.#rclone.request('POST', path, { size, content });
-        siblings?.set(posix.basename(path), size);
-        return;
-      } catch (error) {
-        const mayPass = isFault(error, 'RN-BACKUP-007') && Array.isArray(content);
-        if (!mayPass || attempt === UPLOAD_ATTEMPTS) throw error;
-        await systemClock.sleep(attempt * SECOND);
-      }
+    await this.#retry(() => this.#rclone.request('POST', path, { size, content }));
+    siblings?.set(posix.basename(path), size);
   }
 
   async rename(from: string, to: string): Promise<void> {
     const size = await this.size(from);
     if (size === undefined) return;
-    await this.put(to, size, this.#download(from, size));
+    await this.put(to, size, { [Symbol.asyncIterator]: () => this.#download(from, 0, size) });
     if (await this.canDelete()) await this.delete(from);
     else await this.put(from, 0, []);
   }
@@ -86,7 +91,7 @@ export class RemoteStorage implements Storage {
 
   async delete(path: string): Promise<void> {
     if ((await this.size(path)) === undefined || !(await this.canDelete())) return;
-    await this.#rclone.request('DELETE', path);
+    await this.#retry(() => this.#rclone.request('DELETE', path));
     (await this.#siblingsOf(path))?.delete(posix.basename(path));
   }
 
@@ -100,28 +105,61 @@ export class RemoteStorage implements Storage {
 
   async #probe(): Promise<boolean> {
     if ((await this.size(PROBE)) === undefined) await this.put(PROBE, 1, [Buffer.from('\n')]);
-    return this.#rclone.request('DELETE', PROBE).then(
+    return this.#retry(() => this.#rclone.request('DELETE', PROBE), FEW_ATTEMPTS).then(
       () => true,
       () => false,
     );
   }
 
-  async *#download(path: string, size: number): AsyncGenerator<Uint8Array> {
-    let received = 0;
-    for await (const piece of (await this.#rclone.request('GET', path)) ?? []) {
-      received += piece.length;
-      yield piece;
-    }
-    if (received < size) throw await this.#rclone.failure();
+  async #retry<Result>(request: () => Promise<Result>, attempts?: number): Promise<Result> {
+    for (let attempt = 1; ; attempt += 1)
+      try {
+        const result = await request();
+        this.#hasResponded = true;
+        return result;
+      } catch (error) {
+        await this.#waitOrThrow(error, attempt, attempts);
+      }
+  }
+
+  async #waitOrThrow(error: unknown, attempt: number, attempts = ATTEMPTS): Promise<void> {
+    const isLast = attempt >= (this.#hasResponded ? attempts : FEW_ATTEMPTS) || this.#rclone.hasEnded;
+    if (isLast || !isFault(error, 'RN-BACKUP-007')) throw error;
+    await systemClock.sleep(FIRST_WAIT_MS * 2 ** (attempt - 1));
+  }
+
+  /** Such a file is small. */
+  #getUnlisted(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {
+    return this.#retry(async () => {
+      const body = await this.#rclone.request('GET', path);
+      return body && Readable.from([await buffer(body)]);
+    });
+  }
+
+  /** Resumes where it broke off. It ends early only if the listing says that the file has no more. */
+  async *#download(path: string, start: number, end: number): AsyncGenerator<Uint8Array> {
+    for (let position = start, attempt = 1; position < end; attempt += 1)
+      try {
+        const body = await this.#rclone.request('GET', path, undefined, `bytes=${position}-${end - 1}`);
+        for await (const piece of body ?? []) {
+          position += piece.length;
+          attempt = 1;
+          yield piece;
+        }
+        if (position < end) throw await this.#rclone.failure();
+      } catch (error) {
+        if (attempt > 1 && ((await this.size(path)) ?? 0) <= position) return;
+        await this.#waitOrThrow(error, attempt);
+      }
   }
 
   async #siblingsOf(path: string): Promise<Map<string, number> | undefined> {
-    const folder = posix.dirname(path);
-    return LISTED_FOLDERS.has(posix.basename(folder)) ? this.#listingOf(folder) : undefined;
+    const folder = LISTED_FOLDER.exec(path)?.[0];
+    return folder === undefined ? undefined : this.#listingOf(folder);
   }
 
   #listingOf(folder: string): Promise<Map<string, number>> {
-    const known = this.#listings.get(folder) ?? this.#fetchListing(folder);
+    const known = this.#listings.get(folder) ?? this.#retry(() => this.#fetchListing(folder));
     this.#listings.set(folder, known);
     return known;
   }

@@ -1,6 +1,6 @@
 /** Where the files of a backup are. Paths are relative to its top folder, with `/` as the separator. */
 
-/** A write of an array can be repeated after a failure. */
+/** A write that is repeated after a failure iterates it again. */
 export type Content = AsyncIterable<Uint8Array> | readonly Uint8Array[];
 
 export interface Storage {
@@ -14,10 +14,14 @@ export interface Storage {
   prepare(folder: string): Promise<void>;
   /** Empty for a folder that does not exist. */
   list(folder: string): Promise<string[]>;
+  /** By name, the files in the folder and in its subfolders. */
+  sizes(folder: string): Promise<ReadonlyMap<string, number>>;
   /** Undefined for a file that does not exist. */
   size(path: string): Promise<number | undefined>;
   /** Undefined for a file that does not exist. The caller must start to read the content. */
   get(path: string): Promise<AsyncIterable<Uint8Array> | undefined>;
+  /** Returns less if the file is shorter, missing or unreadable. */
+  read(path: string, offset: number, length: number): Promise<Buffer>;
   put(path: string, size: number, content: Content): Promise<void>;
   /** Does nothing if the file does not exist. */
   rename(from: string, to: string): Promise<void>;

@@ -1,0 +1,98 @@
+/** Opens a known backup for browsing, on the node that has its disk or its credentials. */
+import { accountedTo } from '#agent/platform/contract/activity.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { readDisk } from './backup-disk.ts';
+import { fetchFiles, listFiles, normalPath } from './browse.ts';
+import type { FileRequest } from './contract.ts';
+import { ANY_NODE, secretOf, SERVICE_DEFINITIONS } from './keys.ts';
+import type { Registry } from './registry.ts';
+import { checkApps } from './rights.ts';
+import { addressOf } from './storage/address.ts';
+import { credentialsSchema } from './storage/credentials.ts';
+import { errors } from './storage/errors.ts';
+import { nodeStorage } from './storage/node-storage.ts';
+import { RemoteStorage } from './storage/remote-storage.ts';
+import { identify } from './target.ts';
+
+interface Caller {
+  readonly principal: Principal;
+  readonly signal: AbortSignal;
+}
+
+/** Yields the content, or the listing as JSON. */
+export async function* browse(
+  platform: Platform,
+  registry: Registry,
+  { node, ...request }: FileRequest & { readonly node?: string | undefined },
+  { principal, signal }: Caller,
+): AsyncGenerator<Uint8Array> {
+  checkRights(platform, request.path, principal);
+  const secrets = await platform.use('secrets');
+  const online = platform.members
+    .online()
+    .filter(({ aid }) => node === undefined || aid === platform.members.find(node).aid);
+  const known = registry.list().filter(({ path, lastGood }) => (request.target ?? (lastGood && path)) === path);
+  for (const { host, path } of known.sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0))) {
+    const readers = host === ANY_NODE ? secrets.readers(secretOf(path)) : [];
+    const reader = online.find(({ aid, name }) => name === host || readers.includes(aid));
+    if (reader === undefined) continue;
+    const { streams } = platform.as(principal);
+    return yield* streams.open(reader.aid, 'backups.browse-here', { ...request, target: path }, { signal });
+  }
+  throw new Fault(errors['RN-BACKUP-004'], `no online node can read ${request.target ?? 'a backup'}`);
+}
+
+export async function* browseHere(
+  platform: Platform,
+  registry: Registry,
+  { target = '', isListing, ...selection }: FileRequest,
+  { principal, signal }: Caller,
+): AsyncGenerator<Uint8Array> {
+  checkRights(platform, selection.path, principal);
+  if (!isListing) platform.activity.record(principal.node, 'files', accountedTo(principal));
+  const address = addressOf(target);
+  // Credentials can make rclone run a program, so they count only with an approved schedule.
+  const known = address === undefined ? registry.list() : registry.schedules();
+  if (!known.some(({ path }) => path === target))
+    throw new Fault(errors['RN-BACKUP-004'], `no backup to ${target} is known`);
+  const keys = { storeKey: await platform.api.call('backups.key', {}), secretsKeys: [], targets: {} };
+  const { folder, found } = await identify(keys, {}, async (subfolder) => {
+    const prefix = subfolder === undefined ? '' : `${subfolder}/`;
+    if (address === undefined)
+      return nodeStorage(target, (file) => readDisk(platform, { ...file, path: target, folder: prefix + file.folder }));
+    const secret = await (await platform.use('secrets')).read(secretOf(target), 'backups');
+    return RemoteStorage.open({
+      address: subfolder === undefined ? address : { ...address, path: `${address.path}/${subfolder}` },
+      credentials: credentialsSchema.parse(JSON.parse(secret)),
+      bytesPerSecond: undefined,
+      limited: 'both',
+      env: { PATH: process.env['PATH'] },
+      signal,
+    });
+  });
+  try {
+    if (found !== 'ours')
+      throw new Fault(errors['RN-BACKUP-004'], `${target} holds no backup`, {
+        next: 'Check that its disk is mounted.',
+      });
+    if (isListing) yield Buffer.from(JSON.stringify(await listFiles(folder, selection)));
+    else yield* fetchFiles(folder, selection);
+  } finally {
+    await folder.storage.close();
+  }
+}
+
+/** An app that is gone may have been protected. The empty path shows only the names of volumes and host paths. */
+function checkRights(platform: Platform, typed: string, by: Principal): void {
+  const path = normalPath(typed);
+  if (path === '' || platform.authority.actsAsAdmin(by)) return;
+  const [app = ''] = path.split('/');
+  if (app === '' || platform.node.store.local.get(SERVICE_DEFINITIONS + app) === undefined)
+    throw new Fault('RN-MESH-131', 'only an admin may read the backup of a host path or of a removed app', {
+      next: USE_ADMIN_KEY,
+    });
+  checkApps(platform, [app], by, 'read its backup');
+}

@@ -1,0 +1,131 @@
+/** Lists and reads single files of the volumes and host paths in a backup. */
+import { posix } from 'node:path';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { batchesOf } from '#agent/platform/control/concurrency.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import type { FileListing } from './contract.ts';
+import { type Entry, type Generation, snapshotOf, totalBytes } from './generations.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { archiveOf } from './restic/archive.ts';
+import { nameOf, type TreeNode } from './restic/format.ts';
+import { hostPathOf } from './state/manifest.ts';
+
+export interface Selection {
+  /** `APP/VOLUME/…` or `/HOST/PATH/…`. A listing also takes what comes before those, down to the empty path. */
+  readonly path: string;
+  readonly asOf?: number | undefined;
+}
+
+/** A volume or a host path. */
+interface Root {
+  readonly path: string;
+  readonly folder: BackupFolder;
+  readonly entries: readonly Entry[];
+  /** When it was copied. */
+  readonly time: number;
+}
+
+const READS_AT_ONCE = 4;
+const TYPES: Partial<Record<TreeNode['type'], FileListing['type']>> = { file: 'file', dir: 'folder', symlink: 'link' };
+
+/** No `..` is left unless it leads, and then it matches nothing. */
+export const normalPath = (path: string): string => posix.normalize(path).replace(/^\.?\/?$|\/$/, '');
+const isWithin = (path: string, folder: string): boolean => folder === '' || `${path}/`.startsWith(`${folder}/`);
+const notFound = (text: string, next = 'List the folder above it, or choose another date.'): Fault =>
+  new Fault(errors['RN-OBJECT-001'], printable(text), { next });
+
+export async function listFiles(backup: BackupFolder, selection: Selection): Promise<FileListing> {
+  const path = normalPath(selection.path);
+  const { roots, times } = await rootsOf(backup, path, selection.asOf);
+  const root = roots.findLast((each) => isWithin(path, each.path));
+  if (root === undefined) {
+    const entries = roots.map(({ path: name, entries: own, time }) => ({
+      name: path === '' ? name : name.slice(path.length + 1),
+      type: 'folder' as const,
+      bytes: totalBytes(own),
+      modifiedAt: time,
+    }));
+    return { time: Math.max(...roots.map(({ time }) => time)), times, type: 'folder', entries, more: 0 };
+  }
+  const node = await findNode(root, path);
+  const listing: FileListing = { time: root.time, times, type: TYPES[node.type] ?? 'other', entries: [], more: 0 };
+  for (const each of node.subtree === undefined ? [node] : await root.folder.repository.nodes(node.subtree))
+    if (listing.entries.length === LIMITS.listedFilesMax) listing.more += 1;
+    else
+      listing.entries.push({
+        name: nameOf(each).toString(),
+        type: TYPES[each.type] ?? 'other',
+        bytes: each.size ?? 0,
+        modifiedAt: Date.parse(each.mtime),
+      });
+  return listing;
+}
+
+/** A file's content, or else a tar archive whose top member has the path's last name. */
+export async function* fetchFiles(
+  backup: BackupFolder,
+  selection: Selection & { readonly asArchive?: boolean | undefined },
+): AsyncGenerator<Uint8Array> {
+  const path = normalPath(selection.path);
+  const { roots } = await rootsOf(backup, path, selection.asOf);
+  const root = roots.findLast((each) => isWithin(path, each.path));
+  if (root === undefined)
+    throw notFound(`"${path}" is not in one volume or host path`, printable(`Name one, such as ${roots[0]?.path}.`));
+  const node = await findNode(root, path);
+  const { repository } = root.folder;
+  if (node.type === 'file' && selection.asArchive !== true) yield* repository.content(node.content ?? []);
+  else yield* archiveOf(repository, node, posix.basename(path));
+}
+
+/** Those above or below the path, each from the newest generation up to the time that has it. */
+async function rootsOf(
+  backup: BackupFolder,
+  path: string,
+  asOf = Infinity,
+): Promise<{ roots: Root[]; times: number[] }> {
+  const roots = new Map<string, Root>();
+  const times = new Set<number>();
+  const add = (folder: BackupFolder, generation: Generation, pathOf: (name: string) => string | undefined): void => {
+    for (const [name, entries] of Map.groupBy(generation.entries, (entry) => entry.name)) {
+      const root = pathOf(name);
+      if (root === undefined || !(isWithin(path, root) || isWithin(root, path))) continue;
+      // A generation carries the earlier snapshot of files that were unchanged or could not be read.
+      const made = entries[0] && snapshotOf(entries[0])?.time;
+      const time = made === undefined ? (generation.time ?? 0) : Date.parse(made);
+      times.add(time);
+      if (time <= asOf) roots.set(root, { path: root, folder, entries, time });
+    }
+  };
+  const addAll = async (folder: BackupFolder, pathOf: Parameters<typeof add>[2]): Promise<void> => {
+    for (const numbers of batchesOf(await folder.numbers(), READS_AT_ONCE))
+      for (const { generation } of await Promise.all(numbers.map((number) => folder.readGeneration(number))))
+        if (generation !== undefined) add(folder, generation, pathOf);
+  };
+  if (!path.startsWith('/')) await addAll(backup.volumes(), (name) => name);
+  if (path === '' || path.startsWith('/')) await addAll(backup.mesh(), hostPathOf);
+  if (roots.size === 0)
+    throw notFound(`the backup has no ${path || 'volume or host path'}${times.size > 0 ? ' from that time' : ''}`);
+  return {
+    roots: [...roots.values()].sort((a, b) => (a.path < b.path ? -1 : 1)),
+    times: [...times].sort((a, b) => a - b),
+  };
+}
+
+async function findNode({ path: top, folder, entries: [entry] }: Root, path: string): Promise<TreeNode> {
+  const snapshot = entry && snapshotOf(entry);
+  if (snapshot === undefined)
+    throw notFound(
+      `that copy of ${top} is one archive, because it was made without restic`,
+      'Choose a later date, or restore the app beside the original with --as COPY.',
+    );
+  let node = await folder.repository.root(snapshot.tree);
+  for (const name of path.slice(top.length).split('/').slice(1)) {
+    const children = node.subtree === undefined ? undefined : await folder.repository.nodes(node.subtree);
+    const child = children?.find((each) => nameOf(each).toString() === name);
+    if (child === undefined) throw notFound(`the backup has no ${path} from that time`);
+    node = child;
+  }
+  return node;
+}

@@ -1,0 +1,93 @@
+/** Runs restic for a backup: on the node that has the files, or for a prune on the node that the command talks to. */
+import { join } from 'node:path';
+import { accountedTo } from '#agent/platform/contract/activity.ts';
+import type { ApiContext, StreamContext } from '#agent/platform/contract/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { BackupJob, Job } from './restic/job.ts';
+import { RESTIC, type Restic } from './restic/port.ts';
+import { checkApps } from './rights.ts';
+import { checkHostCaller, type ExportPolicy, hostPathHere } from './state/exporter.ts';
+import { errors } from './storage/errors.ts';
+
+const INSTALL_AGAIN_MS = 10 * MINUTE;
+/** The run checks one volume's copy before it asks for the next of the same snapshot. */
+const BETWEEN_VOLUMES_MS = 30 * MINUTE;
+
+/** By port, so that twenty volumes on a node without the Internet do not each wait for apt. */
+const installs = new WeakMap<Restic, { readonly at: number; readonly ended: Promise<void> }>();
+
+export async function* runJob(platform: Platform, job: Job, context: ApiContext): AsyncGenerator<Uint8Array> {
+  const { principal, signal, body } = context;
+  const isScheduled = principal.kind === 'agent' && principal.name === 'backups';
+  if (!('source' in job)) {
+    const restic = await installed(platform, isScheduled);
+    const connection = { cacheFolder: cacheOf(platform), responses: body, signal };
+    yield* explained(platform, restic.prune(job.repackBytesMax, connection));
+    return;
+  }
+  const { source } = job;
+  if ('node' in source) checkHostCaller(platform, principal);
+  else checkApps(platform, [source.service], principal, 'export its volumes');
+  const node = 'node' in source ? source.node : (await platform.use('volumes')).holderOf(source.service)?.node;
+  if (node === undefined || !platform.members.online().some(({ aid }) => aid === node))
+    throw new Fault('RN-MESH-023', `${platform.members.get(node ?? '')?.name ?? 'its node'} is offline`);
+  const { streams } = platform.as(principal);
+  yield* streams.open(node, 'backups.restic-here', { ...job, isScheduled }, { signal, upload: body });
+}
+
+export async function* runJobHere(
+  platform: Platform,
+  policy: ExportPolicy,
+  { source, parent, excludes, marker, isScheduled }: BackupJob & { readonly isScheduled: boolean },
+  { from, principal, upload, signal }: StreamContext<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const isApproved = isScheduled && policy.runsSchedule(from);
+  if (!isApproved) platform.activity.record(from, 'files', accountedTo(principal));
+  const { path, release } =
+    'node' in source
+      ? { path: await hostPathHere(platform, policy, source, principal), release: undefined }
+      : (await platform.use('volumes')).holdFolder(source.service, source.volume, source.snapshot);
+  try {
+    const restic = await installed(platform, isApproved);
+    const node = platform.members.self().aid;
+    const files = { path, node, parent: parent?.id, hasSameInodes: parent?.node === node, excludes, marker };
+    yield* explained(platform, restic.backUp(files, { cacheFolder: cacheOf(platform), responses: upload, signal }));
+  } finally {
+    const isFollowed = 'service' in source && source.isFollowed === true;
+    if (release !== undefined) systemClock.after(isFollowed ? BETWEEN_VOLUMES_MS : 0, release).unref();
+  }
+}
+
+/** Only a schedule, which an admin has approved, installs a package. */
+async function installed(platform: Platform, mayInstall: boolean): Promise<Restic> {
+  const restic = platform.machine.use(RESTIC);
+  if (!restic.isInstalled() && mayInstall) {
+    const at = platform.clock.mono();
+    const warn = (error: unknown): void => platform.log('warning', `restic was not installed: ${messageOf(error)}`);
+    if (at - (installs.get(restic)?.at ?? -Infinity) > INSTALL_AGAIN_MS)
+      installs.set(restic, { at, ended: restic.install().catch(warn) });
+    await installs.get(restic)?.ended;
+  }
+  if (restic.isInstalled()) return restic;
+  const { name } = platform.members.self();
+  throw new Fault(errors['RN-BACKUP-020'], `${name} lacks restic`, {
+    next: `Run \`robonet image setup --on ${name}\`, or \`sudo apt install restic\` there.`,
+  });
+}
+
+function cacheOf({ dataDisk }: Platform): string {
+  return join(dataDisk.folder('backups') ?? dataDisk.folderOn(null, 'backups'), 'restic-cache');
+}
+
+async function* explained({ members }: Platform, requests: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  try {
+    yield* requests;
+  } catch (cause) {
+    if (isFault(cause)) throw cause;
+    throw new Fault(errors['RN-BACKUP-021'], `restic on ${members.self().name}: ${messageOf(cause)}`, { cause });
+  }
+}

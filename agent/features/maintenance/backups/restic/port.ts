@@ -1,0 +1,123 @@
+/** The port to restic. It runs as root without a network, and reaches the repository only through a tunnel. */
+import { mkdir } from 'node:fs/promises';
+import { performServerHandshake, type ServerHttp2Stream } from 'node:http2';
+import { Duplex, PassThrough } from 'node:stream';
+import { hasRestic } from '#agent/features/deploy/volumes/public/support.ts';
+import { PartReader } from '#agent/platform/codec/parts-stream.ts';
+import type { Port } from '#agent/platform/machine/machine.ts';
+import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { startRootUnit } from '#agent/platform/workloads/root-unit.ts';
+import { HOUR } from '#core/time/time.ts';
+import { INSTALL_PACKAGE, RUN_RESTIC } from '../shell/scripts.ts';
+import { messageOf, readResponse, type Request, SESSION_PASSWORD } from './tunnel.ts';
+
+export interface Source {
+  /** A folder or a file, and no link. */
+  readonly path: string;
+  /** Recorded in the snapshot. */
+  readonly node: string;
+  /** Files that have not changed since this snapshot are not read. */
+  readonly parent: string | undefined;
+  /** Otherwise only the size and the modification time tell of a change. */
+  readonly hasSameInodes: boolean;
+  /** Patterns, relative to `path`. */
+  readonly excludes: readonly string[];
+  /** A folder whose `backup.json` begins with this is left out, so that a backup does not copy itself. */
+  readonly marker: string | undefined;
+}
+
+export interface Connection {
+  readonly cacheFolder: string;
+  readonly responses: AsyncIterable<Uint8Array>;
+  readonly signal: AbortSignal;
+}
+
+/** The streams are a tunnel's requests. */
+export interface Restic {
+  isInstalled(): boolean;
+  install(): Promise<void>;
+  /** Throws if a file cannot be read, but not if one changes or vanishes. */
+  backUp(source: Source, connection: Connection): AsyncIterable<Uint8Array>;
+  prune(repackBytesMax: number, connection: Connection): AsyncIterable<Uint8Array>;
+}
+
+const WINDOW_BYTES = 1024 ** 2;
+/** Apps come first, for the processor and when memory runs out. */
+const LIMITS = ['CPUWeight=20', 'OOMScoreAdjust=900'];
+
+export const RESTIC: Port<Restic> = {
+  name: 'restic',
+  // restic renews its lock every five minutes, so these do not limit the length of a run.
+  deadlines: { install: HOUR, backUp: HOUR, prune: HOUR },
+  linux: () => ({
+    isInstalled: hasRestic,
+    install: async () => {
+      await runAsRoot({ script: INSTALL_PACKAGE, words: ['restic'] });
+    },
+    backUp: ({ path, node, parent, hasSameInodes, excludes, marker }, connection) => {
+      const literal = path.replaceAll(/[*?[\\]/g, String.raw`\$&`);
+      const options = [
+        `--host=${node}`,
+        parent === undefined ? '--force' : `--parent=${parent}`,
+        ...(hasSameInodes ? [] : ['--ignore-inode']),
+        ...excludes.map((pattern) => `--exclude=${literal}/${pattern}`),
+        ...(marker === undefined ? [] : [`--exclude-if-present=backup.json:${marker}`]),
+      ];
+      return run(['back_up', path, ...options], connection);
+    },
+    prune: (repackBytesMax, connection) => run(['run', 'prune', `--max-repack-size=${repackBytesMax}`], connection),
+  }),
+};
+
+async function* run(words: string[], { cacheFolder, responses, signal }: Connection): AsyncGenerator<Uint8Array> {
+  await mkdir(cacheFolder, { recursive: true, mode: 0o700 });
+  const command = ['/bin/sh', '-euc', RUN_RESTIC, 'sh', SESSION_PASSWORD, cacheFolder, ...words];
+  const { child, ended } = await startRootUnit(command, cacheFolder, LIMITS);
+  const stop = (): void => child.stop();
+  // The exit code tells of every failure.
+  const ignore = (): void => undefined;
+  const socket = Duplex.from({ readable: child.stdout, writable: child.stdin }).on('error', ignore);
+  const settings = { initialWindowSize: WINDOW_BYTES, maxFrameSize: WINDOW_BYTES };
+  const session = performServerHandshake(socket, { settings, maxSessionMemory: 256 }).on('error', ignore);
+  session.setLocalWindowSize(16 * WINDOW_BYTES);
+  const queue = new PassThrough({ objectMode: true });
+  session.on('stream', (stream, { ':method': method, ':path': path, range }) => {
+    if (queue.writable) queue.write([{ method, path, range }, stream.on('error', ignore)]);
+  });
+  void ended.then(() => {
+    session.destroy();
+    queue.end();
+  });
+  signal.addEventListener('abort', stop);
+  const reader = new PartReader(responses);
+  let responded = Promise.resolve();
+  try {
+    signal.throwIfAborted();
+    for await (const [request, stream] of queue as AsyncIterable<[Request, ServerHttp2Stream]>) {
+      yield* messageOf(request, request.method === 'POST' ? bodyOf(stream) : []);
+      responded = responded.then(() => respond(stream, reader)).catch(stop);
+    }
+    const error = await ended;
+    if (error !== undefined) throw error;
+  } finally {
+    signal.removeEventListener('abort', stop);
+    stop();
+    await ended;
+  }
+  yield* messageOf(null);
+}
+
+async function* bodyOf(stream: ServerHttp2Stream): AsyncGenerator<Uint8Array> {
+  try {
+    yield* stream.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
+  } catch {
+    // The other end refuses a body that was cut off, because its hash is wrong.
+  }
+}
+
+async function respond(stream: ServerHttp2Stream, reader: PartReader): Promise<void> {
+  const { status, size, body } = await readResponse(reader);
+  if (stream.destroyed || stream.closed) return;
+  stream.respond({ ':status': status, 'content-length': size, 'content-type': 'application/vnd.x.restic.rest.v2' });
+  if (stream.writable) stream.end(body);
+}

@@ -1,0 +1,254 @@
+/** Reads a restic repository. Every blob is checked against its hash, starting from a tree that a sealed generation names. */
+import { constants, zstdDecompressSync } from 'node:zlib';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Storage } from '../storage/storage.ts';
+import { BlobIndex, type BlobPlace } from './blob-index.ts';
+import * as format from './format.ts';
+import { RepositoryKey } from './repository-key.ts';
+
+const READS_AT_ONCE = 4;
+/** Trees are read in windows, because the next one is usually near. */
+const WINDOW_BYTES = 256 * 1024;
+const WINDOWS_MAX = 32;
+/** Blobs that are closer than this share a request. */
+const GAP_BYTES_MAX = 256 * 1024;
+const BATCH_BYTES = 4 * 1024 ** 2;
+const MEASURED_TREES_MAX = 100_000;
+
+/** Literal bytes, or the id of a blob. */
+export type Piece = Uint8Array | string;
+
+/** The sizes are by id. */
+export interface Catalog {
+  readonly blobs: BlobIndex;
+  readonly indexes: Map<string, number>;
+  /** Exactly those that are in `blobs`. */
+  readonly packs: Map<string, number>;
+  /** Index files that are damaged, or list a pack that is missing. */
+  readonly staleIndexes: string[];
+  /** Packs that no valid index lists, as after an interrupted run. They are known from their headers. */
+  readonly unindexed: string[];
+  readonly unreadable: string[];
+}
+
+const unusable = (text: string): Fault => new Fault(errors['RN-OBJECT-008'], text);
+
+export class Repository {
+  readonly storage: Storage;
+  readonly folder: string;
+  readonly key: RepositoryKey;
+  /** Those in which a read has found damage. */
+  readonly damagedPacks: Set<string> = new Set();
+  readonly #windows = new Map<string, Buffer>();
+  /** By tree, the bytes of its files. Only whole trees are here. */
+  readonly #sizes = new Map<string, number>();
+  #catalog: Promise<Catalog> | undefined;
+  #hasListedPacks = false;
+
+  constructor(storage: Storage, key: StoreKey, folder: string) {
+    this.storage = storage;
+    this.folder = folder;
+    this.key = new RepositoryKey(key, folder);
+  }
+
+  /** `isWithPacks` compares the index with the packs, which takes a listing of them all. */
+  load(isWithPacks: boolean): Promise<Catalog> {
+    this.#sizes.clear();
+    this.#hasListedPacks = isWithPacks;
+    this.#catalog = this.#load(isWithPacks);
+    return this.#catalog;
+  }
+
+  catalog(): Promise<Catalog> {
+    return this.#hasListedPacks && this.#catalog !== undefined ? this.#catalog : this.load(true);
+  }
+
+  /** By id, the sizes of the files of one type. */
+  async files(type: string): Promise<Map<string, number>> {
+    return new Map([...(await this.storage.sizes(`${this.folder}/${type}`))].filter(([name]) => format.isId(name)));
+  }
+
+  read(path: string, offset: number, length: number): Promise<Buffer> {
+    return this.storage.read(`${this.folder}/${path}`, offset, length);
+  }
+
+  /** Undefined if the header is damaged. */
+  async readPack(id: string, size: number): Promise<format.Pack | undefined> {
+    const end = size - format.TRAILER_BYTES;
+    const trailer = end > 0 ? await this.read(format.packPath(id), end, format.TRAILER_BYTES) : undefined;
+    const length = trailer?.length === format.TRAILER_BYTES ? trailer.readUInt32LE() : Infinity;
+    const header = length > end ? undefined : this.key.open(await this.read(format.packPath(id), end - length, length));
+    const pack = header && { id, blobs: format.blobsOfHeader(header) };
+    return pack !== undefined && format.sizeOfPack(pack) === size ? pack : undefined;
+  }
+
+  /** Adds nothing of an index that is damaged or disagrees with the `stored` packs. */
+  addIndex(catalog: Catalog, id: string, file: Buffer, stored?: ReadonlyMap<string, number>): void {
+    const plain = this.key.open(file);
+    const json = plain && format.jsonOf(plain);
+    const isStored = (pack: format.Pack): boolean => stored?.get(pack.id) === format.sizeOfPack(pack);
+    if (json === undefined || (stored !== undefined && !format.packsOf(json).every(isStored))) {
+      catalog.staleIndexes.push(id);
+      return;
+    }
+    catalog.indexes.set(id, file.length);
+    for (const pack of format.packsOf(json)) addPack(catalog, pack);
+  }
+
+  async placeOf(blob: string): Promise<BlobPlace> {
+    const { blobs } = await (this.#catalog ?? this.load(false));
+    const place = blobs.find(blob) ?? (await this.catalog()).blobs.find(blob);
+    if (place === undefined) throw unusable('missing from the backup');
+    return place;
+  }
+
+  async nodes(tree: string): Promise<Generator<format.TreeNode>> {
+    return format.nodesOf(await this.#blob(tree, await this.#readNear(await this.placeOf(tree))));
+  }
+
+  /** A snapshot's tree has one entry: the folder or file that was backed up. */
+  async root(tree: string): Promise<format.TreeNode> {
+    const [root] = await this.nodes(tree);
+    if (root === undefined) throw unusable('missing from the backup');
+    return root;
+  }
+
+  /** The bytes of a snapshot's files. Undefined if a tree is damaged or a blob is missing. It reads no file. */
+  async measure(tree: string): Promise<number | undefined> {
+    const { blobs } = await this.catalog();
+    try {
+      await this.root(tree);
+      return await this.#measure(tree, blobs);
+    } catch (error) {
+      if (isFault(error, 'RN-OBJECT-008')) return undefined;
+      throw error;
+    }
+  }
+
+  /** Measures the snapshot only if the repository shows signs of damage. */
+  async isWhole(tree: string): Promise<boolean> {
+    const { blobs, staleIndexes } = await this.catalog();
+    const isSuspect = staleIndexes.length + (await this.files('damaged')).size > 0;
+    return (isSuspect ? await this.measure(tree) : blobs.find(tree)) !== undefined;
+  }
+
+  /** Reads one batch ahead. */
+  async *content(pieces: AsyncIterable<Piece> | Iterable<Piece>): AsyncGenerator<Uint8Array> {
+    let reading: Promise<Buffer> | undefined;
+    let batch: Piece[] = [];
+    let bytes = 0;
+    for await (const piece of pieces) {
+      batch.push(piece);
+      bytes += typeof piece === 'string' ? (await this.placeOf(piece)).plainLength : piece.length;
+      if (bytes < BATCH_BYTES) continue;
+      const earlier = reading;
+      reading = this.#readBatch(batch);
+      reading.catch(() => undefined); // it is awaited later
+      batch = [];
+      bytes = 0;
+      if (earlier !== undefined) yield await earlier;
+    }
+    if (reading !== undefined) yield await reading;
+    if (bytes > 0) yield await this.#readBatch(batch);
+  }
+
+  async #load(isWithPacks: boolean): Promise<Catalog> {
+    const catalog: Catalog = {
+      blobs: new BlobIndex(),
+      indexes: new Map(),
+      packs: new Map(),
+      staleIndexes: [],
+      unindexed: [],
+      unreadable: [],
+    };
+    const indexes = await this.files('index');
+    const stored = isWithPacks ? await this.files('data') : undefined;
+    await forEachLimited([...indexes], READS_AT_ONCE, async ([id, size]) => {
+      this.addIndex(catalog, id, await this.read(`index/${id}`, 0, size), stored);
+    });
+    const others = [...(stored ?? [])].filter(([id]) => !catalog.packs.has(id));
+    await forEachLimited(others, READS_AT_ONCE, async ([id, size]) => {
+      const pack = await this.readPack(id, size);
+      catalog[pack === undefined ? 'unreadable' : 'unindexed'].push(id);
+      if (pack !== undefined) addPack(catalog, pack);
+    });
+    return catalog;
+  }
+
+  async #measure(tree: string, blobs: BlobIndex): Promise<number> {
+    let bytes = 0;
+    for (const { subtree, content, size = 0 } of await this.nodes(tree)) {
+      if (content?.some((blob) => blobs.find(blob) === undefined) === true) throw unusable('missing from the backup');
+      bytes += subtree === undefined ? size : (this.#sizes.get(subtree) ?? (await this.#measure(subtree, blobs)));
+    }
+    if (this.#sizes.size < MEASURED_TREES_MAX) this.#sizes.set(tree, bytes);
+    return bytes;
+  }
+
+  async #readNear({ pack, offset, length }: BlobPlace): Promise<Buffer> {
+    const start = offset - (offset % WINDOW_BYTES);
+    if (offset + length > start + WINDOW_BYTES) return this.read(format.packPath(pack), offset, length);
+    const name = `${pack} ${start}`;
+    const left = ((await this.#catalog)?.packs.get(pack) ?? start) - start;
+    const window =
+      this.#windows.get(name) ?? (await this.read(format.packPath(pack), start, Math.min(WINDOW_BYTES, left)));
+    this.#windows.delete(name);
+    this.#windows.set(name, window);
+    const [oldest = ''] = this.#windows.keys();
+    if (this.#windows.size > WINDOWS_MAX) this.#windows.delete(oldest);
+    return window.subarray(offset - start, offset - start + length);
+  }
+
+  async #readBatch(pieces: readonly Piece[]): Promise<Buffer> {
+    const ids = new Set(pieces.filter((piece) => typeof piece === 'string'));
+    const places = await Array.fromAsync(ids, async (id) => ({ id, ...(await this.placeOf(id)) }));
+    const ranges: { pack: string; start: number; end: number; blobs: typeof places }[] = [];
+    for (const [pack, own] of Map.groupBy(places, (place) => place.pack))
+      for (const blob of own.sort((a, b) => a.offset - b.offset)) {
+        const last = ranges.at(-1);
+        const end = blob.offset + blob.length;
+        if (last?.pack === pack && blob.offset - last.end <= GAP_BYTES_MAX) {
+          last.end = end;
+          last.blobs.push(blob);
+        } else ranges.push({ pack, start: blob.offset, end, blobs: [blob] });
+      }
+    const plain = new Map<Piece, Uint8Array>();
+    await forEachLimited(ranges, READS_AT_ONCE, async ({ pack, start, end, blobs }) => {
+      const range = await this.read(format.packPath(pack), start, end - start);
+      for (const { id, offset, length } of blobs)
+        plain.set(id, await this.#blob(id, range.subarray(offset - start, offset - start + length)));
+    });
+    return Buffer.concat(pieces.map((piece) => plain.get(piece) ?? (piece as Uint8Array)));
+  }
+
+  /** After a repair, a stale index may have named a pack that is gone, so a blob that fails is looked up again. */
+  async #blob(id: string, sealed: Buffer): Promise<Buffer> {
+    const plain = this.#decode(id, await this.placeOf(id), sealed);
+    if (plain !== undefined) return plain;
+    await this.catalog();
+    const place = await this.placeOf(id);
+    const again = this.#decode(id, place, await this.read(format.packPath(place.pack), place.offset, place.length));
+    if (again !== undefined) return again;
+    this.damagedPacks.add(place.pack);
+    throw unusable('damaged in the backup');
+  }
+
+  #decode(id: string, { isCompressed, plainLength }: BlobPlace, sealed: Buffer): Buffer | undefined {
+    try {
+      const stored = this.key.decrypt(sealed);
+      const sizes = { maxOutputLength: plainLength, chunkSize: plainLength + constants.Z_MIN_CHUNK };
+      const plain = isCompressed ? zstdDecompressSync(stored, sizes) : stored;
+      return format.idOf(plain) === id ? plain : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+function addPack({ blobs, packs }: Catalog, pack: format.Pack): void {
+  if (!packs.has(pack.id)) blobs.add(pack);
+  packs.set(pack.id, format.sizeOfPack(pack));
+}

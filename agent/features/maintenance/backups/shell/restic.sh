@@ -1,0 +1,47 @@
+# shellcheck shell=sh
+# Usage: PASSWORD CACHE back_up PATH [OPTION]... or PASSWORD CACHE run ARGUMENT...
+# restic speaks HTTP/2 to what it takes for rclone, which is this script's standard input and output.
+exec 3<&0 4>&1 </dev/null >/dev/null
+# restic assembles each pack in a temporary file, which must not pass through a card.
+export RESTIC_PASSWORD="$1" TMPDIR=/dev/shm GOGC=40 GOMAXPROCS=2
+cache=$2
+shift 2
+
+CACHE_FREE_KB_MIN=2097152
+INCOMPLETE_SNAPSHOT=3
+
+run() {
+  if [ "$(df -k --output=avail "$cache" | tail -n 1)" -ge $CACHE_FREE_KB_MIN ]; then
+    set -- --cache-dir="$cache" --cleanup-cache "$@"
+  else
+    find "$cache" -mindepth 1 -delete || true
+    set -- --no-cache "$@"
+  fi
+  restic --quiet --pack-size=8 --repo=rclone:tunnel -o rclone.connections=2 -o rclone.program=sh \
+    -o "rclone.args=-c 'cat <&3 & cat >&4; kill \$!'" "$@"
+}
+
+back_up() {
+  path=$1
+  shift
+  if [ ! -e "$path" ] || [ -L "$path" ]; then
+    echo 'it is not there' >&2
+    exit 1
+  fi
+  # Each btrfs snapshot has another device ID, with which restic would store every folder's listing again.
+  if restic features 2>&1 | grep -q device-id-for-hardlinks; then export RESTIC_FEATURES=device-id-for-hardlinks; fi
+  # These file systems number their inodes anew at each mount.
+  case $(stat -f -c %T "$path") in msdos | exfat | fuse* | cifs | smb*) set -- --ignore-inode "$@" ;; esac
+  cd "$(dirname "$path")" || exit
+  code=0
+  errors=$(run backup "$@" -- "$(basename "$path")" 2>&1) || code=$?
+  [ $code != 0 ] || return 0
+  if [ $code = $INCOMPLETE_SNAPSHOT ]; then
+    # restic gives a file that has vanished the same exit code as one that it cannot read.
+    errors=$(printf '%s\n' "$errors" | grep -vE ': no such file or directory$|changed type, refusing to archive$|^Warning: at least one|^$') || return 0
+  fi
+  printf '%s\n' "$errors" | head -n 3 >&2
+  exit $code
+}
+
+"$@"

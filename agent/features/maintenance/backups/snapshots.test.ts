@@ -1,0 +1,207 @@
+/** Backups of a folder through the restic port. The first group is the port's conformance suite. */
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer, text } from 'node:stream/consumers';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { TAR_OPTIONS } from '#agent/features/deploy/volumes/public/tar-options.ts';
+import { grouped } from '#agent/features/storage/objects/public/recovery-file.ts';
+import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import { PartReader } from '#agent/platform/codec/parts-stream.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { faultlessHost } from '#test/sim/agents/fakes/host.ts';
+import { fakeRestic } from '#test/sim/agents/fakes/restic.ts';
+import { BackupFolder } from './backup-folder.ts';
+import { fetchFiles, listFiles } from './browse.ts';
+import { contentOf } from './chunk-series.ts';
+import { RESTIC } from './restic/port.ts';
+import { messageOf, readResponse } from './restic/tunnel.ts';
+import { RepositoryWriter } from './restic/writer.ts';
+import { errors } from './storage/errors.ts';
+import { LocalStorage } from './storage/local-storage.ts';
+import { VolumeBackup } from './volume-backup.ts';
+
+const secret = randomBytes(32);
+const { signal } = new AbortController();
+const PACKS = 'backup/restic/volumes/data/*/*';
+const PLAIN = `RESTIC_PASSWORD=${grouped(secret.toString('hex'))} restic --no-cache --no-lock -r backup/restic/volumes`;
+let top, restic, snapshot, time;
+
+const sh = (script, input?) => execFileSync('bash', ['-ec', script], { cwd: top, input }).toString('latin1').trim();
+const real = RESTIC.linux();
+const fake = fakeRestic(
+  faultlessHost((path) => ({
+    list: () => sh(`cd ${path}; find . -type f -printf '%P\n'`).split('\n'),
+    read: (file) => readFileSync(join(path, file), 'utf8'),
+  })),
+);
+const open = () => new BackupFolder(new LocalStorage(join(top, 'backup')), new StoreKey(secret));
+const change = (script) => {
+  sh(`cd data; ${script}`);
+  snapshot += 1;
+};
+const client = {
+  call: async (method) =>
+    method === 'volumes.checkpoint'
+      ? String(snapshot)
+      : { volumes: [{ service: 'app', name: 'data', kind: 'replicated' }], removed: [] },
+  async *stream(method, { job }, { body }) {
+    if (method === 'volumes.export') return yield Buffer.from('archive');
+    if (restic === undefined) throw new Fault(errors['RN-BACKUP-020'], 'a lacks restic');
+    const connection = { cacheFolder: join(top, 'cache'), responses: body, signal };
+    const source = { ...job, path: join(top, 'data'), node: 'a', parent: job.parent?.id, hasSameInodes: true };
+    yield* 'source' in job ? restic.backUp(source, connection) : restic.prune(job.repackBytesMax, connection);
+  },
+};
+const run = ({ excludes, ...options } = {}) => {
+  time += 1_000;
+  return new VolumeBackup(client, { signal, output: { note: vi.fn() } }, open(), excludes).run({
+    keep: 5,
+    time,
+    ...options,
+  });
+};
+const fetched = (path, asOf?) => text(fetchFiles(open(), { path: `app/data/${path}`, asOf }));
+const archive = async (number) => {
+  const folder = open().volumes();
+  return buffer(contentOf(folder, (await folder.readGeneration(number)).generation.entries));
+};
+const failPut = (isFailing, code) => {
+  const { put } = LocalStorage.prototype;
+  vi.spyOn(LocalStorage.prototype, 'put').mockImplementation(async function (path, ...rest) {
+    if (isFailing(path)) throw Object.assign(new Error(code), { code });
+    return put.call(this, path, ...rest);
+  });
+};
+
+beforeEach(async () => {
+  top = mkdtempSync(join(tmpdir(), 'snapshots-'));
+  sh('mkdir -p backup data/album; printf one >data/note; head -c 150000 /dev/urandom | base64 >data/album/photo');
+  await open().prepare();
+  restic = fake;
+  snapshot = 0;
+  time = 0;
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  rmSync(top, { recursive: true });
+});
+
+describe.each(Object.entries({ real, fake }))('%s restic', (_, port) => {
+  test('copies only changes, excludes, prunes, and leaves a repository that the printed key opens', async () => {
+    restic = port;
+    expect(await run()).toMatchObject({ failed: [], generation: 1 });
+    change('cp -p note ../dated; printf two >note; touch -r ../dated note');
+    expect((await run()).copiedBytes).toBeLessThan(5_000);
+    expect([await fetched('note', 1_500), await fetched('note')]).toEqual(['one', 'two']);
+    expect(await run()).toMatchObject({ generation: 2, copiedBytes: 0 });
+    expect(await listFiles(open(), { path: 'app/data/' })).toMatchObject({
+      times: [1_000, 2_000],
+      entries: [
+        { name: 'album', type: 'folder' },
+        { name: 'note', bytes: 3 },
+      ],
+    });
+    expect(await run({ keep: 1, excludes: ['app/data/al*'] })).toMatchObject({ bytes: 3, pruneFailure: undefined });
+    expect(Number(sh(`cat ${PACKS} | wc -c`))).toBeLessThan(5_000);
+    expect(sh(`${PLAIN} check --read-data; ${PLAIN} -q restore latest --target out; cat out/data/*`)).toMatch(/two$/);
+    change('rm -r ../data');
+    expect((await run()).failed).toHaveLength(1);
+  });
+});
+
+test('a restore keeps links, holes, modes, times, pipes and any name', async () => {
+  restic = real;
+  change(String.raw`ln note album/linked; ln -s "$(seq -s/ 60)" link; mkfifo pipe; mkdir -m 1777 empty; chmod 4751 note
+touch $'caf\xe9 "\\\n\u00a0é' "$(seq -s- 70)"; chmod 2750 .; truncate -s 9M hole
+seq 200000 >sparse; truncate -s 20000001 sparse; echo middle >>sparse; truncate -s 30M sparse`);
+  expect((await run()).failed).toEqual([]);
+  sh(`set -f; mkdir out; tar ${TAR_OPTIONS.join(' ')} -xp -C out`, await archive(1));
+  const describeAll = (folder) =>
+    sh(`cd ${folder}; { find . -printf '%p %M %n %U %T@ %l\n'; find . -type f -exec cksum {} +; } | sort`);
+  expect(describeAll('out')).toBe(describeAll('data'));
+  expect(Number.parseInt(sh('du -sm out'), 10)).toBeLessThan(5);
+});
+
+test.each([
+  ['a damaged pack', `printf rot | dd of=$(ls -S ${PACKS} | head -1) bs=1 seek=99 conv=notrunc status=none`],
+  ['a missing pack', `rm $(ls -S ${PACKS} | head -1)`],
+  ['a pack that is missing with its index', `rm $(ls -S ${PACKS} | head -1) backup/restic/volumes/index/*`],
+])('%s fails a restore, is copied again, and stays reported if it cannot be', async (_, damage) => {
+  await run();
+  sh(damage);
+  await expect(archive(1)).rejects.toThrow(/the backup/);
+  expect(await run()).toMatchObject({ failed: [], lostChunks: 0 });
+  expect(await fetched('album/photo')).toBe(readFileSync(join(top, 'data/album/photo'), 'utf8'));
+  change('rm album/photo');
+  await run();
+  sh(damage);
+  expect(await run({ verifiesAll: true })).toMatchObject({ failed: [], lostChunks: 1 });
+  expect(await run()).toMatchObject({ lostChunks: 1 });
+});
+
+test('restic reuses the packs of an interrupted run', async () => {
+  restic = real;
+  await run();
+  sh(
+    'cd backup; rm -r volumes restic/volumes/{index/*,snapshots,keys,config}; echo cut >restic/volumes/index/$(printf %064d 0)',
+  );
+  expect(await run()).toMatchObject({ failed: [], copiedBytes: 0, lostChunks: 0 });
+  expect(sh(`${PLAIN} check`)).toContain('no errors');
+});
+
+test('a copy that fills the disk is removed, and the earlier one stays', async () => {
+  await run();
+  const before = sh(`ls ${PACKS}`);
+  change('echo new >a; echo more >b');
+  let packs = 0;
+  failPut((path) => path.includes('/data/') && ++packs === 2, 'ENOSPC');
+  expect((await run({ keep: 1 })).failed).toHaveLength(1);
+  expect([sh(`ls ${PACKS}`), await fetched('note')]).toEqual([before, 'one']);
+});
+
+test('an archive expires only after a good snapshot, and never follows one', async () => {
+  restic = undefined;
+  await run({ keep: 1 });
+  restic = fake;
+  failPut((path) => path.startsWith('restic/volumes/data'), 'EIO');
+  expect((await run({ keep: 1 })).failed).toHaveLength(1);
+  expect(String(await archive(1))).toBe('archive');
+  vi.restoreAllMocks();
+  await run({ keep: 1 });
+  expect(sh('ls backup/volumes/data')).toBe('');
+  restic = undefined;
+  change('true');
+  expect((await run()).failed).toMatchObject([{ next: expect.stringContaining('apt install restic') }]);
+});
+
+test('the node that reads a volume can neither delete nor replace a file of the backup', async () => {
+  await run();
+  const path = `/data/${sh(`ls ${PACKS}`).slice(-64)}`;
+  const statuses = [];
+  async function* tunnel(responses) {
+    const reader = new PartReader(responses);
+    for (const [method, each] of [
+      ['DELETE', path],
+      ['POST', path],
+      ['GET', '/../../backup.json'],
+    ]) {
+      yield* messageOf({ method, path: each }, [Buffer.from('other')]);
+      statuses.push((await readResponse(reader)).status);
+    }
+    yield* messageOf(null);
+  }
+  await new RepositoryWriter(open().repository, signal).run(tunnel, [], false);
+  expect(statuses).toEqual([403, 400, 404]);
+});
+
+test('files beyond what a folder of FAT32 takes go to subfolders', async () => {
+  vi.spyOn(LocalStorage.prototype, 'list').mockResolvedValueOnce(Array.from({ length: 8_000 }));
+  const entry = { version: 'ab'.repeat(16), size: 4 };
+  await open().data.write(entry, () => [Buffer.from('text')]);
+  expect([sh('ls backup/overflow/ab'), await text(open().data.read(entry))]).toEqual([entry.version, 'text']);
+  await open().data.remove(entry);
+  expect(await open().data.versions()).toEqual([]);
+});
