@@ -12,6 +12,7 @@ export interface SuiteOptions {
   readonly idleSeconds: number | undefined;
   /** The duration of the soak. */
   readonly minutes: number | undefined;
+  readonly photos: number | undefined;
   readonly apps: number | undefined;
   readonly parts: readonly string[] | undefined;
   /** Reports progress. */

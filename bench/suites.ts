@@ -81,6 +81,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   objects: async (options) => (await import('./objects/run.ts')).runThroughput(options),
   'objects-scale': async (options) => (await import('./objects/run.ts')).runScale(options),
   monitoring: async (options) => (await import('./monitoring/run.ts')).run(options),
+  'backups-library': async (options) => (await import('./backups/run.ts')).runLibrary(options),
   backups: async (options) => (await import('./backups/run.ts')).run(options),
   config: async (options) => (await import('./config/run.ts')).run(options),
   compose: async (options) => (await import('./compose/run.ts')).run(options),

@@ -8,6 +8,15 @@ import { type Figures, linesOf } from './figures.ts';
 /** `--files` chooses among them. */
 const PARTS = ['speed', 'interruptions', 'restore'];
 
+export async function runLibrary({ brief, photos }: SuiteOptions): Promise<SuiteResult> {
+  s3Server();
+  const lines = (await measuredInLab(
+    'bench/backups/library.ts',
+    String(photos ?? (brief ? 2_000 : 100_000)),
+  )) as string[];
+  return { figures: lines, table: lines.join('\n') };
+}
+
 export async function run({ brief, files }: SuiteOptions): Promise<SuiteResult> {
   const mebibytes = brief ? 200 : 2_000;
   const parts = files.length === 0 ? PARTS : files;

@@ -10,6 +10,7 @@ import { type Entry, type Generation, snapshotOf, totalBytes } from './generatio
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { archiveOf } from './restic/archive.ts';
 import { nameOf, type TreeNode } from './restic/format.ts';
+import { paced } from './restic/repository.ts';
 import { hostPathOf } from './state/manifest.ts';
 
 export interface Selection {
@@ -51,7 +52,9 @@ export async function listFiles(backup: BackupFolder, selection: Selection): Pro
   }
   const node = await findNode(root, path);
   const listing: FileListing = { time: root.time, times, type: TYPES[node.type] ?? 'other', entries: [], more: 0 };
-  for (const each of node.subtree === undefined ? [node] : await root.folder.repository.nodes(node.subtree))
+  for await (const each of node.subtree === undefined
+    ? [node]
+    : paced(await root.folder.repository.nodes(node.subtree)))
     if (listing.entries.length === LIMITS.listedFilesMax) listing.more += 1;
     else
       listing.entries.push({
@@ -122,10 +125,14 @@ async function findNode({ path: top, folder, entries: [entry] }: Root, path: str
     );
   let node = await folder.repository.root(snapshot.tree);
   for (const name of path.slice(top.length).split('/').slice(1)) {
-    const children = node.subtree === undefined ? undefined : await folder.repository.nodes(node.subtree);
-    const child = children?.find((each) => nameOf(each).toString() === name);
+    const child = node.subtree === undefined ? undefined : await findChild(folder, node.subtree, name);
     if (child === undefined) throw notFound(`the backup has no ${path} from that time`);
     node = child;
   }
   return node;
+}
+
+async function findChild({ repository }: BackupFolder, tree: string, name: string): Promise<TreeNode | undefined> {
+  for await (const node of paced(await repository.nodes(tree))) if (nameOf(node).toString() === name) return node;
+  return undefined;
 }

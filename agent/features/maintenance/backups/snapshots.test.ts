@@ -19,6 +19,7 @@ import { contentOf } from './chunk-series.ts';
 import { RESTIC } from './restic/port.ts';
 import { messageOf, readResponse } from './restic/tunnel.ts';
 import { RepositoryWriter } from './restic/writer.ts';
+import { RUN_RESTIC } from './shell/scripts.ts';
 import { errors } from './storage/errors.ts';
 import { LocalStorage } from './storage/local-storage.ts';
 import { VolumeBackup } from './volume-backup.ts';
@@ -140,6 +141,25 @@ test.each([
   sh(damage);
   expect(await run({ verifiesAll: true })).toMatchObject({ failed: [], lostChunks: 1 });
   expect(await run()).toMatchObject({ lostChunks: 1 });
+});
+
+test('a file that cannot be read fails the run', async () => {
+  restic = real;
+  change('mkdir -p deep/$(seq -f %0200g -s/ 25)');
+  const { failed } = await run().finally(() => sh('rm -r data'));
+  expect(failed).toMatchObject([{ cause: expect.stringContaining('name too long') }]);
+});
+
+test('a file that vanishes does not fail the run, unless the whole folder has', () => {
+  const backUp = (meanwhile) => {
+    const stub = `restic() { [ $1 = features ] || ${meanwhile}; echo 'error: lstat data/x: no such file or directory' >&2; return 3; }`;
+    return sh(
+      `sh -euc "$(cat)" sh password cache back_up $PWD/data 2>&1 || true`,
+      `${stub}\nmkdir -p cache\n${RUN_RESTIC}`,
+    );
+  };
+  expect(backUp('true')).toBe('');
+  expect(backUp('rm -r data')).toContain('vanished');
 });
 
 test('restic reuses the packs of an interrupted run', async () => {

@@ -1,4 +1,5 @@
 /** Reads a restic repository. Every blob is checked against its hash, starting from a tree that a sealed generation names. */
+import { setImmediate } from 'node:timers/promises';
 import { constants, zstdDecompressSync } from 'node:zlib';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
@@ -16,6 +17,7 @@ const WINDOWS_MAX = 32;
 /** Blobs that are closer than this share a request. */
 const GAP_BYTES_MAX = 256 * 1024;
 const BATCH_BYTES = 4 * 1024 ** 2;
+const ITEMS_PER_TURN = 2_000;
 const MEASURED_TREES_MAX = 100_000;
 
 /** Literal bytes, or the id of a blob. */
@@ -86,8 +88,9 @@ export class Repository {
   }
 
   /** Adds nothing of an index that is damaged or disagrees with the `stored` packs. */
-  addIndex(catalog: Catalog, id: string, file: Buffer, stored?: ReadonlyMap<string, number>): void {
-    const plain = this.key.open(file);
+  async addIndex(catalog: Catalog, id: string, file: Buffer, stored?: ReadonlyMap<string, number>): Promise<void> {
+    // A reader checks each blob, so the faster hash is enough for it.
+    const plain = stored === undefined && format.idOf(file) === id ? this.key.decrypt(file) : this.key.open(file);
     const json = plain && format.jsonOf(plain);
     const isStored = (pack: format.Pack): boolean => stored?.get(pack.id) === format.sizeOfPack(pack);
     if (json === undefined || (stored !== undefined && !format.packsOf(json).every(isStored))) {
@@ -95,7 +98,7 @@ export class Repository {
       return;
     }
     catalog.indexes.set(id, file.length);
-    for (const pack of format.packsOf(json)) addPack(catalog, pack);
+    for await (const pack of paced(format.packsOf(json), ({ blobs }) => blobs.length)) addPack(catalog, pack);
   }
 
   async placeOf(blob: string): Promise<BlobPlace> {
@@ -167,7 +170,7 @@ export class Repository {
     const indexes = await this.files('index');
     const stored = isWithPacks ? await this.files('data') : undefined;
     await forEachLimited([...indexes], READS_AT_ONCE, async ([id, size]) => {
-      this.addIndex(catalog, id, await this.read(`index/${id}`, 0, size), stored);
+      await this.addIndex(catalog, id, await this.read(`index/${id}`, 0, size), stored);
     });
     const others = [...(stored ?? [])].filter(([id]) => !catalog.packs.has(id));
     await forEachLimited(others, READS_AT_ONCE, async ([id, size]) => {
@@ -245,6 +248,21 @@ export class Repository {
     } catch {
       return undefined;
     }
+  }
+}
+
+/** Lets other work run in between, because an agent that browses a backup must go on renewing its leases. */
+export async function* paced<Item>(
+  items: Iterable<Item>,
+  weightOf: (item: Item) => number = () => 1,
+): AsyncGenerator<Item> {
+  let weight = 0;
+  for (const item of items) {
+    yield item;
+    weight += weightOf(item);
+    if (weight < ITEMS_PER_TURN) continue;
+    weight = 0;
+    await setImmediate();
   }
 }
 

@@ -90,7 +90,7 @@ export class Session {
     }
     const file = Buffer.concat(body);
     if (type === 'index') {
-      repository.addIndex(await repository.catalog(), id, file, this.#packs);
+      await repository.addIndex(await repository.catalog(), id, file, this.#packs);
       return this.#options.saveIndex(file);
     }
     this.#inMemory.set(`/${type}/${id}`, file);

@@ -33,12 +33,17 @@ back_up() {
   # These file systems number their inodes anew at each mount.
   case $(stat -f -c %T "$path") in msdos | exfat | fuse* | cifs | smb*) set -- --ignore-inode "$@" ;; esac
   cd "$(dirname "$path")" || exit
+  device=$(stat -c %d "$path")
   code=0
   errors=$(run backup "$@" -- "$(basename "$path")" 2>&1) || code=$?
+  if [ "$(stat -c %d "$path")" != "$device" ]; then
+    echo 'it has vanished while it was read' >&2
+    exit 1
+  fi
   [ $code != 0 ] || return 0
   if [ $code = $INCOMPLETE_SNAPSHOT ]; then
     # restic gives a file that has vanished the same exit code as one that it cannot read.
-    errors=$(printf '%s\n' "$errors" | grep -vE ': no such file or directory$|changed type, refusing to archive$|^Warning: at least one|^$') || return 0
+    errors=$(printf '%s\n' "$errors" | grep -avE ': no such file or directory$|changed type, refusing to archive$|^Warning: at least one|^$') || return 0
   fi
   printf '%s\n' "$errors" | head -n 3 >&2
   exit $code

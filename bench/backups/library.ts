@@ -1,0 +1,162 @@
+/** `library.ts FILES`, in the lab: scheduled backups to S3 of a volume with that many files of 50 kB, beside restic alone. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { Lab } from '#test/lan/lab/lab.ts';
+import { eventually, provision, s3Server, sh } from '#test/lan/stage/backup-site.ts';
+import { laptopPrograms } from '#test/lan/stage/programs.ts';
+
+const files = Number(process.argv[2]);
+const FILE_BYTES = 50_000;
+const FOLDER_FILES = 500;
+const ROUNDS = files < 10_000 ? 1 : 3;
+const BACKUP = 'robonet store backup s3://bucket/home --on a';
+const LIVE = 'cd /run/robonet-volumes/pool/photos.*/live-*/data';
+/** All that restic reads, with its index and cache, so an upper bound for the contents of files. */
+const COUNTING_RESTIC = `#!/bin/sh
+/usr/bin/restic "$@"; code=$?
+grep rchar /proc/$$/io >>/dev/shm/read; exit $code`;
+
+const lab = await Lab.up();
+const rclone = '/usr/bin/rclone';
+const [laptop, a, b] = await lab.addHosts([
+  { name: 'laptop', ownsKey: true, programs: { ...laptopPrograms(), rclone } },
+  { name: 'a', kind: 'full', programs: { rclone } },
+  { name: 'b', kind: 'full' },
+]);
+if (laptop === undefined || a === undefined || b === undefined) throw new Error('a host is missing');
+/** On a real disk, because the lab's hosts are in memory. */
+const served = mkdtempSync('/var/tmp/robonet-bench-');
+const lines: string[] = [];
+const report = (line: string): void => {
+  lines.push(line);
+  process.stderr.write(`[${process.uptime().toFixed(0)} s] ${line}\n`);
+};
+const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
+const median = (values: number[]): number => values.toSorted((x, y) => x - y)[Math.floor(values.length / 2)] ?? NaN;
+
+async function secondsOf(host: Host, script: string): Promise<number> {
+  const startedAt = performance.now();
+  await sh(host, script);
+  return (performance.now() - startedAt) / 1_000;
+}
+
+/** The largest sum of proportional set sizes on the node: the command, rclone, restic, and the agent's growth. */
+const withMemory = async (host: Host, script: string): Promise<string> => {
+  const sizeOf = (pid: number): number => {
+    try {
+      return 1_024 * Number(/^Pss:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1] ?? 0);
+    } catch {
+      return 0; // it has ended
+    }
+  };
+  const sample = async (): Promise<number> =>
+    (await a.processes())
+      .filter(({ command }) => /^\S*(?:robonet|restic|rclone) /.test(command))
+      .reduce((sum, { pid }) => sum + sizeOf(pid), 0);
+  const before = await sample();
+  const running = secondsOf(host, script);
+  let peak = before;
+  while ((await Promise.race([running, sleep(250)])) === undefined) peak = Math.max(peak, await sample());
+  return `${megabytes(peak - before)} in ${(await running).toFixed(0)} s`;
+};
+
+const shareRead = async (holder: Host): Promise<string> => {
+  await sh(holder, `: >/dev/shm/read; ${LIVE}; echo more >>1/aaa`);
+  await sh(laptop, BACKUP);
+  const bytes = Number(await sh(holder, `awk '{ sum += $2 } END { printf "%.0f", sum }' /dev/shm/read`));
+  if (bytes === 0) throw new Error('restic did not run');
+  return `${megabytes(bytes)}, ${((100 * bytes) / (files * FILE_BYTES)).toFixed(2)} % of the volume`;
+};
+
+const downloadOf = async (script: string): Promise<string> => {
+  const sent = async (): Promise<number> =>
+    Number(await sh(laptop, `awk '/:/ && !/ lo:/ { sum += $10 } END { printf "%.0f", sum }' /proc/net/dev`));
+  const before = await sent();
+  await sh(a, `${script} | (${LIVE}; cmp - 1/photo.jpg)`);
+  return megabytes((await sent()) - before);
+};
+
+const measureFaults = async (): Promise<void> => {
+  const target = 's3://bucket/faulty --credentials faulty.env';
+  const round = `mkdir -p small; head -c ${Math.min(files * 2_000, 20e6)} /dev/urandom >small/file
+robonet store put small/file file; robonet volume import small/data small; robonet store backup ${target}
+robonet store rm file; robonet store restore file --from ${target}; robonet store restore --volume small --yes --from ${target}
+robonet store get file - | cmp - small/file; robonet volume export small/data - | tar -xO ./file | cmp - small/file`;
+  let finished = 0;
+  for (let count = 0; count < ROUNDS; count += 1)
+    try {
+      await sh(laptop, round);
+      finished += 1;
+    } catch (error) {
+      process.stderr.write(`${String(error)}\n`);
+    }
+  report(`backups with restores that finish when one request in 20 fails: ${finished} of ${ROUNDS}`);
+  await sh(laptop, 'robonet volume remove small --yes; robonet store rm file || true');
+};
+
+const measureLibrary = async (): Promise<void> => {
+  await sh(a, 'robonet service run photos --volume data -- sleep 36000');
+  await sh(
+    a,
+    `${LIVE}; for n in $(seq ${Math.ceil(files / FOLDER_FILES)}); do
+mkdir $n; head -c ${FOLDER_FILES * FILE_BYTES} /dev/urandom | split -a 3 -b ${FILE_BYTES} - $n/; done
+head -c 4000000 /dev/urandom >1/photo.jpg; sync -f .`,
+  );
+  report(`memory of the first backup: ${await withMemory(laptop, `${BACKUP} --every 1d --credentials s3.env`)}`);
+
+  // restic alone continues a copy of that repository, with a key of its own making and a warm cache.
+  execFileSync('cp', ['-al', `${served}/bucket/home/restic/volumes`, `${served}/bucket/alone`]);
+  const password = await sh(
+    laptop,
+    String.raw`grep -ohE '([0-9a-f]{8}-){7}[0-9a-f]{8}' .config/robonet/recovery-*.key | sed -n 1p`,
+  );
+  const restic =
+    '. /root/s3.env; RESTIC_PASSWORD=${password:-alone} /usr/bin/restic -q -r s3:$AWS_ENDPOINT_URL/bucket/alone';
+  await eventually(a, `password=${password}; ${restic} key add --new-password-file <(echo alone)`);
+  const alone = `${LIVE}/..; ${restic} backup data`;
+  await sh(a, `${alone} --parent ${readdirSync(`${served}/bucket/alone/snapshots`).join()}`);
+  const ours: number[] = [];
+  const theirs: number[] = [];
+  for (let count = 0; count < ROUNDS; count += 1) {
+    await sh(a, `${LIVE}; echo more >>1/aaa`);
+    ours.push(await secondsOf(laptop, BACKUP));
+    theirs.push(await secondsOf(a, alone));
+  }
+  const ratio = (median(ours) / median(theirs)).toFixed(2);
+  report(`after one file changed: ${median(ours).toFixed(1)} s; restic ${median(theirs).toFixed(1)} s; ratio ${ratio}`);
+  await sh(a, `${LIVE}; echo more >>1/aaa`);
+  report(`memory of such a run: ${await withMemory(laptop, BACKUP)}; restic ${await withMemory(a, alone)}`);
+  report(`read in such a run: ${await shareRead(a)}`);
+  const fetch = `curl -sS --fail-with-body --unix-socket /run/robonet/agent.sock http://agent/v1/backups.fetch -d '{"path":"photos/data/1/photo.jpg"}'`;
+  const dump = `${restic} --no-cache dump latest /data/1/photo.jpg`;
+  report(`downloaded for a photo of 4 MB: ${await downloadOf(fetch)}; restic ${await downloadOf(dump)}`);
+
+  await sh(laptop, `provision admin@${b.address} --accept-new --yes`);
+  await eventually(laptop, 'robonet volume move photos --to b --yes');
+  await eventually(b, LIVE);
+  report(`read after a standby became the holder: ${await shareRead(b)}`);
+};
+
+try {
+  mkdirSync(`${served}/bucket`);
+  // With hashes, the server would read every pack for a listing.
+  const options = ['--addr=:9000', '--auth-key=benchkey,benchsecret', '--etag-hash=', '--dir-cache-time=5s', '-q'];
+  laptop.startOnNetwork([s3Server(), 'serve', 's3', served, ...options], { timeoutMs: 3_600_000 });
+  laptop.startOnNetwork([process.execPath, 'test/kit/faulty-proxy.ts', '9000', '9001', '20'], { timeoutMs: 3_600_000 });
+  const keys = 'export AWS_ACCESS_KEY_ID=benchkey\nexport AWS_SECRET_ACCESS_KEY=benchsecret\n';
+  for (const host of [laptop, a])
+    for (const [name, port] of Object.entries({ s3: 9_000, faulty: 9_001 }))
+      await host.writeFile(`/root/${name}.env`, `${keys}export AWS_ENDPOINT_URL=http://${laptop.address}:${port}\n`);
+  for (const node of [a, b]) await sh(node, 'cd /usr/local/bin; cat >restic; chmod +x restic', COUNTING_RESTIC);
+  await provision(laptop, 'home', [a]);
+  await measureFaults();
+  await measureLibrary();
+  process.stdout.write(`${JSON.stringify(lines)}\n`);
+} finally {
+  await lab.down();
+  rmSync(served, { recursive: true, force: true });
+}
+// The servers end with the lab's namespace.
+process.exit();
