@@ -75,6 +75,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'volumes-first-copy': async (options) => (await import('./volumes/run.ts')).runFirstCopy(options),
   'volumes-pgbench': async (options) => (await import('./volumes/run.ts')).runPgbench(options),
   'volumes-cost': async (options) => (await import('./volumes/run.ts')).runCost(options),
+  'full-disk': async (options) => (await import('./volumes/run.ts')).runFullDisk(options),
   updates: async (options) => (await import('./updates/run.ts')).run(options),
   workflows: async (options) => (await import('./workflows/run.ts')).run(options),
   pools: async (options) => (await import('./pools/run.ts')).run(options),

@@ -118,6 +118,8 @@ const ROUTES = {
     ['volumes.recover', { on: 'a', service: name }, /only an admin/],
     ['volumes.take-over-from', { node: 'a' }, /not known to be offline/],
     ['volumes.set-retention', { volume: name, daily: 1 }, 'waits'],
+    ['volumes.set-limit', { volume, bytes: 2 ** 20 }, 'waits'],
+    ['volumes.delete-file', { volume, path: 'a' }, 'refused'],
     ['volumes.remove', { volume }, 'waits'],
     ['services.dismiss', { name, node: 'a' }, 'refused'],
     ['services.fill-host-path', { name, node: 'a', path: '/srv/vault' }, 'refused'],

@@ -60,3 +60,15 @@ export interface CostFigures {
   readonly busy: readonly Usage[];
   readonly idle: readonly Usage[];
 }
+
+export interface FullDiskFigures {
+  readonly nodes: number;
+  /** Where the runaway app writes. */
+  readonly place: string;
+  /** The other app's writes. */
+  readonly written: number;
+  readonly failed: number;
+  readonly hasMoved: boolean;
+  /** On the fullest disk, after the stop. */
+  readonly leftBytes: number;
+}

@@ -8,7 +8,14 @@ import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 import { condaProgram } from '#scripts/toolchain/conda.ts';
 import { debianImages } from '#test/lan/lab/debian-images.ts';
 import { DIST, robonetProgram } from '#test/lan/stage/programs.ts';
-import { type CostFigures, type PgbenchFigures, type SizeFigures, type Usage, VIOLATIONS } from './figures.ts';
+import {
+  type CostFigures,
+  type FullDiskFigures,
+  type PgbenchFigures,
+  type SizeFigures,
+  type Usage,
+  VIOLATIONS,
+} from './figures.ts';
 import { measureLitestream } from './litestream.ts';
 import { readOutcomes } from './outcomes.ts';
 
@@ -135,4 +142,15 @@ export async function runCost({ brief, idleSeconds = brief ? 10 : 70 }: SuiteOpt
     [...rowsOf('busy', busy), ...rowsOf('idle', idle)],
   );
   return { figures, table: `${table}Commits while busy: ${commits.join(' and ')}` };
+}
+
+export async function runFullDisk({ nodes }: SuiteOptions): Promise<SuiteResult> {
+  const figures: FullDiskFigures[] = [];
+  for (const count of nodes === undefined ? [1, 3] : [nodes])
+    figures.push(...((await measuredInLab('bench/volumes/full-disk.ts', String(count))) as FullDiskFigures[]));
+  const lines = figures.map(
+    (row) =>
+      `${row.nodes} nodes, ${row.place}: ${row.failed} of ${row.failed + row.written} writes failed, ${(row.leftBytes / 1e6).toFixed(0)} MB left, ${row.hasMoved ? 'moved' : 'not moved'}`,
+  );
+  return { figures, table: lines.join('\n') };
 }

@@ -9,6 +9,7 @@ async function run({
   hostname = 'Attic.lan',
   name = 'Attic-bbbb',
   refusal = null,
+  onlyCopies = null,
 }) {
   const own = { name, fingerprint: 'BBBB', aid: 'new', liveness: 'up' };
   const nodes = [{ name: 'attic', fingerprint: 'AAAA', aid: 'old', liveness }, ...(dryRun ? [] : [own])];
@@ -17,6 +18,7 @@ async function run({
   const sponsor = {
     nodes: () => Promise.resolve(nodes),
     sees: () => Promise.resolve({ ...own, name: 'attic' }),
+    onlyCopiesOn: () => Promise.resolve(onlyCopies),
     close: (...both) => Promise.resolve(refusal ?? (closed.push(both.slice(0, 2)), null)),
   };
   const host = { label: 'pi', hostname, fingerprint: dryRun ? null : 'BBBB', note: (text) => notes.push(text) };
@@ -35,6 +37,7 @@ test.each([
   [{}, 'robonet node close attic --replaced-by Attic-bbbb'],
   [{ agrees: true, liveness: 'up' }, /^$/],
   [{ flag: true, dryRun: true }, 'would replace attic (AAAA)'],
+  [{ flag: true, dryRun: true, onlyCopies: 'attic has data' }, 'attic has data; keep its disks'],
   [{ flag: true, hostname: 'attic-2', name: 'attic-2' }, 'replaces no member'],
   [{ flag: true, name: 'shed' }, 'replaces no member'],
 ])('with %o, no identity is closed', async (options, note) => {

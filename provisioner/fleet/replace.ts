@@ -1,6 +1,7 @@
 /** Lets a new host take over the name of a member that is gone. That closes the member's identity for good, so it needs the user's consent. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { printable } from '#core/terminal/table.ts';
 import { confirmIntervalMs, confirmTimeoutMs } from '#provisioner/execute/limits.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import { serialQueue } from './fleet.ts';
@@ -18,7 +19,10 @@ export interface Replacer {
   /** The user asked for it, so hosts that are members already are checked too. */
   readonly isRequested: boolean;
   /** Resolves with the host's new name if it replaced a member. */
-  replace(sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close'>, host: Newcomer): Promise<string | undefined>;
+  replace(
+    sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close' | 'onlyCopiesOn'>,
+    host: Newcomer,
+  ): Promise<string | undefined>;
 }
 
 export function createReplacer(
@@ -53,6 +57,9 @@ export function createReplacer(
       return undefined;
     }
     const whom = `${old.name} (${old.fingerprint})`;
+    const onlyCopies = await sponsor.onlyCopiesOn(old.aid, signal);
+    if (onlyCopies !== null) note(`${printable(onlyCopies)}; keep its disks for \`robonet volume recover\``);
+    const warning = onlyCopies === null ? '' : ` ${printable(onlyCopies)}.`;
     if (dryRun || own === undefined) {
       note(
         isRequested
@@ -65,7 +72,7 @@ export function createReplacer(
     if (
       !isRequested &&
       !(await confirm(
-        `${whom} is offline. Does ${label} replace it? The old machine can then never return under that identity.`,
+        `${whom} is offline.${warning} Does ${label} replace it? The old machine can then never return under that identity.`,
       ))
     ) {
       note(

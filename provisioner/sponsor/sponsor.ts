@@ -175,6 +175,12 @@ export class Sponsor {
     return reply?.kind === 'reply' ? reply.value.secrets.map(({ name }) => name) : null;
   }
 
+  /** A sentence about the member's data that may exist nowhere else. Null without any, and from an agent up to 0.3. */
+  async onlyCopiesOn(aid: string, signal: AbortSignal): Promise<string | null> {
+    const reply = await this.#ask(['node', 'close', aid, '--dry-run', '--if-copied'], z.unknown(), signal);
+    return reply.kind === 'refused' && reply.code === 'RN-MEMBER-001' ? reply.message : null;
+  }
+
   /** Closes an identity for good, with the approval that `robonet node close` needs. Returns why that was not confirmed, or null. */
   async close(aid: string, successor: string, signal: AbortSignal): Promise<string | null> {
     const reply = await this.#ask(

@@ -1,8 +1,9 @@
 /** Runs the cases on the real port, as root on a machine without an agent. The argument is a folder for the pool. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { constants, writeFileSync } from 'node:fs';
+import { constants, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DISK_USE } from '#agent/features/deploy/services/disk-use.ts';
 import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
 import { linuxMachine } from '#agent/platform/machine/machine.ts';
 import { volumeDiskCases } from './volume-disk.ts';
@@ -10,7 +11,9 @@ import { volumeDiskCases } from './volume-disk.ts';
 async function main(folder: string): Promise<void> {
   const cases = volumeDiskCases({
     disk: linuxMachine({ stateDirectory: folder, runDirectory: folder }).use(volumeDisk),
+    use: linuxMachine({ stateDirectory: folder, runDirectory: folder }).use(DISK_USE),
     folder,
+    link: (path, target) => symlinkSync(target, path),
     // Without truncation, only the page cache changes.
     write: (volume, file, content) =>
       writeFileSync(join(volume, file), content, { flag: constants.O_WRONLY | constants.O_CREAT }),

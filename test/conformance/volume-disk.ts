@@ -1,11 +1,15 @@
 /** What the `volumeDisk` port and its fake must both do. The cases share one pool, and run in this order. */
 import assert from 'node:assert/strict';
+import type { DiskUse } from '#agent/features/deploy/services/disk-use.ts';
 import { EARLIER_POOL, POOL, stagingOf, type VolumeDisk } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { archiveOf, bytesOf, filesOf } from '#test/sim/agents/fakes/volume-archives.ts';
 
 export interface Subject {
   readonly disk: VolumeDisk;
+  readonly use: DiskUse;
   readonly folder: string;
+  /** The fake has no links. */
+  readonly link?: (path: string, target: string) => void;
   /** As an app does, without a sync. */
   readonly write: (volume: string, file: string, content: string) => void;
 }
@@ -20,7 +24,7 @@ async function* streamOf(...pieces: readonly (Uint8Array | Error)[]): AsyncGener
   }
 }
 
-export function volumeDiskCases({ disk, folder, write }: Subject): Record<string, () => Promise<void>> {
+export function volumeDiskCases({ disk, use, folder, link, write }: Subject): Record<string, () => Promise<void>> {
   const local = `${folder}/local/db.0123456789ab/media`;
   const streams: Buffer[] = [];
   const read = async (path, entry?) => Object.fromEntries(await filesOf(await bytesOf(disk.pack(path, entry))));
@@ -156,6 +160,39 @@ export function volumeDiskCases({ disk, folder, write }: Subject): Record<string
       assert.deepEqual([await disk.hasEntry(local, 'b/c'), await disk.hasEntry(local, 'c')], [true, false]);
       await disk.deleteFolder(`${local}.old`);
       await assert.rejects(read(`${local}.old`), /not there/);
+    },
+
+    async 'a deleted file is the difference of two snapshots, and its space returns with the last that has it'() {
+      const copy = `${POOL}/large.0123456789ab`;
+      const volume = `${copy}/live-1/data`;
+      const bytes = 2 ** 25;
+      const freeBytes = async () => {
+        const space = await disk.measure(folder);
+        return Math.min(space.freeBytes, space.poolFreeBytes) - space.pendingBytes;
+      };
+      await disk.load(copy);
+      await disk.createLive(copy, 'live-1', null);
+      await disk.createVolume(volume, local);
+      const freeBefore = await freeBytes();
+      write(volume, 'a log', 'x'.repeat(bytes));
+      assert.ok(freeBefore - (await freeBytes()) > 0.9 * bytes, 'a cached write counts');
+      const measured = await use.measure('large', volume);
+      assert.deepEqual([measured.file, Math.round(measured.bytes / bytes)], [{ path: 'a log', bytes }, 1]);
+      assert.ok((await use.spaceOn(await use.diskOf(`${folder}/absent`))).freeBytes > 0);
+      await snapshot('1-1-0', {}, copy);
+      await assert.rejects(disk.deleteFile(volume, 'b'), /not a plain file/);
+      link?.(`${volume}/outside`, local);
+      await assert.rejects(disk.deleteFile(volume, 'outside/a'), /not a plain file/);
+      await disk.deleteFile(volume, 'a log');
+      await snapshot('1-2-0', {}, copy);
+      assert.equal(await disk.difference(copy, '1-1-0', '1-2-0'), bytes);
+      assert.equal(await disk.difference(copy, '1-2-0', '1-1-0'), 0);
+      const { allocatedBytes } = await disk.measure(folder);
+      await disk.removeCopy(copy);
+      await disk.unmount();
+      await disk.mount(folder, 2 ** 29, 2 ** 20);
+      await disk.trim();
+      assert.ok(allocatedBytes - (await disk.measure(folder)).allocatedBytes > 0.9 * bytes, 'the image shrinks');
     },
 
     async 'a log is written at an offset that it has'() {

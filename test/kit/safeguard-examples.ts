@@ -201,9 +201,11 @@ export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
   'test/lan/undo.test.ts':
     'volumes.move volumes.restore volumes.import volumes.remove-snapshot services.scale services.exec',
   'test/indirect-rights.test.ts': `secrets.set secrets.revoke volumes.set-retention volumes.remove ingress.set-https
+    volumes.set-limit volumes.delete-file
     services.delegate-updates services.fill-host-path services.request-stop autoupdate.schedule-app
     autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device
     volumes.import-all volumes.recover volumes.take-over-from backups.restore-app backups.inherit`,
+  'test/sim/agents/scenarios/space.ts': 'volumes.prune',
   'test/undo-admissions.test.ts': 'approve access.verify',
   'test/undo-dismissals.test.ts': 'volumes.dismiss services.dismiss schedule-dismiss alerts.acknowledge',
   'mesh/node/approvals.test.ts': 'answer close forget remove-voter act',

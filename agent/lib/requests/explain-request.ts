@@ -1,6 +1,8 @@
 /** Completes the description of a waiting request from this node's copy of its transaction. */
 import type { Effect, WriteRule } from '#agent/platform/contract/request-text.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { describeOnlyCopies, mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { decodeRequestEntry } from '#mesh/approvals/request.ts';
 import { readWords } from '#mesh/approvals/word-args.ts';
@@ -8,7 +10,11 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { stagedKey, stagedWrites } from '#mesh/store/approved.ts';
 import { effectsOf, featureOf, unexplained } from './effects.ts';
 
-type Approver = Pick<Platform, 'node' | 'features' | 'members'>;
+type Approver = Pick<Platform, 'node' | 'features' | 'members' | 'workloads'>;
+
+/** A target that does not respond must not delay `status` or its own ban. */
+const HOLDINGS_MS = 1_000;
+const REMOVALS = ['member-leave', 'member-remove', 'member-close', 'member-bar'];
 
 interface Staged {
   /** The signed arguments, which name the transaction by its digest. */
@@ -24,12 +30,24 @@ export function stagedFor({ node }: Pick<Platform, 'node'>, entry: Uint8Array): 
 }
 
 export async function explainRequest(approver: Approver, view: CommandView): Promise<CommandView> {
+  if (view.phase === 'open' && REMOVALS.includes(view.operation)) return withOnlyCopies(approver, view);
   if (view.operation !== 'store-write' || view.phase !== 'open') return view;
   const effects = await effectsOfRequest(approver, view.id);
   // An approved transaction is no longer staged.
   const latest = approver.node.highRiskRequest(view.id);
   if (latest.phase !== 'open') return latest;
   return { ...view, effects, what: effects.map(({ text }) => text).join('; ') };
+}
+
+/** An approver may not have seen the requester's warning. */
+async function withOnlyCopies({ workloads }: Approver, view: CommandView): Promise<CommandView> {
+  const warnings = view.targets.map(async ({ aid, name }) => {
+    const holdings = await Promise.race([workloads.holdings(aid), systemClock.sleep(HOLDINGS_MS, { ref: false })]);
+    if (holdings === undefined) return [`what ${name} holds is not known yet`];
+    const copies = holdings.filter(mayBeOnlyCopy);
+    return copies.length === 0 ? [] : [describeOnlyCopies(name, copies)];
+  });
+  return { ...view, what: [view.what, ...(await Promise.all(warnings)).flat()].join('; ') };
 }
 
 async function effectsOfRequest({ node, features, members }: Approver, id: string): Promise<readonly Effect[]> {

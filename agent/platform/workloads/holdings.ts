@@ -1,5 +1,6 @@
 /** What a node's workloads mean for a drain. Pure. */
 import * as z from 'zod';
+import { printable } from '#core/terminal/table.ts';
 import type { Holding, WorkloadIdentity, WorkloadKind } from './workloads.ts';
 
 export const holdingSchema = z.object({
@@ -41,4 +42,8 @@ export function holdingsOf(workloads: readonly WorkloadIdentity[], added: readon
 /** A holder's volumes count even with standbys, which may lack the latest writes. So does a check that has failed. */
 export function mayBeOnlyCopy({ kind, folder }: Pick<Holding, 'kind' | 'folder'>): boolean {
   return ['volume', 'objects', 'unknown'].includes(kind) || folder !== undefined;
+}
+
+export function describeOnlyCopies(node: string, copies: readonly Pick<Holding, 'text'>[]): string {
+  return printable(`${node} has data that may exist nowhere else: ${copies.map(({ text }) => text).join('; ')}`);
 }

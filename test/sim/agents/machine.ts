@@ -25,6 +25,8 @@ import { Process } from './os/processes.ts';
 import { now, sleep, Timer } from './os/time.ts';
 import { AppProgram } from './program.ts';
 import { quickCrypto } from './quick-crypto.ts';
+import { DISK_USE } from '#agent/features/deploy/services/disk-use.ts';
+import { fakeDiskUse } from './fakes/disk-use.ts';
 
 const FOLDERS = { stateDirectory: '/var/lib/robonet', runDirectory: '/run/robonet' };
 /** systemd's `TimeoutStopSec`. */
@@ -231,6 +233,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);
     if (port === RESTIC) return fakeRestic(this, this.workloads.hostFolders);
+    if (port === DISK_USE) return fakeDiskUse(this, this.disk, (name) => this.workloads.manager.end(name, 'killed'));
     if (port === listenersPort) {
       const sockets = listenersPort.linux(FOLDERS);
       const ready = (name: string): Promise<void> => this.call(`listeners.${name}`, 20, () => undefined);

@@ -8,12 +8,15 @@ import { Owner } from './owner.ts';
 import { checkRecovery, checkSurvival } from './recovery-check.ts';
 import { watchStatus } from './status-check.ts';
 import type { World } from './world.ts';
+import { playRunaway } from './runaway.ts';
 
 const STEPS = 6;
 /** Of the runs: they end with the loss of a machine, as one more step. */
 const LOSS_SHARE = 0.1;
 /** Of the runs: they have one long fault, and one step after it. More is promised for a fault that comes alone. */
 const LONE_FAULT_SHARE = 0.25;
+/** Of the runs: an app fills its disk after the faults, as one more step. */
+const RUNAWAY_SHARE = 0.06;
 const NODE_COUNTS = [1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4];
 /** Of the steps. A run without faults shows that every command works. */
 const FAULT_SHARES = [0, 0.4, 0.5, 0.5, 0.5, 0.5, 0.6, 0.6, 0.6, 0.7, 1, 1];
@@ -94,6 +97,13 @@ export async function playPlan(world: World, only: readonly number[] | undefined
   }
   await Promise.all([...faults, action]);
   await checkRecovery(world, owner, afterwards);
+  const runawayRng = world.rng.fork('runaway');
+  const runaway = pick(runawayRng, world.apps);
+  if (runawayRng.next() < RUNAWAY_SHARE && world.serves(runaway) && only?.includes(STEPS + 2) !== false) {
+    begun.push(STEPS + 2);
+    await playRunaway(world, runaway);
+    await checkRecovery(world, owner);
+  }
   const rng = world.rng.fork('loss');
   const canLose = world.members.length > 1 && !world.faults.hasDestroyed && only?.includes(STEPS + 1) !== false;
   if (!canLose || rng.next() >= LOSS_SHARE) return;

@@ -1,5 +1,7 @@
 /** Sentences about bans. */
 import { frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
+import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
+import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
 
 const REASONS = { stolen: 'stolen', lost: 'lost', compromised: 'compromised, hacked' };
 
@@ -14,7 +16,12 @@ export const vocabulary: Vocabulary = {
       also: 'node, from mesh, from cluster, from network, permanently, for good, because, it was, it is, it got, it has been, of mesh, of cluster, forever, was, got, as',
       slots: { node: { type: 'node', isRequired: true, isSingle: true }, reason: { type: { choices: REASONS } } },
       input: ({ node, reason }) => ({ node, reason: reason?.join(', ') ?? 'banned by a sentence' }),
-      answer: (_, { node }) => ({ text: `The ban of ${node} is requested.` }),
+      answer: async (_, { node }, { api }) => {
+        const copies = await onlyCopiesOn(api, { aid: node }, undefined, { distrust: true });
+        const warning =
+          copies.length === 0 ? '' : ` ${describeOnlyCopies(node, copies)}. "Unban ${node}" lets it return.`;
+        return { text: `The ban of ${node} is requested.${warning}` };
+      },
     }),
     frame({
       method: 'unbar',

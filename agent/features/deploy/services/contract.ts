@@ -589,6 +589,8 @@ export const contract = {
   },
   errors,
   events: {
+    SERVICE_FILLS_DISK: 'a service was stopped, because it was filling a disk or exceeded the limit of a volume',
+    DISK_FILLING: 'a disk that apps write to will be full within two weeks',
     SERVICE_PLACED: 'the scheduler changed where a service runs, or which version a replica runs',
     SERVICE_CHANGED: 'a service was created, updated, scaled, stopped or restored',
     SERVICE_STALLED:

@@ -10,6 +10,8 @@ test.each([
   const parts = {
     platform: { members: { self: () => ({ aid: 'shed' }) }, clock: { now: () => ({ mono: 0 }) } },
     records: { all: () => [], placementOf: () => ({ replicas: [{ node: 'shed', tried }] }) },
+    permissions: { isProtected: () => false },
+    diskStops: { of: () => undefined },
     nodes: { nameOf: (node) => node },
   };
   const problems = new Problems(parts, new Obligations(parts));

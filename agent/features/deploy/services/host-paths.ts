@@ -27,8 +27,15 @@ const scriptFor = (action: string, path: string): RootScript => ({
   words: [action, path, ...TAR_OPTIONS],
 });
 
-/** Calls share the lookup of a path, because each one on a hung mount would block another of the agent's few threads. */
-const lookups = new Map<string, ReturnType<HostPaths['kindOf']>>();
+/** Calls for one path share a lookup, because each one on a hung mount would block another of the agent's few threads. */
+export function shared<Result>(lookUp: (path: string) => Promise<Result>): typeof lookUp {
+  const lookups = new Map<string, Promise<Result>>();
+  return (path) => {
+    const lookup = lookups.get(path) ?? lookUp(path).finally(() => lookups.delete(path));
+    lookups.set(path, lookup);
+    return lookup;
+  };
+}
 
 const lookUp: HostPaths['kindOf'] = (path) =>
   stat(path).then(
@@ -37,12 +44,8 @@ const lookUp: HostPaths['kindOf'] = (path) =>
   );
 
 const linux: HostPaths = {
-  kindOf: (path) => {
-    const lookup = lookups.get(path) ?? lookUp(path).finally(() => lookups.delete(path));
-    lookups.set(path, lookup);
-    return lookup;
-  },
   resolve: (path) => runAsRoot(scriptFor('resolve', path)),
+  kindOf: shared(lookUp),
   pack: (path) => streamAsRoot(scriptFor('pack', path)),
   fill: async (path, archive) => {
     const staging = await runAsRoot(scriptFor('stage', path));

@@ -29,6 +29,7 @@ export class LocalReplicas {
   readonly #file: StateFile;
   /** Tells the next agent which units may be running, and how recent a copy of the store must be to overrule that. */
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
+  readonly #stoppedForDisk = new Set<string>();
   #isReady = false;
   /** Whether the store was current when the replicas were resumed. */
   #wasCurrent = false;
@@ -90,7 +91,20 @@ export class LocalReplicas {
     const assignments = new Map((isMember ? nodes.assignedTo(self.aid) : []).map((each) => [each.name, each]));
     for (const [name, each] of assignments) if (!this.#replicas.has(name)) this.#add(each);
     for (const [name, replica] of this.#replicas) replica.assign(assignments.get(name));
+    for (const name of this.#stoppedForDisk) {
+      if (this.#parts.diskStops.of(name) !== undefined) continue;
+      this.#stoppedForDisk.delete(name);
+      void this.#replicas.get(name)?.expectRestart(Promise.resolve());
+    }
     this.#save(mesh?.id ?? null, revision);
+  }
+
+  /** Call before a report, so that a start on another node does not take the stop that it has just ended for its failure. */
+  async refreshDiskStops(): Promise<void> {
+    if (this.#stoppedForDisk.size === 0) return;
+    const read = this.#parts.platform.store.list('', { limit: 1 }).catch(() => null); // it also reports without a quorum
+    await Promise.race([read, systemClock.sleep(LIMITS.startingCheckMs)]);
+    this.sync();
   }
 
   onVolumesChange(): void {
@@ -132,6 +146,21 @@ export class LocalReplicas {
     await (this.#replicas.get(name)?.expectRestart(restart) ?? restart);
   }
 
+  assignments(): readonly Assignment[] {
+    return [...this.#replicas.values()].map((replica) => replica.assignment);
+  }
+
+  isBlocked(name: string): boolean {
+    return this.#replicas.get(name)?.status.isBlocked === true;
+  }
+
+  /** The replica stays assigned, and the stop counts as no failure, so the scheduler does not move it. */
+  async stopInPlace(name: string): Promise<void> {
+    const { services } = this.#parts.platform.workloads;
+    if ((await services.inspect(name)) !== undefined)
+      await this.#replicas.get(name)?.expectRestart(services.stop(name));
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#replicas.values()].map(({ loop }) => loop.ended));
     await this.#supervisor.close();
@@ -144,7 +173,12 @@ export class LocalReplicas {
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),
-      attachVolumes: (each) => this.#parts.volumes.attach(each),
+      attachVolumes: async (each) => {
+        const stop = this.#parts.diskStops.of(each.name);
+        if (stop === undefined) return this.#parts.volumes.attach(each);
+        this.#stoppedForDisk.add(each.name);
+        throw new Error(`it was stopped, because ${stop.cause}`);
+      },
       lacksMemory: () => lacksMemory(this.#parts.platform),
       wasFrozenInLast: (ms) => this.#parts.platform.machine.use(FENCES).wasFrozenSince(first.name, sinceBoot() - ms),
       onFailing: (detail) => {
@@ -196,7 +230,7 @@ export class LocalReplicas {
   #save(mesh: string | null, revision: number): void {
     const { health } = this.#parts.platform;
     health.loop("saving the list of this node's services").runUntilDone(() => {
-      const next = { mesh, revision, assignments: [...this.#replicas.values()].map((replica) => replica.assignment) };
+      const next = { mesh, revision, assignments: [...this.assignments()] };
       if (isDeepStrictEqual(next.assignments, this.#saved.assignments)) return;
       if (next.assignments.length > 0) this.#file.writeJson(next);
       else this.#file.remove();

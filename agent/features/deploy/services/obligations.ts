@@ -106,7 +106,7 @@ function requiredPathsOf({ containers }: ServiceSpec): readonly string[] {
   return nodePathsOf(containers).filter((path) => !STAND_INS.includes(path) && !PRIVATE_TO_AGENT.test(path));
 }
 
-function writtenPathsOf(spec: ServiceSpec): readonly string[] {
+export function writtenPathsOf(spec: ServiceSpec): readonly string[] {
   const mounts = Object.values(spec.containers ?? {}).flatMap((container) => container.mounts ?? []);
   const written = mounts.flatMap((mount) => (mount.type === 'host' && mount.readOnly !== true ? [mount.source] : []));
   return dataPathsOf(spec).filter((path) => written.includes(path) || spec.grant?.write?.includes(path) === true);

@@ -6,6 +6,7 @@ import type { Publisher } from './publisher.ts';
 import type { Records } from './records.ts';
 import type { VolumeLink } from './volume-link.ts';
 import type { Layouts } from './layouts.ts';
+import type { DiskStops } from './disk-stops.ts';
 
 export interface Parts {
   readonly platform: Platform;
@@ -15,4 +16,5 @@ export interface Parts {
   readonly permissions: Permissions;
   readonly volumes: VolumeLink;
   readonly publisher: Publisher;
+  readonly diskStops: DiskStops;
 }

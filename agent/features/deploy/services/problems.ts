@@ -14,6 +14,7 @@ import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Parts } from './parts.ts';
 import type { Definition } from './records.ts';
 import { isPrivileged, versionOf } from './public/versions.ts';
+import { diskStopProblem } from './disk-problems.ts';
 
 const logsOf = (name: string): Remedy =>
   remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
@@ -80,8 +81,9 @@ export class Problems {
     ];
     const ofNode = replicas.flatMap((replica) => {
       const { name, state } = replica;
-      const ofPath = this.#obligations.pathProblem(replica);
-      const problem = ofPath ?? failing(replica, this.#restoreOf(replica))[0] ?? this.#afterCrashLoop(replica)[0];
+      const ofDisk =
+        diskStopProblem(this.#parts, name, roleFor(this.#parts, name)) ?? this.#obligations.pathProblem(replica);
+      const problem = ofDisk ?? failing(replica, this.#restoreOf(replica))[0] ?? this.#afterCrashLoop(replica)[0];
       if (problem === undefined) return [];
       const isDown = state === 'failing' || problem.severity === 'critical';
       const links = isDown && { explains: [fact('serving', name)], dependsOn: [fact('storing', name)] };

@@ -15,6 +15,7 @@ import { type Change, rollbackVersion } from './history.ts';
 import { versionOf } from './public/versions.ts';
 
 export const KEYS = {
+  diskStops: 'trusted/disk-stops/',
   definitions: 'trusted/definitions/',
   placements: 'trusted/placements/',
   histories: 'trusted/histories/',

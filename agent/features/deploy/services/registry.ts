@@ -101,6 +101,9 @@ export class Registry {
     const note = (kind: Effect['kind'], text: string): void =>
       void effects.push({ kind, level: 'change', subject: name, text });
     if (isRetry) note('retry', 'retry: the version that failed');
+    const asksToRun = request.kind === 'start' || request.kind === 'compose';
+    if (asksToRun && this.#parts.diskStops.of(name) !== undefined)
+      note('retry', 'start: it was stopped for its disk space');
     if (isAdoption) note('author', `author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
     if (restore !== undefined) note('restore', `volumes: return to the snapshot ${restore}`);
     const diff = [

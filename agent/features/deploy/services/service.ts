@@ -44,6 +44,9 @@ import { fillHostPath } from './backup-host-paths.ts';
 import { Layouts } from './layouts.ts';
 import { Spreader } from './spread.ts';
 import { Preloader } from './preloader.ts';
+import { DiskGuard } from './disk-guard.ts';
+import { forecastProblems } from './disk-problems.ts';
+import { DiskStops } from './disk-stops.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -60,6 +63,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     permissions: new Permissions(platform, records),
     volumes,
     publisher,
+    diskStops: new DiskStops(platform, records),
   };
   const supervisor = supervisorOf(parts);
   const registry = new Registry(parts);
@@ -109,6 +113,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () =>
     kills.check(local.report().replicas.length > 0),
   );
+  const diskGuard = new DiskGuard(parts, local);
+  platform.loop('watching the disks of apps', { every: LIMITS.diskCheckMs }, () => diskGuard.round());
+  platform.loop('recording the apps that filled a disk', { every: LIMITS.checkMs }, () => parts.diskStops.publish());
   health.loop("resuming this node's services").runUntilDone(() => local.resume());
 
   /** What the node last published stands in if it does not respond. */
@@ -209,7 +216,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         scheduling.wake();
         return null;
       },
-      'services.report': () => ({ ...local.report(), lacksImagesOf: preloader.lacking }),
+      'services.report': async () => {
+        await local.refreshDiskStops();
+        return { ...local.report(), lacksImagesOf: preloader.lacking };
+      },
       'services.folders': async () => [...(await folders.list())],
     },
     streams: {
@@ -235,6 +245,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     problems: () => [
       ...problems.list(local.report()),
       ...preparation.problems(),
+      ...forecastProblems(diskGuard.forecasts()),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
     ],
     obligations: () => obligations.list(local.report()),

@@ -29,6 +29,11 @@ export class VolumeLink {
     this.#onChange = listener;
   }
 
+  /** Undefined in a mesh without volumes. */
+  get space(): Volumes['space'] | undefined {
+    return this.#volumes?.space;
+  }
+
   states(): ReadonlyMap<string, VolumeState> {
     return this.#volumes?.states() ?? new Map();
   }

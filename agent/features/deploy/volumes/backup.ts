@@ -1,7 +1,8 @@
 import type { StateKind } from '#agent/platform/feature.ts';
+import { formatBytes } from '#core/terminal/size.ts';
 import { describeRetention } from './describe.ts';
 import { folderNameOf } from './local-set.ts';
-import { KEYS, retention, volumeSet } from './records.ts';
+import { KEYS, retention, sizeLimit, volumeSet } from './records.ts';
 import type { Retention } from './snapshots.ts';
 
 /** The contents of volumes have generations of their own. */
@@ -23,4 +24,25 @@ const rules: StateKind<Retention> = {
   }),
 };
 
-export const kinds: readonly StateKind[] = [rules];
+const limits: StateKind<number> = {
+  kind: 'volume limit',
+  schema: sizeLimit,
+  isLast: true,
+  list: ({ store }) =>
+    store
+      .at(KEYS.sets, volumeSet)
+      .local.list('')
+      .entries.flatMap(({ key: service, value: { id, volumes } }) =>
+        Object.keys(volumes).flatMap((volume) => {
+          const value =
+            store.at(KEYS.limits, sizeLimit).local.get(`${folderNameOf(service, id)}/${volume}`)?.value ?? 0;
+          return value === 0 ? [] : [{ name: `${service}/${volume}`, value }];
+        }),
+      ),
+  plan: ({ name: volume, value: bytes }, { api, approve }) => ({
+    grants: [`a stop of its app beyond ${formatBytes(bytes)}`],
+    apply: () => api.call('volumes.set-limit', { volume, bytes }).then(approve),
+  }),
+};
+
+export const kinds: readonly StateKind[] = [rules, limits];

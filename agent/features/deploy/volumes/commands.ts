@@ -30,7 +30,7 @@ const periodOption = (name: string, periods: string): OptionSpec => ({
 const verbs: readonly VerbSpec[] = [
   {
     name: 'list',
-    summary: 'show volumes, their holders and the age of each copy',
+    summary: 'show volumes with their size, growth, snapshots, holder and the age of each copy',
     examples: [['robonet volume list', 'also those of stopped services']],
     exits: [agentSilent],
     run: async (invocation, context) => (await import('./volume-command.ts')).listVolumes(invocation, context),
@@ -90,6 +90,31 @@ const verbs: readonly VerbSpec[] = [
     examples: [['robonet volume retention db --daily 30 --weekly 12', 'needs approval']],
     exits: [...exits, notApproved],
     run: async (invocation, context) => (await import('./volume-command.ts')).setRetention(invocation, context),
+  },
+  {
+    name: 'limit',
+    summary: 'stop a service when its volume grows beyond a size',
+    description: "With a service's name, each of its volumes gets this limit. Snapshots do not count.",
+    arguments: [volume, { form: '<size>', text: 'such as 500M or 20G, or none' }],
+    options: operationOptions,
+    examples: [['robonet volume limit db/data 20G', 'needs approval']],
+    exits: [...exits, notApproved],
+    run: async (invocation, context) => (await import('./space-command.ts')).setLimit(invocation, context),
+  },
+  {
+    name: 'prune',
+    summary: 'free the space of deleted files, by deleting the snapshots that hold them',
+    arguments: [volume],
+    options: [
+      { flags: '--file <path>', text: "first delete this file, given from the volume's top" },
+      ...operationOptions,
+    ],
+    examples: [
+      ['robonet volume prune db --dry-run', 'names the snapshots and their space'],
+      ['robonet volume prune db/data --file logs/debug.log', 'also works while the service is stopped'],
+    ],
+    exits: [...exits, notApproved],
+    run: async (invocation, context) => (await import('./space-command.ts')).prune(invocation, context),
   },
   {
     name: 'move',

@@ -4,6 +4,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ApiContext, Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
+import type { Advice } from '#agent/platform/health/remedy.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { errors } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -179,6 +180,14 @@ export type FoundVolumes = z.infer<typeof foundVolumes>;
 const sizes = z.record(volumeName, z.number().nullable());
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
+export const volumeSpace = ofVolume.extend({
+  bytes: z.number().nullable().describe('null until it is measured'),
+  bytesPerDay: z.number().nullable().describe('its growth over up to two weeks; null in the first hour'),
+  limitBytes: z.number().nullable(),
+  snapshots: z.int().describe("on the holder; all of a service's replicated volumes share them"),
+  snapshotBytes: z.number().nullable().describe('an estimate of what they hold beyond the newest'),
+});
+export type VolumeSpace = z.infer<typeof volumeSpace>;
 const archives = z
   .array(z.object({ name: volumeName, isLocal: isLocal.default(false) }))
   .min(1)
@@ -264,7 +273,23 @@ export interface HeldFolder {
   readonly release?: () => void;
 }
 
+/** For the guard against apps that fill a disk. */
+export interface LocalSpace {
+  /** Of the file system of replicated volumes. Starts no process. */
+  measure(): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
+  /** Empty unless this node holds the volumes. */
+  foldersOf(
+    service: string,
+  ): readonly { volume: string; kind: VolumeView['kind']; path: string; limitBytes: number | null }[];
+  noteSize(service: string, volume: string, bytes: number): void;
+  /** Looks again only after a new snapshot, or once a minute. */
+  hasFile(service: string, volume: string, path: string): Promise<boolean>;
+  /** A sentence about the space that its snapshots hold, or none. */
+  pruningAdvice(service: string): Advice;
+}
+
 export interface Volumes {
+  readonly space: LocalSpace;
   /** For a plan: the window of the service's volumes on these nodes, unless it demands one. Undefined without standbys. */
   windowOn(service: string, nodes: readonly string[]): Promise<number | undefined>;
   /** Call before `by` can change the service's data. Throws if `sentinel undo` needs a snapshot and none can be taken. */
@@ -368,6 +393,53 @@ export const contract = {
       risk: 'read',
       input: z.strictObject({ volume: reference }),
       output: sizes,
+    },
+    'volumes.space': {
+      summary: 'The size, growth, limit and snapshots of the volumes whose holders respond.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ volume: reference.optional() }),
+      output: z.array(volumeSpace),
+    },
+    'volumes.set-limit': {
+      summary: 'Set the size beyond which a growing volume stops its service; null removes the limit.',
+      role: 'admin',
+      risk: 'high',
+      safeguard: 'approval',
+      timeline: 'set the limit of {volume}',
+      input: z.strictObject({
+        volume: reference,
+        bytes: z
+          .int()
+          .min(2 ** 20, { error: 'expected at least 1M' })
+          .nullable(),
+        reason: approvalReason.optional(),
+        dryRun,
+      }),
+      output: ofService.extend({ description: z.string(), request: pending }),
+    },
+    'volumes.delete-file': {
+      summary: 'Delete one file of a volume, also while its service is stopped. Earlier snapshots keep it.',
+      role: 'admin',
+      risk: 'write',
+      safeguard: 'undo',
+      timeline: 'delete {path} from the volume {volume}',
+      input: z.strictObject({ volume: reference, path: entryPath, dryRun }),
+      output: ofService.extend({ snapshot: snapshotId.nullable().describe('the first without the file') }),
+    },
+    'volumes.prune': {
+      summary: "Delete the snapshots that hold most of a service's deleted data, on all nodes.",
+      role: 'admin',
+      risk: 'high',
+      safeguard: 'approval',
+      timeline: 'prune the snapshots of {volume}',
+      input: z.strictObject({
+        volume: reference,
+        before: snapshotId.optional().describe('only for what was deleted just before this snapshot'),
+        reason: approvalReason.optional(),
+        dryRun,
+      }),
+      output: ofService.extend({ bytes: z.number(), description: z.string().nullable(), request: pending }),
     },
     'volumes.move': {
       summary:
@@ -523,6 +595,24 @@ export const contract = {
       access: 'read',
       input: ofService,
       output: sizes,
+    },
+    'volumes.space-here': {
+      summary: 'The size, growth, limit and snapshots of volumes that this node holds.',
+      access: 'read',
+      input: ofService,
+      output: z.array(volumeSpace),
+    },
+    'volumes.prunable': {
+      summary: 'The range of snapshots that holds the most space on this node, if any does.',
+      access: 'read',
+      input: ofService.extend({ before: snapshotId.optional() }),
+      output: z.array(z.object({ after: snapshotId.nullable(), before: snapshotId, bytes: z.number() })).max(1),
+    },
+    'volumes.delete-here': {
+      summary: 'Delete a file of a volume that this node holds. Returns the first snapshot without it.',
+      access: 'work',
+      input: ofVolume.extend({ path: entryPath, dryRun }),
+      output: snapshotId.nullable(),
     },
     'volumes.report': {
       summary: "This node's copy of a service's volumes.",
@@ -681,6 +771,7 @@ export const contract = {
     VOLUME_UNPROTECTED: 'a volume has no standby, although it has not opted out of copies',
     VOLUME_FOUND: 'a disk has volumes of an earlier installation',
     VOLUME_POOL_OUTDATED: "the sector size of a node's file system for volumes keeps it from receiving some snapshots",
+    VOLUME_NEAR_LIMIT: 'a volume has reached nine tenths of its limit',
     VOLUME_DISK_LOW: 'the disk that holds volumes is nearly full',
   },
 } as const satisfies Contract;

@@ -9,6 +9,7 @@ import { POOL, type VolumeDisk } from './disk/calls.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Pool } from './pool.ts';
 import {
+  compareSnapshots,
   historyOf,
   type Label,
   newestOf,
@@ -181,14 +182,14 @@ export class Copy {
     return isKept ? id : undefined;
   }
 
-  /** Keeps the labelled snapshots, the latest, and those `needed`. Returns how many it has deleted. */
-  async dropOlderHalf(needed: readonly (string | null | undefined)[]): Promise<number> {
-    const spare = historyOf(this.snapshots)
-      .slice(0, -LIMITS.latestSnapshots)
-      .flatMap(({ id, label }) => (label === null && !needed.includes(id) ? [id] : []));
-    const dropped = spare.slice(0, Math.ceil(spare.length / 2));
-    await this.drop(dropped);
-    return dropped.length;
+  /** The bytes that the snapshot `id` has and `other` lacks. The next snapshot stands in for one that is gone. */
+  async difference(id: string, other: string): Promise<number> {
+    const history = historyOf(this.snapshots);
+    const [first, second] = [id, other].map(
+      (wanted) => history.find((each) => compareSnapshots(each, parseSnapshot(wanted)) >= 0)?.id,
+    );
+    if (first === undefined || second === undefined || first === second) return 0;
+    return this.#disk.difference(this.#path, first, second);
   }
 
   async drop(ids: readonly string[]): Promise<void> {

@@ -1,8 +1,10 @@
 /** Wording and options that the agent, the commands and the web page share. */
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import type { VolumeView } from './contract.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { VolumeSpace, VolumeView } from './contract.ts';
 import type { Loss, VolumeSet } from './records.ts';
-import type { Retention } from './snapshots.ts';
+import type { SnapshotRange } from './snapshot-space.ts';
+import { parseSnapshot, type Retention } from './snapshots.ts';
 
 export function describeDamage([first = '', ...others]: readonly string[]): string {
   return `${JSON.stringify(first.replace(/^\.\//, '').slice(0, 100))}${others.length === 0 ? '' : ' and other files'} cannot be read`;
@@ -26,4 +28,32 @@ export function describeLoss({ node, since, maxMs, until }: Loss): string {
 
 export function describeRetention({ tenMinutely, hourly, daily, weekly }: Retention): string {
   return `${String(tenMinutely)} ten-minutely, ${String(hourly)} hourly, ${String(daily)} daily and ${String(weekly)} weekly snapshots`;
+}
+
+export function describeLimit(service: string, volumes: readonly string[], bytes: number): string {
+  const names = volumes.map((name) => `${service}/${name}`);
+  if (bytes === 0) return `remove the limit of ${names.join(' and ')}`;
+  return `stop ${service} when ${names.join(' or ')} grows beyond ${formatBytes(bytes)}`;
+}
+
+export function describeRange(service: string, { after, before }: Omit<SnapshotRange, 'bytes'>): string {
+  const timeOf = (id: string): string => formatTimestamp(parseSnapshot(id).at);
+  const start = after === null ? '' : `after ${timeOf(after)} and `;
+  return `the snapshots of ${service} from ${start}before ${timeOf(before)}`;
+}
+
+/** A question mark stands for what has not been measured. */
+export function describeSpace(
+  all: readonly VolumeSpace[],
+  { service, name }: VolumeView,
+): readonly [size: string, growth: string, snapshots: string] {
+  const space = all.find((each) => each.service === service && each.name === name);
+  if (space === undefined) return ['?', '?', '?'];
+  const { bytes, limitBytes, bytesPerDay, snapshots, snapshotBytes } = space;
+  const sizeOf = (value: number | null): string => (value === null ? '?' : formatBytes(Math.abs(value)));
+  return [
+    limitBytes === null ? sizeOf(bytes) : `${sizeOf(bytes)} of ${sizeOf(limitBytes)}`,
+    bytesPerDay === null ? '?' : `${bytesPerDay < 0 ? '-' : '+'}${sizeOf(bytesPerDay)}/day`,
+    snapshots === 0 ? '-' : `${String(snapshots)} (${sizeOf(snapshotBytes)})`,
+  ];
 }

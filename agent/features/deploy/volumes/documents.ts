@@ -1,17 +1,37 @@
 /** What the volume commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { foundVolumes, takeover, imported, moved, restored, snapshotView, usageView, volumeView } from './contract.ts';
+import {
+  foundVolumes,
+  takeover,
+  imported,
+  moved,
+  restored,
+  snapshotView,
+  usageView,
+  volumeSpace,
+  volumeView,
+} from './contract.ts';
 import { retention } from './records.ts';
 
 export const documents = {
-  'volume-list': documentOf('volume-list', { volumes: z.array(volumeView) }).describe('`volume list`, `volume show`'),
+  'volume-list': documentOf('volume-list', { volumes: z.array(volumeView), space: z.array(volumeSpace) }).describe(
+    '`volume list`, `volume show`',
+  ),
   'volume-snapshots': documentOf('volume-snapshots', {
     snapshots: z.array(snapshotView),
     usage: z.array(usageView),
   }).describe('`volume snapshots`'),
   'volume-get': documentOf('volume-get', { path: z.string(), target: z.string() }).describe('`volume get`'),
   'volume-retention': documentOf('volume-retention', { service: z.string(), retention }).describe('`volume retention`'),
+  'volume-limit': documentOf('volume-limit', { service: z.string(), bytes: z.int().nullable() }).describe(
+    '`volume limit`',
+  ),
+  'volume-prune': documentOf('volume-prune', {
+    service: z.string(),
+    path: z.string().optional(),
+    bytes: z.number(),
+  }).describe('`volume prune`'),
   'volume-move': documentOf('volume-move', moved.shape).describe('`volume move`'),
   'volume-restore': documentOf('volume-restore', restored.shape).describe('`volume restore`'),
   'volume-import': documentOf('volume-import', imported.shape).describe('`volume import`'),

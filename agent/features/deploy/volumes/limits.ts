@@ -78,8 +78,12 @@ export const VOLUME_LIMITS = {
   damagedFilesMax: 100,
   /** Time between checks of the free space and of btrfs's error count. */
   spaceCheckMs: 30 * SECOND,
-  /** Space that the image leaves free on its disk, at most a tenth of it. A standby accepts no snapshot with less than this. */
+  /** Space that the image leaves free on its disk, at most a tenth of it. */
   reserveBytes: 256 * MIB,
+  /** A standby accepts a larger transfer only while twice the reserve is free, and a smaller one while the reserve is. */
+  smallTransferBytes: MIB,
+  /** Snapshots that hold less than this are not deleted for their space. */
+  freedBytesMin: 16 * MIB,
   /** Free space below a tenth of the disk is reported, unless it is more than this. */
   ampleBytes: 5_120 * MIB,
   /** Snapshots that each node keeps: the latest, and one for each of the last minutes, hours and days with changes. */

@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { LocalSet } from './local-set.ts';
+import { Reclaimer } from './reclaimer.ts';
 
 const clock = vi.hoisted(() => ({ now: 0 }));
 vi.mock('#agent/platform/workloads/fence.ts', () => ({
@@ -122,18 +123,24 @@ test("neither thinning nor a full disk deletes the last update's snapshot", asyn
     state: { file: () => ({}), retention: { cutoff: () => 0 } },
     store: { at: () => ({ local: new Map() }) },
     node: { record: vi.fn() },
+    clock: { mono: () => 0, wall: () => 0 },
     runDirectory: '/run/robonet',
     workloads: { services: { hasSystemd: () => true } },
   };
-  const disk = { snapshot: async () => 'taken', drop: async () => undefined };
+  const disk = { snapshot: async () => 'taken', drop: async () => undefined, mountState: () => 'rw', trim: vi.fn() };
+  const space = { isCrowded: true, freeBytes: 0, reserveBytes: 1e8 };
   const sets = { local: new Map([['db', { value: { id: '1', marks: [{ snapshot: '1-2-0' }] } }]]) };
-  const set = new LocalSet({ platform, sets, pool: { disk, space: { isCrowded: true } } }, 'db', '1');
-  const thin = () => set.copy.snapshot({ epoch: 1, wall: 0, volumes: [], needed: [] });
-  for (const prune of [thin, () => set.makeRoom([])]) {
-    set.copy.snapshots = Array.from({ length: 20 }, (_, index) => `1-${index}-0`);
-    await prune();
-    expect(['1-2-0', '1-3-0'].map((id) => set.copy.snapshots.includes(id))).toEqual([true, false]);
-  }
+  const set = new LocalSet({ platform, sets, pool: { disk, space, measure: async () => space } }, 'db', '1');
+  set.copy.snapshots = Array.from({ length: 20 }, (_, index) => `1-${index}-0`);
+  await set.copy.snapshot({ epoch: 1, wall: 0, volumes: [], needed: [] });
+  expect(['1-2-0', '1-3-0'].map((id) => set.copy.snapshots.includes(id))).toEqual([true, false]);
+
+  set.copy.snapshots = ['1-1-0', '1-2-0', '1-3-0', '1-4-0'];
+  vi.spyOn(set.copy, 'isLoaded', 'get').mockReturnValue(true);
+  const sizes = { differenceIn: () => async () => 1e9, expire: vi.fn() };
+  const reclaimer = new Reclaimer(set.parts, { all: () => [{ set }], find: vi.fn() }, sizes);
+  for (let round = 0; round < 3; round += 1) await reclaimer.makeRoom();
+  expect(set.copy.snapshots).toEqual(['1-2-0', '1-4-0']);
 });
 
 test.each([

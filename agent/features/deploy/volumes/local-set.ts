@@ -14,7 +14,7 @@ import { Lease, termsOf, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
-import { keptSnapshots, KEYS, retention, type VolumeSet } from './records.ts';
+import { keptSnapshots, KEYS, retention, sizeLimit, type VolumeSet } from './records.ts';
 import { DEFAULT_RETENTION, type Label, newestOf, type Retention } from './snapshots.ts';
 import { type Ticket, tokensOf } from './promise-server.ts';
 import {
@@ -41,6 +41,12 @@ export function retentionOf({ platform }: Parts, service: string, id: string): R
   return platform.store.at(KEYS.retention, retention).local.get(folderNameOf(service, id))?.value ?? DEFAULT_RETENTION;
 }
 
+export function limitOf({ parts, service, id }: LocalSet, volume: string): number | null {
+  const key = `${folderNameOf(service, id)}/${volume}`;
+  const bytes = parts.platform.store.at(KEYS.limits, sizeLimit).local.get(key)?.value ?? 0;
+  return bytes === 0 ? null : bytes;
+}
+
 export class LocalSet {
   readonly parts: Parts;
   readonly service: string;
@@ -63,7 +69,6 @@ export class LocalSet {
   #isFenceAdopted = false;
   readonly #checks = new Semaphore(1);
   #isRevoking = false;
-  #roomMadeAt = -Infinity;
   /** The deadline that the fence was last given, unless that had already passed. */
   #fencedAt = Infinity;
   readonly #writes = new Semaphore(1);
@@ -241,21 +246,14 @@ export class LocalSet {
     }
   }
 
-  /** Snapshots keep deleted files, so a full pool would stay full for weeks. Call on `disk`. */
-  async makeRoom(needed: readonly (string | undefined)[]): Promise<void> {
-    const { pool, platform } = this.parts;
-    if (pool.space?.isCrowded !== true || sinceBoot() - this.#roomMadeAt < 2 * LIMITS.spaceCheckMs) return;
-    this.#roomMadeAt = sinceBoot();
-    const { holder, epoch, base, marks } = this.record;
+  /** The snapshots of the record that this node does not delete by itself for their space. */
+  keptOnFullDisk(): readonly (string | null | undefined)[] {
+    const { holder, epoch, base, marks, dataPoints } = this.record;
     // Otherwise a member could erase the data from before its changes by filling the disk.
-    const cutoff = platform.state.retention.cutoff(LIMITS.recentUndoMs);
-    const firstPoint = this.record.dataPoints?.find(({ at }) => at >= cutoff);
-    const kept = [...needed, marks?.at(-1)?.snapshot, firstPoint?.snapshot];
-    const count = await this.copy.dropOlderHalf(
-      holder === this.self && !this.copy.lives.includes(epoch) ? [...kept, base] : kept,
-    );
-    const text = `the oldest snapshots of ${this.service} (${String(count)}) were deleted on ${platform.members.self().name}, because volumes have filled its disk`;
-    if (count > 0) platform.node.record({ code: 'VOLUME_DISK_LOW', severity: 'warning', text });
+    const cutoff = this.parts.platform.state.retention.cutoff(LIMITS.recentUndoMs);
+    const firstPoint = dataPoints?.find(({ at }) => at >= cutoff);
+    const awaitsLive = holder === this.self && !this.copy.lives.includes(epoch);
+    return [marks?.at(-1)?.snapshot, firstPoint?.snapshot, awaitsLive ? base : null];
   }
 
   /** The record is gone. */

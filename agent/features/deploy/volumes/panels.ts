@@ -1,7 +1,7 @@
 /** Volumes on the web page. */
 import { describeCopies } from './public/describe-copies.ts';
 import type { Cell, Panel } from '#agent/platform/contract/panel.ts';
-import { describeLoss, describeState, lossesOf } from './describe.ts';
+import { describeLoss, describeSpace, describeState, lossesOf } from './describe.ts';
 
 const TONES = { ready: 'good', moving: 'active', waiting: 'critical', damaged: 'critical' } as const;
 
@@ -10,11 +10,13 @@ export const panels: readonly Panel[] = [
     id: 'volumes',
     title: 'Volumes',
     async load({ api }) {
+      const space = await api.call('volumes.space', {}).catch(() => []); // an agent up to 0.3 lacks it
       const rows = (await api.call('volumes.list', {})).map((volume) => {
         const { service, name, holder, state } = volume;
         const cells: Cell[] = [
           `${service}/${name}`,
           { text: holder, link: { panel: 'nodes', item: holder } },
+          ...describeSpace(space, volume),
           describeCopies(volume),
           { text: describeState(volume), tone: TONES[state] },
           lossesOf(volume).map(describeLoss).join('; ') || null,
@@ -26,7 +28,7 @@ export const panels: readonly Panel[] = [
         {
           kind: 'table',
           title: 'All volumes',
-          columns: ['Volume', 'Holder', 'Copies', 'State', 'Failovers'],
+          columns: ['Volume', 'Holder', 'Size', 'Growth', 'Snapshots', 'Copies', 'State', 'Failovers'],
           rows,
           empty,
         },

@@ -18,10 +18,12 @@ const IMAGE_BYTES_MAX = 15 * 2 ** 40;
 export interface Space {
   readonly freeBytes: number;
   readonly totalBytes: number;
-  /** What the image leaves free on its disk. A standby accepts no snapshot with less than this. */
+  /** What the image leaves free on its disk. */
   readonly reserveBytes: number;
-  /** The reserve is in use, and volumes are the cause. */
+  /** Less than twice the reserve is free, and volumes are the cause. */
   readonly isCrowded: boolean;
+  /** What a mounted image takes beyond its contents. Only its changes are exact. */
+  readonly slackBytes: number | undefined;
 }
 
 export class Pool {
@@ -144,8 +146,12 @@ export class Pool {
   async measure(): Promise<Space> {
     const measured = await this.disk.measure(this.#opened ?? this.folder());
     const { freeBytes: onDisk, poolFreeBytes: inPool, totalBytes, reserveBytes, allocatedBytes } = withLimits(measured);
-    const isCrowded = inPool < reserveBytes || (onDisk < reserveBytes && allocatedBytes > totalBytes / 2);
-    this.space = { freeBytes: Math.min(onDisk, inPool), totalBytes, reserveBytes, isCrowded };
+    const { imageBytes, pendingBytes } = measured;
+    const freeBytes = Math.max(0, Math.min(onDisk, inPool) - pendingBytes);
+    const isCrowded = freeBytes < 2 * reserveBytes && (inPool <= onDisk || allocatedBytes > totalBytes / 2);
+    const slackBytes =
+      imageBytes === undefined || inPool === Infinity ? undefined : allocatedBytes + inPool - imageBytes;
+    this.space = { freeBytes, totalBytes, reserveBytes, isCrowded, slackBytes };
     return this.space;
   }
 

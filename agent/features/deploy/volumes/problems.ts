@@ -7,7 +7,6 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import { formatBytes } from '#core/terminal/size.ts';
 import { describeDamage, describeLoss, lossesOf } from './describe.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -16,6 +15,8 @@ import { canReplicate, isDiskHung, isOnline, memberOf, nameOf, type Parts } from
 import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 import { usableCopies } from './placement.ts';
+import type { Sizes } from './sizes.ts';
+import { lowSpace } from './space-problems.ts';
 
 interface ServiceLoss {
   readonly service: string;
@@ -28,13 +29,15 @@ const FULL_BYTES = 8 * 1_024 * 1_024;
 export class Problems {
   readonly #parts: Parts;
   readonly #local: LocalVolumes;
+  readonly #sizes: Sizes;
   /** Since when each service's holder has been unreachable. */
   readonly #offlineSince = new Map<string, number>();
 
   /** For each service whose holder is in trouble, the name of the standby with the newest usable copy. A service has no entry until its copies were compared. */
   readonly #newest = new Map<string, string | undefined>();
 
-  constructor(parts: Parts, local: LocalVolumes) {
+  constructor(parts: Parts, local: LocalVolumes, sizes: Sizes) {
+    this.#sizes = sizes;
     this.#parts = parts;
     this.#local = local;
   }
@@ -385,27 +388,15 @@ export class Problems {
     const next = 'Free space on it, or check its cable. If that does not help, reboot the node.';
     const failed: Problem[] =
       text === undefined ? [] : [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', text, next }];
-    const [problem] = [...this.#space(), ...failed].sort(worstFirst);
+    const low = lowSpace(
+      this.#parts.pool.space,
+      this.#local.all().map(({ set }) => set),
+      this.#sizes,
+    );
+    const [problem] = [...low, ...failed].sort(worstFirst);
     if (problem === undefined) return [];
     return [
       { ...problem, explains: problem.severity === 'critical' ? [fact('disk', platform.members.self().aid)] : [] },
-    ];
-  }
-
-  #space(): readonly Problem[] {
-    const { space } = this.#parts.pool;
-    if (space === undefined) return [];
-    const lowBytes = Math.max(2 * space.reserveBytes, Math.min(space.totalBytes / 10, LIMITS.ampleBytes));
-    if (space.freeBytes >= lowBytes) return [];
-    const text = `the disk that holds volumes has only ${formatBytes(space.freeBytes)} free`;
-    const next = 'Delete files on it. `robonet volume list` shows the volumes that could move to another node.';
-    return [
-      {
-        code: 'VOLUME_DISK_LOW',
-        severity: space.freeBytes < Math.max(2 * space.reserveBytes, lowBytes / 2) ? 'critical' : 'warning',
-        text,
-        next,
-      },
     ];
   }
 }

@@ -95,7 +95,6 @@ export class Receiver {
         throw error;
       };
       await copy.loadLists().catch(noteFailure);
-      await this.#set.makeRoom([]);
       if (this.#isReplayDue()) await this.#replay().catch(noteFailure);
       this.#failure = null;
       await this.#set.retireLives();
@@ -129,7 +128,7 @@ export class Receiver {
       const { snapshot, logAfter } = request;
       await copy.loadLists();
       if (this.#isReplayDue()) await this.#replay();
-      await this.#requireSpace();
+      await this.#requireSpace('small');
       if (logAfter === undefined) await this.#apply(snapshot, until(signal, upload), confirm);
       else await this.#log(snapshot, logAfter, until(signal, upload), confirm);
       this.#match(snapshot, request, startedAt);
@@ -212,19 +211,24 @@ export class Receiver {
     return logged.at(-1) ?? newestOf(snapshots)?.id;
   }
 
-  /** A copy must not fill the disk that this node's own services write to. */
+  /** A copy must not fill the disk that this node's own services write to, nor keep the other copies from their changes. */
   async *#whileSpaceLasts(stream: AsyncIterable<Uint8Array>, received: { bytes: number }): AsyncGenerator<Uint8Array> {
+    let checkAt: number = LIMITS.smallTransferBytes;
     for await (const piece of stream) {
-      if ((received.bytes % SPACE_CHECK_BYTES) + piece.length >= SPACE_CHECK_BYTES) await this.#requireSpace();
       received.bytes += piece.length;
+      if (received.bytes > checkAt) {
+        await this.#requireSpace('large');
+        checkAt = received.bytes + SPACE_CHECK_BYTES;
+      }
       yield handOver(piece);
     }
   }
 
-  async #requireSpace(): Promise<void> {
+  async #requireSpace(transfer: 'large' | 'small'): Promise<void> {
     const { parts, self } = this.#set;
     const { freeBytes, reserveBytes } = await parts.pool.measure();
-    if (freeBytes < reserveBytes) throw refused(`${nameOf(parts, self)} has only ${formatBytes(freeBytes)} free`);
+    const neededBytes = transfer === 'large' ? 2 * reserveBytes : reserveBytes;
+    if (freeBytes < neededBytes) throw refused(`${nameOf(parts, self)} has only ${formatBytes(freeBytes)} free`);
   }
 
   #match(snapshot: string | null, { epoch, ageMs, wall }: Announced, now: number): void {

@@ -16,6 +16,10 @@ export const KEYS = {
   removedSnapshots: 'approved/removed-snapshots/',
   /** Followed by `SERVICE.ID/VOLUME`. The value is the epoch in which the holder deletes the folder. */
   removedVolumes: 'approved/removed-volumes/',
+  /** Followed by `SERVICE.ID/SNAPSHOT`. The snapshots between the value's and that one are deleted. */
+  removedRanges: 'approved/removed-ranges/',
+  /** Followed by `SERVICE.ID/VOLUME`. */
+  limits: 'approved/limits/',
 } as const;
 
 /** These three become parts of paths. */
@@ -25,6 +29,10 @@ export const snapshotId = z
   .string()
   .max(60)
   .regex(SNAPSHOT_ID, { error: 'expected a snapshot as `robonet volume snapshots` lists it' });
+
+export const removedRange = z.object({ after: snapshotId.nullable() });
+/** In bytes; 0 for none. */
+export const sizeLimit = z.int().min(0);
 
 export const volumeKind = z.enum(['replicated', 'local']);
 export type VolumeKind = z.infer<typeof volumeKind>;

@@ -7,9 +7,9 @@ import { describeRetention } from './describe.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { folderNameOf, type LocalSet, retentionOf } from './local-set.ts';
 import { isOnline, nameOf, type Parts } from './parts.ts';
-import { KEYS, volumeName } from './records.ts';
+import { KEYS, removedRange, volumeName } from './records.ts';
 import type { Input, Output } from './requests.ts';
-import { newestOf } from './snapshots.ts';
+import { newestOf, snapshotsIn } from './snapshots.ts';
 import { find, type Found, listSnapshots } from './views.ts';
 
 type Transaction = Parameters<Parts['platform']['store']['requestApproval']>[0];
@@ -83,15 +83,27 @@ export class Removals {
     return { service, retention, request };
   }
 
-  /** Deletes this node's part of the snapshots and single volumes whose removal was approved. */
-  async carryOut(set: LocalSet): Promise<void> {
+  /** Deletes this node's part of the snapshots and single volumes whose removal was approved. A range spares those `inUse`. */
+  async carryOut(
+    set: LocalSet,
+    inUse: () => readonly (string | undefined)[] = () => [],
+    onFreed?: () => Promise<void>,
+  ): Promise<void> {
     const { store } = this.#parts.platform;
     const { copy, disk } = set;
     const prefix = `${folderNameOf(set.service, set.id)}/`;
     const { entries } = store.at(KEYS.removedSnapshots + prefix, z.boolean()).local.list('');
+    const ranges = store.at(KEYS.removedRanges + prefix, removedRange).local.list('').entries;
+    const inRanges = (): readonly string[] =>
+      ranges.flatMap(({ key: before, value }) => snapshotsIn(copy.snapshots, { ...value, before }, set.record.forks));
     const due = (): readonly string[] =>
-      entries.map(({ key }) => key).filter((id) => copy.snapshots.includes(id) && !isNeeded(set, id));
-    if (due().length > 0) await disk.run(() => copy.drop(due()));
+      [...entries.map(({ key }) => key), ...inRanges().filter((id) => !inUse().includes(id))].filter(
+        (id) => copy.snapshots.includes(id) && !isNeeded(set, id),
+      );
+    if (due().length > 0) {
+      await disk.run(() => copy.drop(due()));
+      await onFreed?.();
+    }
 
     for (const { key: name, value: epoch, revision } of store.at(KEYS.removedVolumes + prefix, z.int()).local.list('')
       .entries) {

@@ -120,7 +120,7 @@ export class Replicator {
       return record.trial.snapshot;
     }
     const volumes = volumesOfKind(record, 'replicated');
-    const needed = [record.base, ...this.#needed()];
+    const needed = [record.base, ...this.needed()];
     const id = await copy.snapshot({ epoch: this.#epoch, wall, volumes, needed, label, isChanged });
     if (id === undefined) throw missing(this.#set.service, 'one of its volumes');
     this.#newest = { id, at };
@@ -136,7 +136,6 @@ export class Replicator {
   async #refresh(): Promise<void> {
     const { copy, record, parts, service } = this.#set;
     const newest = this.#newest;
-    if (parts.pool.space?.isCrowded === true) await this.#set.makeRoom(this.#needed());
     if (newest === undefined) return void (await this.#take(undefined, false));
     const at = sinceBoot();
     // All volumes without a standby are due in the same round, and share its transactions.
@@ -336,7 +335,7 @@ export class Replicator {
   }
 
   /** Until a standby has told what it has, the newest snapshot that this agent found is its likeliest parent. */
-  #needed(): readonly (string | undefined)[] {
+  needed(): readonly (string | undefined)[] {
     const peers = this.#set.record.standbys.map((node) => this.#peer(node));
     const parents = peers.map((peer) =>
       peer.snapshots === null ? this.#found.get(this.#set.self) : this.#parentFor(peer),

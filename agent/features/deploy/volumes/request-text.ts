@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { describeRetention } from './describe.ts';
-import { KEYS, removal, retention, snapshotId, volumeSet } from './records.ts';
+import { describeLimit, describeRange, describeRetention } from './describe.ts';
+import { KEYS, removal, removedRange, retention, sizeLimit, snapshotId, volumeSet } from './records.ts';
 import { parseSnapshot } from './snapshots.ts';
 
 /** Of `SERVICE.ID/ITEM`. */
@@ -32,6 +32,12 @@ export const rules: readonly WriteRule[] = [
     const { id, at } = parseSnapshot(snapshotId.parse(itemOf(name)));
     return [loss(`delete the snapshot ${id} of ${serviceOf(name)}, from ${formatTimestamp(at)}`)];
   }),
+  onPut(KEYS.removedRanges, removedRange, (name, { after }) => [
+    loss(
+      `delete ${describeRange(serviceOf(name), { after, before: snapshotId.parse(itemOf(name)) })}, with the data that only they hold`,
+    ),
+  ]),
+  onPut(KEYS.limits, sizeLimit, (name, bytes) => [loss(describeLimit(serviceOf(name), [itemOf(name)], bytes))]),
   onPut(KEYS.retention, retention, (name, counts) => [
     loss(`keep ${describeRetention(counts)} of ${serviceOf(name)}, and delete those beyond that`),
   ]),

@@ -13,7 +13,7 @@ export function checkRights(
   parts: Parts,
   reference: string,
   principal: Principal,
-  action: 'export' | 'replace' | 'move' | 'dismiss a loss in',
+  action: 'export' | 'replace' | 'move' | 'dismiss a loss in' | 'delete files in',
 ): void {
   if (principal.kind === 'agent' || parts.platform.authority.actsAsAdmin(principal)) return;
   const service = serviceOf(parts, reference);

@@ -32,6 +32,10 @@ import { takeOverFrom } from './takeover.ts';
 import { planUndo } from './undo.ts';
 import { editOnHolder, keepUndoPoint, supersedeUndoPoints } from './undo-points.ts';
 import { Wait } from './public/wait.ts';
+import { localSpace } from './local-space.ts';
+import { Reclaimer } from './reclaimer.ts';
+import { nearLimit } from './space-problems.ts';
+import { deleteFile, spaceMethods } from './space-requests.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
@@ -47,8 +51,9 @@ export function start(platform: Platform): Service<'volumes'> {
   };
   const local = new LocalVolumes(parts);
   const removals = new Removals(parts);
-  const sizes = new Sizes();
-  const problems = new Problems(parts, local);
+  const sizes = new Sizes(parts);
+  const reclaimer = new Reclaimer(parts, local, sizes);
+  const problems = new Problems(parts, local, sizes);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
   let replan: (() => void) | undefined;
   // Listeners run in this order, so a round has the plan for the new record.
@@ -62,8 +67,13 @@ export function start(platform: Platform): Service<'volumes'> {
   platform.loop('measuring the space for volumes', { every: LIMITS.spaceCheckMs }, () => pool.maintain());
   platform.loop('deleting removed volumes', { every: LIMITS.roundMs, ...LONG_ROUNDS }, async () => {
     await local.deleteRemoved();
-    for (const { set } of local.all()) await removals.carryOut(set).catch(ignoreLostQuorum);
+    for (const { set, holder } of local.all()) {
+      const onFreed = (): Promise<void> => reclaimer.afterDeletion(set);
+      await removals.carryOut(set, () => holder?.replicator.needed() ?? [], onFreed).catch(ignoreLostQuorum);
+    }
   });
+  platform.loop('making room for volumes', { every: LIMITS.roundMs, ...LONG_ROUNDS }, () => reclaimer.makeRoom());
+  platform.loop('trimming the pool', { every: LIMITS.spaceCheckMs, ...LONG_ROUNDS }, () => reclaimer.trim());
   platform.loop('comparing the copies of volumes', { every: LIMITS.roundMs }, () => problems.compareCopies());
   const recovery = new Recovery(parts, local);
   platform.loop('offering old volumes', { every: LIMITS.spaceCheckMs, startNow: true }, () => recovery.scan());
@@ -90,6 +100,7 @@ export function start(platform: Platform): Service<'volumes'> {
           { signal, timeoutMs: LIMITS.responseMsMax },
         );
       },
+      ...spaceMethods(parts),
       'volumes.inventory': () => inventoryOf(parts),
       'volumes.checkpoint': (input, context) => permitted('export', input.volume, context).checkpoint(input),
       'volumes.move': (input, context) => {
@@ -149,7 +160,22 @@ export function start(platform: Platform): Service<'volumes'> {
     },
     rpc: {
       'volumes.window-here': () => ({ windowMs: pool.budget.windowMs(true) }),
-      'volumes.sizes-here': ({ service }) => sizes.of(local.get(service).set),
+      'volumes.sizes-here': async ({ service }) =>
+        Object.fromEntries((await sizes.measure(local.get(service).set)).map(({ name, bytes }) => [name, bytes])),
+      'volumes.space-here': ({ service }) => sizes.measure(local.get(service).set),
+      'volumes.prunable': async ({ service, before }) => {
+        const range = await reclaimer.propose(local.get(service).set, before);
+        return range === undefined ? [] : [range];
+      },
+      'volumes.delete-here': async (input, { principal, from }) => {
+        if (from !== members.self().aid) checkRights(parts, input.service, principal, 'delete files in');
+        const snapshot = await deleteFile(local, input);
+        if (input.dryRun) return null;
+        const { set } = local.get(input.service);
+        sizes.expire(set);
+        await sizes.measure(set);
+        return snapshot;
+      },
       'volumes.report': ({ service }) => local.report(service),
       'volumes.measure': ({ service, timeoutMs }) => {
         const { set } = local.get(service);
@@ -211,6 +237,7 @@ export function start(platform: Platform): Service<'volumes'> {
       },
     },
     provides: {
+      space: localSpace(parts, local, sizes),
       windowOn: (service, nodes) => windowOn(parts, service, nodes),
       keepUndoPoint: (service, by) => keepUndoPoint(parts, service, by, 'data'),
       planUndo: (span, caller) => planUndo(parts, span, caller),
@@ -247,7 +274,14 @@ export function start(platform: Platform): Service<'volumes'> {
       },
     },
     drain: (node) => holdingsOn(parts, node),
-    problems: () => [...problems.list(), ...recovery.problems()],
+    problems: () => [
+      ...problems.list(),
+      ...nearLimit(
+        local.all().map(({ set }) => set),
+        sizes,
+      ),
+      ...recovery.problems(),
+    ],
     obligations: () => problems.obligations(),
     metrics: () => [...samples(parts, local), ...pool.budget.samples()],
     stop: async () => {

@@ -1,33 +1,108 @@
-/** The disk space of the volumes that this node holds. */
-import { MINUTE } from '#core/time/time.ts';
+/** The disk space of this node's volumes and snapshots. */
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { SECOND } from '#core/time/time.ts';
 import { pathOf } from './contents.ts';
-import type { LocalSet } from './local-set.ts';
+import type { VolumeSpace } from './contract.ts';
+import { limitOf, type LocalSet } from './local-set.ts';
+import type { Parts } from './parts.ts';
+import { growthOf, Trends } from './public/trends.ts';
+import { type Difference, heldBytes } from './snapshot-space.ts';
+import { historyOf } from './snapshots.ts';
 
-const VALID_MS = 2 * MINUTE;
+/** A measurement is valid for this many times its duration, so a large volume is read rarely. */
+const VALID_FACTOR = 200;
+const VALID_MS_MIN = 10 * SECOND;
+const WAIT_MS = 1.5 * SECOND;
 
 export class Sizes {
-  /** By path. `bytes` is null until a measurement has succeeded. */
-  readonly #known = new Map<string, { readonly startedAt: number; bytes: number | null }>();
+  readonly #parts: Parts;
+  readonly #trends: Trends;
+  readonly #queue = new Semaphore(2);
+  readonly #validUntil = new Map<string, number>();
+  /** By two IDs with a space between them. Snapshots never change. */
+  readonly #differences = new WeakMap<LocalSet, Map<string, number>>();
+  readonly #held = new WeakMap<LocalSet, number>();
 
-  /** Returns the last measurements at once, and renews old ones in the background. */
-  of(set: LocalSet): Record<string, number | null> {
-    return Object.fromEntries(
-      Object.entries(set.record.volumes).map(([name, kind]) => [name, this.#sizeOf(set, pathOf(set, name, kind))]),
-    );
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#trends = new Trends(parts.platform);
   }
 
-  #sizeOf(set: LocalSet, path: string): number | null {
-    const now = set.parts.platform.clock.mono();
-    const before = this.#known.get(path);
-    if (before !== undefined && now - before.startedAt < VALID_MS) return before.bytes;
-    const entry = { startedAt: now, bytes: before?.bytes ?? null };
-    this.#known.set(path, entry);
-    void set.parts.pool.disk
-      .size(path)
-      .catch(() => null)
-      .then((bytes) => {
-        entry.bytes = bytes;
-      });
-    return entry.bytes;
+  note(set: LocalSet, volume: string, bytes: number): void {
+    this.#trends.note(`${set.id}/${volume}`, bytes);
+  }
+
+  /** As last measured. */
+  of(set: LocalSet): VolumeSpace[] {
+    return Object.entries(set.record.volumes).map(([name, kind]) => {
+      const samples = this.#trends.of(`${set.id}/${name}`);
+      return {
+        service: set.service,
+        name,
+        bytes: samples.at(-1)?.bytes ?? null,
+        bytesPerDay: growthOf(samples),
+        limitBytes: limitOf(set, name),
+        snapshots: kind === 'local' ? 0 : set.copy.snapshots.length,
+        snapshotBytes: kind === 'local' ? 0 : this.heldBy(set),
+      };
+    });
+  }
+
+  /** What its snapshots hold beyond the newest, as last measured. */
+  heldBy(set: LocalSet): number | null {
+    return this.#held.get(set) ?? null;
+  }
+
+  /** Renews old measurements on the holder. Slow ones continue in the background. */
+  async measure(set: LocalSet): Promise<VolumeSpace[]> {
+    const volumes = Object.entries(set.record.volumes).map(([name, kind]) =>
+      this.#renew(`${set.id}/${name}`, async () => {
+        const bytes = await this.#parts.pool.disk.size(pathOf(set, name, kind));
+        if (bytes !== null) this.note(set, name, bytes);
+      }),
+    );
+    const all = Promise.all([...volumes, this.measureSnapshots(set)]);
+    await Promise.race([all, systemClock.sleep(WAIT_MS, { ref: false })]);
+    return this.of(set);
+  }
+
+  measureSnapshots(set: LocalSet): Promise<void> {
+    return this.#renew(set.id, async () => {
+      const ids = historyOf(set.copy.snapshots).map(({ id }) => id);
+      this.#held.set(set, await heldBytes(ids, this.differenceIn(set)));
+    });
+  }
+
+  /** Call after files or snapshots were deleted. */
+  expire(set: LocalSet): void {
+    this.#held.delete(set);
+    for (const key of this.#validUntil.keys()) if (key.startsWith(set.id)) this.#validUntil.delete(key);
+  }
+
+  /** Do not call the result on the disk queue. */
+  differenceIn(set: LocalSet): Difference {
+    const { copy, disk } = set;
+    const exists = (pair: string): boolean => pair.split(' ').every((id) => copy.snapshots.includes(id));
+    const known = new Map([...(this.#differences.get(set) ?? [])].filter(([pair]) => exists(pair)));
+    this.#differences.set(set, known);
+    return async (id, other) => {
+      const pair = `${id} ${other}`;
+      const bytes = known.get(pair) ?? (await disk.run(() => copy.difference(id, other)));
+      known.set(pair, bytes);
+      return bytes;
+    };
+  }
+
+  async #renew(key: string, measure: () => Promise<void>): Promise<void> {
+    const { clock } = this.#parts.platform;
+    if (clock.mono() < (this.#validUntil.get(key) ?? -Infinity)) return;
+    this.#validUntil.set(key, Infinity);
+    await this.#queue.run(async () => {
+      const startedAt = clock.mono();
+      // The last value stays. A failing disk has a problem of its own.
+      await measure().catch(() => undefined);
+      this.#validUntil.set(key, clock.mono() + Math.max(VALID_MS_MIN, VALID_FACTOR * (clock.mono() - startedAt)));
+    });
   }
 }

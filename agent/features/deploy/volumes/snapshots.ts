@@ -124,6 +124,25 @@ function lastBeforeSkippedEpochs(history: readonly Snapshot[]): readonly Snapsho
   return history.filter(({ epoch }, index) => (history[index + 1]?.epoch ?? epoch) - epoch >= LIMITS.forcedEpochStep);
 }
 
+/** The newest, and those from which the service did not go on. No lack of space deletes them. */
+export function irreplaceableSnapshots(ids: readonly string[], forks?: readonly Fork[]): readonly string[] {
+  const history = historyOf(ids);
+  const setAside = ids.map(parseSnapshot).filter((each) => each.label !== null || isAbandoned(each, forks));
+  return [...setAside, ...lastBeforeSkippedEpochs(history), ...history.slice(-1)].map(({ id }) => id);
+}
+
+/** Those between the two, except the irreplaceable ones. */
+export function snapshotsIn(
+  ids: readonly string[],
+  { after, before }: { readonly after: string | null; readonly before: string },
+  forks?: readonly Fork[],
+): readonly string[] {
+  const precedes = (a: string, b: string): boolean => compareSnapshots(parseSnapshot(a), parseSnapshot(b)) < 0;
+  const between = ids.filter((id) => precedes(id, before) && (after === null || precedes(after, id)));
+  const kept = between.length === 0 ? [] : irreplaceableSnapshots(ids, forks);
+  return between.filter((id) => !kept.includes(id));
+}
+
 /** It counts periods that have a snapshot and never reads the clock, so an idle volume and a wrong date delete nothing. */
 export function surplusSnapshots(
   ids: readonly string[],

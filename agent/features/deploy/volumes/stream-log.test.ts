@@ -34,7 +34,7 @@ async function standby(last) {
     node: { record: vi.fn() },
     members: { list: () => ['a', 'b'].map((aid) => ({ aid, name: aid })) },
   };
-  const upkeep = { recheckDamage: vi.fn(), makeRoom: vi.fn(), retireLives: vi.fn() };
+  const upkeep = { recheckDamage: vi.fn(), retireLives: vi.fn() };
   const receiver = new Receiver({
     self: 'b',
     damage: [],

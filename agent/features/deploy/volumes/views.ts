@@ -29,7 +29,7 @@ export interface Found {
   readonly names: readonly string[];
 }
 
-function allOf({ sets }: Parts): readonly Found[] {
+export function allOf({ sets }: Parts): readonly Found[] {
   return sets.local
     .list('')
     .entries.filter(({ value }) => !isEmpty(value))

@@ -13,7 +13,6 @@ import {
   restatedFrame,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { VolumeView } from './contract.ts';
@@ -29,7 +28,6 @@ const VOLUME: NameType = {
   aliases: (reference) => reference.split('/').slice(1),
 };
 const volume = { type: VOLUME, isRequired: true } as const;
-const MEASURING_MS = 1_500;
 const COPIES =
   'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, would take over, will take over, takes over, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
@@ -70,11 +68,8 @@ function overview(
   };
 }
 
-/** A call returns the last measurement and starts the next, so the second call has the new one, unless it is slow. */
 async function sizeOf(service: string, name: string, api: AnswerContext['api']): Promise<number | null> {
   try {
-    await api.call('volumes.sizes', { volume: service });
-    await systemClock.sleep(MEASURING_MS);
     return (await api.call('volumes.sizes', { volume: service }))[name] ?? null;
   } catch (error) {
     if (isFault(error)) return null;

@@ -14,7 +14,7 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { SnapshotView } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { describeLoss, describeRetention, describeState, lossesOf } from './describe.ts';
+import { describeLoss, describeRetention, describeSpace, describeState, lossesOf } from './describe.ts';
 import type { Output } from './requests.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 
@@ -39,20 +39,31 @@ function printTable({ output }: VerbContext, headings: readonly string[], rows: 
   output.line(...renderTable(columns, cells, output.palette.dim));
 }
 
+/** An agent up to 0.3 lacks the method. */
+function spaceOf(invocation: Invocation, signal: AbortSignal): Output<'volumes.space'> {
+  return clientFor(invocation)
+    .call('volumes.space', { volume: invocation.argument(0) }, { signal })
+    .catch((error: unknown) => (isFault(error) ? [] : Promise.reject(error)));
+}
+
 export async function listVolumes(invocation: Invocation, context: VerbContext): Exit {
   const { output, signal } = context;
   const volumes = await clientFor(invocation).call('volumes.list', {}, { signal });
-  output.document('volume-list', { volumes });
+  const space = await spaceOf(invocation, signal);
+  output.document('volume-list', { volumes, space });
   const rows = volumes.map((each) => [
     `${each.service}/${each.name}`,
     each.holder,
     describeCopies(each),
     each.windowMs === undefined ? '-' : formatDuration(each.windowMs),
+    ...describeSpace(space, each),
     describeState(each),
   ]);
   if (rows.length === 0)
     output.note('No volumes. Give a service one with `robonet service run NAME --volume data -- COMMAND`.');
-  else printTable(context, ['VOLUME', 'HOLDER', 'COPIES', 'WINDOW', 'STATE'], rows);
+  else printTable(context, ['VOLUME', 'HOLDER', 'COPIES', 'WINDOW', 'SIZE', 'GROWTH', 'SNAPSHOTS', 'STATE'], rows);
+  if (space.some(({ snapshotBytes }) => (snapshotBytes ?? 0) >= LIMITS.freedBytesMin))
+    output.note('Snapshots keep deleted files. `robonet volume prune SERVICE` frees that space.');
   if (volumes.some(({ windowMs = 0 }) => windowMs > LIMITS.roundMs))
     output.note(
       'To spare a card, a volume is copied once in its WINDOW. Only its first few changes after a quiet time are copied within 2 s.',
@@ -71,13 +82,18 @@ export async function showVolume(invocation: Invocation, { output, signal }: Ver
     { volume: invocation.argument(0) ?? '' },
     { signal },
   );
-  output.document('volume-list', { volumes });
+  const space = await spaceOf(invocation, signal);
+  output.document('volume-list', { volumes, space });
   for (const each of volumes) {
+    const [size, growth, snapshots] = describeSpace(space, each);
     const pairs: [string, string][] = [
       ['kind', each.kind],
       ['holder', each.holder],
       ['state', describeState(each)],
       ['copies', describeCopies(each)],
+      ['size', size],
+      ['growth', growth],
+      ['snapshots', snapshots],
     ];
     if (each.windowMs !== undefined) pairs.push(['window', describeWindow(each.windowMs)]);
     for (const loss of lossesOf(each)) pairs.push(['failover', describeLoss(loss)]);

@@ -2,12 +2,13 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { describeOnlyCopies, onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
 import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { UndoResult } from './contract.ts';
+import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
 
 type Machines = NonNullable<RevertReport['bans']>;
 

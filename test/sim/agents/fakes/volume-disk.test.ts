@@ -1,13 +1,17 @@
 import { expect, test } from 'vitest';
 import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { volumeDiskCases } from '#test/conformance/volume-disk.ts';
+import { fakeDiskUse } from './disk-use.ts';
 import { faultlessHost } from './host.ts';
 import { FakeVolumeDisk } from './volume-disk.ts';
 
 const fake = new FakeVolumeDisk(faultlessHost());
+const use = fakeDiskUse(faultlessHost(), fake, () => undefined);
 const write = (volume, file, content) => fake.volumeAt(volume).write(file, content);
 
-test.each(Object.entries(volumeDiskCases({ disk: fake.connect(), folder: '/data', write })))('%s', (_, run) => run());
+test.each(Object.entries(volumeDiskCases({ disk: fake.connect(), use, folder: '/data', write })))('%s', (_, run) =>
+  run(),
+);
 
 test('a power cut unmounts, keeps writes and undoes a deletion', async () => {
   const disk = fake.connect();

@@ -14,8 +14,11 @@ import { inOrder } from '#agent/features/deploy/volumes/disk/port.ts';
 import type { FakeHost, VolumeFiles } from './host.ts';
 import { archiveOf, bytesOf, type Files, filesOf } from './volume-archives.ts';
 import { Medium, type Tree } from './volume-medium.ts';
+import { differenceOf, sizeOfAll, usedBy } from './file-sizes.ts';
 
 const TOTAL_BYTES = 64e9;
+/** A stream of this length stands for any longer one. */
+const LARGE_STREAM_BYTES = 1.1e6;
 
 const isStaged = (path: string): boolean => /\/(import-|\.import\/)\d+$/.test(path);
 
@@ -41,6 +44,10 @@ export class FakeVolumeDisk {
   isInUse = (): boolean => false;
   /** The standby's logs, by path. A test may damage them. */
   readonly logs = new Map<string, Buffer>();
+  /** The bytes outside volumes: by folder, or by service for the files in its containers. */
+  readonly otherFiles = new Map<string, number>();
+  /** By service. */
+  readonly writtenBytes = new Map<string, number>();
   /** A power cut brings these back. */
   readonly #deletedLogs = new Map<string, Buffer>();
   readonly #host: FakeHost;
@@ -97,6 +104,13 @@ export class FakeVolumeDisk {
     medium.mounts.clear();
     medium.isReadOnly = false;
     medium.hang &&= Promise.withResolvers();
+  }
+
+  /** Half of the disk counts as other volumes. */
+  space(): { freeBytes: number; totalBytes: number } {
+    const { isFull, trees } = this.#medium;
+    const usedBytes = this.otherFiles.values().reduce((sum, bytes) => sum + bytes, usedBy(trees));
+    return { freeBytes: isFull ? 0 : Math.max(0, TOTAL_BYTES / 2 - usedBytes), totalBytes: TOTAL_BYTES };
   }
 
   isWritable(): boolean {
@@ -156,12 +170,13 @@ export class FakeVolumeDisk {
       }),
       measure: () =>
         medium.read('measure', 1, () => ({
-          freeBytes: medium.isFull ? 0 : TOTAL_BYTES / 2,
-          totalBytes: TOTAL_BYTES,
+          ...this.space(),
+          pendingBytes: 0,
           imageBytes: undefined,
-          allocatedBytes: 0,
+          allocatedBytes: TOTAL_BYTES / 2 + usedBy(medium.trees),
           poolFreeBytes: Infinity,
         })),
+      trim: () => medium.read('trim', 500, () => medium.sync()),
       convert: () => medium.read('convert', 10, () => undefined),
       mount: (folder) =>
         medium.read('mount', 200, () => {
@@ -268,7 +283,9 @@ export class FakeVolumeDisk {
           const { uuid, volumes } = snapshotOf(copy, id);
           const listed = [...volumes].map(([name, files]) => [name, [...files]]);
           const stream = { id, uuid, parent: parent && snapshotOf(copy, parent).uuid, volumes: listed };
-          return new TextEncoder().encode(`${JSON.stringify(stream)}\n`);
+          const bytes = differenceOf(volumes, parent && snapshotOf(copy, parent).volumes);
+          const padding = bytes > LARGE_STREAM_BYTES ? ' '.repeat(LARGE_STREAM_BYTES) : '';
+          return new TextEncoder().encode(`${padding}${JSON.stringify(stream)}\n`);
         });
       },
       receive: async (copy, id, earlier, input) => {
@@ -286,6 +303,10 @@ export class FakeVolumeDisk {
         ),
       usage: (_copy, folders) =>
         medium.read('usage', 50, () => folders.map((path) => ({ path, exclusive: 0, total: 0 }))),
+      difference: (copy, id, other) =>
+        medium.read('difference', 10, () =>
+          differenceOf(snapshotOf(copy, id).volumes, snapshotOf(copy, other).volumes),
+        ),
       prepareCheck: (copy, subvolume) => medium.write('prepareCheck', copy, () => void medium.get(subvolume)),
       unreadable: () => medium.read('unreadable', 100, () => []),
       removeCopy: (copy) => this.#delete('removeCopy', copy),
@@ -376,6 +397,12 @@ export class FakeVolumeDisk {
           return isMoved;
         }),
       deleteFolder: (path) => this.#delete('deleteFolder', path),
+      deleteFile: (path, entry) =>
+        medium.write('deleteFile', path, () => {
+          const files = new Map(medium.volume(path));
+          if (!files.delete(entry)) throw new Error('it is not a plain file');
+          medium.setVolume(path, files);
+        }),
       unpack: async (path, archive) => {
         await medium.write('beginUnpack', path, () => medium.setVolume(path, new Map()));
         const files = await filesOf(await bytesOf(archive));
@@ -388,16 +415,7 @@ export class FakeVolumeDisk {
         yield new Uint8Array(await archiveOf(files));
       },
       fingerprint: (path) => medium.read('fingerprint', 20, () => JSON.stringify([...select(path)])),
-      size: (path) =>
-        medium.read(
-          'size',
-          20,
-          () =>
-            medium
-              .volume(path)
-              ?.values()
-              .reduce((sum, { length }) => sum + length, 0) ?? null,
-        ),
+      size: (path) => medium.read('size', 20, () => (medium.volume(path) ? sizeOfAll(select(path)) : null)),
     };
   }
 }

@@ -24,4 +24,16 @@ export const scenarios: Record<string, Scenario> = {
     const copy = await b.inAgent((agent) => bytesOf(apiOf(agent).stream('objects.get', { name: 'photo' })));
     assert(copy.equals(photo));
   },
+
+  async 'the request and the sentence for a ban name the volumes on the node'(world) {
+    const owner = await Owner.setUp(world, 3, 1);
+    await owner.addNode();
+    await world.must('volume move app1 --to d');
+    await world.must('node rename d attic');
+    world.faults.begin(world.members);
+    const { request } = await world.machines[0].api('bar', { node: 'attic', reason: 'stolen' });
+    const warning = /attic has data that may exist nowhere else: .*app1/;
+    assert.match((await world.machines[0].api('request', { request })).what, warning);
+    assert.match(await world.must('do ban attic --yes'), warning);
+  },
 };

@@ -1,7 +1,8 @@
 /** The check before any command that removes a node or its data: what may exist on no other node. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
-import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { describeOnlyCopies, mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -14,24 +15,20 @@ export type OnlyCopy = Pick<Holding, 'folder' | 'kind' | 'text'> & { readonly na
 
 /** With `distrust` the node itself is not asked, so it cannot delay or prevent its ban. */
 export async function onlyCopiesOn(
-  client: AgentClient,
+  client: ApiCaller,
   { aid }: Pick<NodeView, 'aid'>,
-  signal: AbortSignal,
+  signal: AbortSignal | undefined,
   options: { readonly distrust?: true } = {},
 ): Promise<readonly OnlyCopy[]> {
   try {
-    const { holdings } = await client.call('members.holdings', { node: aid, ...options }, { signal });
+    const { holdings } = await client.call('members.holdings', { node: aid, ...options }, signal && { signal });
     return holdings.filter(mayBeOnlyCopy);
   } catch (error) {
-    if (!isFault(error) || signal.aborted) throw error;
+    if (!isFault(error) || signal?.aborted === true) throw error;
     // An agent up to 0.3 does not know that option.
     if (options.distrust === true && error.code === 'RN-AGENT-008') return onlyCopiesOn(client, { aid }, signal);
     return [{ kind: 'unknown', text: `what it holds cannot be determined: ${error.message}` }];
   }
-}
-
-export function describeOnlyCopies(node: string, copies: readonly OnlyCopy[]): string {
-  return printable(`${node} has data that may exist nowhere else: ${copies.map(({ text }) => text).join('; ')}`);
 }
 
 export function noteOnlyCopies(node: string, copies: readonly OnlyCopy[], { output }: VerbContext): void {

@@ -108,4 +108,8 @@ export const SERVICE_LIMITS = {
   /** Log lines per replica in one request, and the characters of a line. */
   logLinesMax: 1_000,
   logLineCharactersMax: 2_000,
+  /** The shortest time between looks at the free space of a disk that apps write to. */
+  diskCheckMs: 2 * SECOND,
+  /** A disk that steady growth will fill within this many days is reported. */
+  diskWarningDays: 14,
 } as const;

@@ -87,7 +87,7 @@ export function deployAction(
   };
 }
 
-export function startAction(api: ApiCaller, { name }: ServiceView): Action {
+export function startAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>): Action {
   const request = { name, target: { kind: 'start' } } as const;
   return deployAction(api, { label: 'Start', primary: true, input: request }, () => ({
     request,

@@ -20,6 +20,8 @@ export interface DiskSpace {
   readonly allocatedBytes: number;
   /** Infinity unless the pool is mounted and writable. */
   readonly poolFreeBytes: number;
+  /** Cached writes to the pool, which neither figure of free space counts yet. */
+  readonly pendingBytes: number;
 }
 
 export interface SnapshotOrder {
@@ -63,6 +65,8 @@ export interface PoolCalls {
   /** Whether requests wait for the pool's disk, and a number that changes whenever that completes one. */
   progress: () => { readonly isWaiting: boolean; readonly completed: number };
   measure: (folder: string) => Promise<DiskSpace>;
+  /** Waits until deleted snapshots are freed, and returns the free space in the image to its disk. */
+  trim: () => Promise<void>;
   /** Rewrites an image that has large sectors and is not mounted. */
   convert: (folder: string) => Promise<void>;
   /** Creates and mounts the pool as far as needed. Its image grows to `bytes`, if that adds at least `growthBytes`. */
@@ -93,6 +97,8 @@ export interface CopyCalls {
   commit: (copy: string, id: string, kept: readonly string[]) => Promise<void>;
   /** Omits the folders for which the time was too short. */
   usage: (copy: string, folders: readonly string[], timeoutMs: number) => Promise<readonly FolderUsage[]>;
+  /** About how many bytes the snapshot `id` has and `other` lacks. Its cost follows their difference, not their size. */
+  difference: (copy: string, id: string, other: string) => Promise<number>;
   /** Makes the snapshot that `unreadable` reads and then deletes. */
   prepareCheck: (copy: string, subvolume: string) => Promise<void>;
   /** Reads those files, or all if none is given. Paths begin with `./`. */
@@ -109,6 +115,8 @@ export interface FolderCalls {
   setAside: (path: string, aside: string, replacement?: string) => Promise<boolean>;
   /** A power cut may bring it back. */
   deleteFolder: (path: string) => Promise<void>;
+  /** Throws unless it is a plain file, with no link on the way to it. */
+  deleteFile: (path: string, entry: string) => Promise<void>;
   /** Replaces the folder's contents. Throws unless the untrusted tar archive is complete. */
   unpack: (path: string, archive: AsyncIterable<Uint8Array>) => Promise<void>;
   /** False if the way to it has a link. */

@@ -43,6 +43,7 @@ export function linuxCopies(helpers: PoolHelpers): CopyCalls {
         total: Number(exclusive) + Number(shared),
       }));
     },
+    difference: async (copy, id, other) => Number(await outputOf(scripts.DIFFERENCE, copy, id, other)),
     prepareCheck: (copy, subvolume) => run(scripts.PREPARE_CHECK, copy, subvolume),
     unreadable: async (copy, files) => (await outputOf(scripts.UNREADABLE, copy, ...files)).split('\0').filter(Boolean),
     removeCopy: (copy) => run(scripts.REMOVE_COPY, copy),

@@ -9,6 +9,7 @@ export const linuxFolders: FolderCalls = {
   createVolume: (path, seed) => ask(scripts.CREATE_VOLUME, path, seed, stagingOf(path)),
   setAside: (path, aside, replacement = '') => ask(scripts.SET_ASIDE, path, aside, replacement),
   deleteFolder: (path) => run(scripts.DELETE_FOLDER, path),
+  deleteFile: (path, entry) => run(scripts.DELETE_FILE, path, entry),
   unpack: async (path, input) => {
     await run(scripts.EMPTY_FOLDER, path);
     await runAsRoot({ script: scripts.UNPACK, words: [path, ...TAR_OPTIONS], input, confinedTo: path });

@@ -53,7 +53,12 @@ export function linuxPool(helpers: PoolHelpers): PoolCalls {
       return counts.reduce((sum, [, count]) => sum + Number(count), 0);
     },
     progress: () => progressOf(ofEachDevice('devices', 'stat'), helpers.isWaiting),
-    measure: (folder) => measure(folder, mountState() === 'rw'),
+    measure: async (folder) => ({
+      ...(await measure(folder, mountState() === 'rw')),
+      pendingBytes:
+        Number(attribute('allocation/data/bytes_may_use')) + Number(attribute('allocation/data/bytes_reserved')),
+    }),
+    trim: () => run(scripts.TRIM, POOL),
     convert: async (folder) => {
       if (existsSync(join(folder, IMAGE))) await run(scripts.CONVERT, join(folder, IMAGE), POOL);
     },
@@ -83,7 +88,7 @@ export function progressOf(stats: readonly string[], isCallWaiting: boolean): Re
   };
 }
 
-async function measure(folder: string, isMounted: boolean): Promise<DiskSpace> {
+async function measure(folder: string, isMounted: boolean): Promise<Omit<DiskSpace, 'pendingBytes'>> {
   const { bavail, blocks, bsize } = await statfs(folder);
   const image = await stat(join(folder, IMAGE)).catch((error: NodeJS.ErrnoException) =>
     error.code === 'ENOENT' ? undefined : Promise.reject(error),

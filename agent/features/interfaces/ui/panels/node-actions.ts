@@ -2,12 +2,11 @@
 import { createHash } from 'node:crypto';
 import { findNode } from '#agent/cli/find-node.ts';
 import { diffLines } from '#agent/features/cluster/config/public/diff-lines.ts';
-import { describeOnlyCopies } from '#agent/features/cluster/members/public/only-copies.ts';
 import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { preparationRequests, requireReaders } from '#agent/features/deploy/services/public/preparation-requests.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
-import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
+import { describeOnlyCopies, mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 type Caller = ActionContext['api'];

@@ -1,17 +1,19 @@
 /** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { verifyAction } from './add-node.ts';
 import { forgetAction, prepareAction, restoreAction } from './node-actions.ts';
+import { formatBytes } from '#core/terminal/size.ts';
 
 /** `names` are the text fields of the remedy's input. */
 type Button = (names: Readonly<Record<string, string>>, input: Remedy['input'], api: ApiCaller) => Action | undefined;
 
 const reboot = z.object({ action: z.literal('reboot'), on: z.tuple([z.string().min(1)]) });
+const start = z.object({ kind: z.literal('start') });
 const placement = z.object({ kind: z.literal('place'), node: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
@@ -48,6 +50,31 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     input: { node },
     confirm: `Disconnect the power of ${node} first. Run its apps from their copies, without any changes that these lack?`,
     danger: true,
+  }),
+  'volumes.delete-file': ({ volume = '', path = '' }) => ({
+    label: 'Delete the file',
+    method: 'volumes.delete-file',
+    input: { volume, path },
+    confirm: `Delete ${path} from ${volume}? If snapshots hold its space, freeing that is offered next.`,
+    danger: true,
+  }),
+  'volumes.prune': ({ volume = '' }, _, api) => ({
+    label: 'Free the space',
+    method: 'volumes.prune',
+    input: { volume },
+    danger: true,
+    async preview() {
+      const { description, bytes } = await api.call('volumes.prune', { volume, dryRun: true });
+      if (description === null) return { steps: [], warnings: ['No snapshot that may be deleted holds any space.'] };
+      const warnings = ['Only a backup can then bring back the deleted files that they hold.'];
+      return { steps: [`Delete ${description}, which frees about ${formatBytes(bytes)}.`], warnings };
+    },
+  }),
+  'volumes.set-limit': ({ volume = '' }, { bytes }) => ({
+    label: 'Change the limit',
+    method: 'volumes.set-limit',
+    input: { volume, bytes: Number(bytes) },
+    confirm: `Set the limit of ${volume} to ${formatBytes(Number(bytes))}?`,
   }),
   'volumes.recover': ({ on = '' }) => ({
     label: 'Recover',
@@ -101,7 +128,8 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   'services.deploy': ({ name = '' }, { adopt, target }, api) => {
     const { data } = placement.safeParse(target);
     if (data !== undefined) return placeAction(api, name, data.node);
-    return adopt === true ? adoptAction(api, name) : keepAction(name);
+    if (adopt === true) return adoptAction(api, name);
+    return start.safeParse(target).success ? startAction(api, { name }) : keepAction(name);
   },
   'ingress.set-https': () => ({
     label: 'Renew the certificate',

@@ -12,6 +12,7 @@ export const BEGIN_RECEIVE = script('copy-functions.sh', 'begin-receive.sh');
 export const COMMIT_RECEIVE = script('copy-functions.sh', 'commit-receive.sh');
 export const PREPARE_CHECK = script('copy-functions.sh', 'prepare-check.sh');
 export const UNREADABLE = script('copy-functions.sh', 'unreadable.sh');
+export const TRIM = script('copy-functions.sh', 'trim.sh');
 export const REMOVE_COPY = script('copy-functions.sh', 'remove-copy.sh');
 
 export const MOUNT = script('image-functions.sh', 'mount.sh');
@@ -21,6 +22,8 @@ export const MOUNT_EARLIER = script('image-functions.sh', 'mount-earlier.sh');
 export const CREATE_LIVE = script('create-live.sh');
 export const RECEIVER = script('receiver.sh');
 export const SEND = script('send.sh');
+export const DIFFERENCE = script('difference.sh');
+export const DELETE_FILE = script('delete-file.sh');
 export const USAGE = script('usage.sh');
 export const UNMOUNT = script('unmount.sh');
 export const LIST_EARLIER = script('list-earlier.sh');

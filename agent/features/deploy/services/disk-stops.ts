@@ -1,0 +1,76 @@
+/**
+ * The apps that were stopped for filling a disk. Such an app starts on no node until its definition changes.
+ * The node that stopped it also keeps a file, because it may lack a quorum or the right to write the store.
+ */
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { KEYS, type Records } from './records.ts';
+
+const diskStop = z.object({
+  /** Of the definition. */
+  revision: z.int(),
+  /** Completes "it was stopped, because". */
+  cause: z.string(),
+  /** The file that grew. Its path is absolute, unless it is in a volume. */
+  file: z.object({ volume: z.string().optional(), path: z.string(), bytes: z.number() }).optional(),
+});
+export type DiskStop = z.infer<typeof diskStop>;
+const saved = z.object({ mesh: z.string().optional(), stops: z.array(z.tuple([z.string(), diskStop])) });
+
+export class DiskStops {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  readonly #shared: FeatureStore<DiskStop>;
+  readonly #file: StateFile;
+  #own = new Map<string, DiskStop>();
+  readonly #unpublished = new Set<string>();
+
+  constructor(platform: Platform, records: Records) {
+    this.#platform = platform;
+    this.#records = records;
+    this.#shared = platform.store.at(KEYS.diskStops, diskStop);
+    this.#file = platform.state.file({ name: 'disk-stops.json', isCache: true });
+    try {
+      const { mesh, stops } = this.#file.readJson((json) => saved.parse(json)).value ?? {};
+      if (mesh === platform.node.ownStatus().mesh?.id) this.#own = new Map(stops);
+    } catch (error) {
+      platform.log('warning', `${this.#file.path} is unreadable and will be rebuilt: ${messageOf(error)}`);
+    }
+    for (const name of this.#own.keys()) this.#unpublished.add(name);
+  }
+
+  of(name: string): DiskStop | undefined {
+    const stops = [this.#own.get(name), this.#shared.local.get(name)?.value];
+    return stops.find((stop) => stop !== undefined && stop.revision === this.#revisionOf(name));
+  }
+
+  set(name: string, stop: Omit<DiskStop, 'revision'>): void {
+    const { health, node } = this.#platform;
+    this.#own.set(name, { ...stop, revision: this.#revisionOf(name) });
+    this.#unpublished.add(name);
+    health
+      .loop('saving the list of apps that filled a disk')
+      .runUntilDone(() => this.#file.writeJson({ mesh: node.ownStatus().mesh?.id, stops: [...this.#own] }));
+  }
+
+  /** Call in every round. */
+  async publish(): Promise<void> {
+    for (const name of this.#unpublished) {
+      const stop = this.of(name);
+      try {
+        if (stop !== undefined) await this.#shared.put(name, stop);
+        this.#unpublished.delete(name);
+      } catch (error) {
+        if (!isFault(error)) throw error;
+      }
+    }
+  }
+
+  #revisionOf(name: string): number {
+    return this.#records.definitions.local.get(name)?.revision ?? -1;
+  }
+}
