@@ -28,7 +28,7 @@ export const scenarios: Record<string, Scenario> = {
   async 'the request and the sentence for a ban name the volumes on the node'(world) {
     const owner = await Owner.setUp(world, 3, 1);
     await owner.addNode();
-    await world.must('volume move app1 --to d');
+    await world.must('service update app1 --on d --yes');
     await world.must('node rename d attic');
     world.faults.begin(world.members);
     const { request } = await world.machines[0].api('bar', { node: 'attic', reason: 'stolen' });
