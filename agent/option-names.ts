@@ -12,10 +12,12 @@ declare module '#core/node/command-line/invocation.ts' {
     anomalies: true;
     appsOnly: true;
     builtIn: true;
+    cancel: true;
     check: true;
     cleanup: true;
     color: true;
     cost: true;
+    dates: true;
     delete: true;
     deleted: true;
     detach: true;
@@ -76,6 +78,7 @@ declare module '#core/node/command-line/invocation.ts' {
     request: true;
     restart: true;
     restored: true;
+    resume: true;
     rollback: true;
     rotate: true;
     scheduled: true;
@@ -130,6 +133,7 @@ declare module '#core/node/command-line/invocation.ts' {
     export: true;
     facts: true;
     file: true;
+    files: true;
     fingerprint: true;
     forwardedFor: true;
     from: true;

@@ -21,7 +21,7 @@ const WITHOUT_ENTRY = {
     app stop, app start, app export, app cp, app spread, status accept,
     workflow cancel, workflow retry, workflow approve, workflow reject, workflow remove, workflow restore, workflow adopt, do, voice ask,
     voice settings, secret set, kv put, kv delete, store disk, store rebuild, store s3-key add, store s3-key remove, volume restore, volume move,
-    volume import, volume export, volume get, volume retention, volume limit, volume prune, volume remove, volume dismiss,
+    volume import, volume export, volume get, backup get, volume retention, volume limit, volume prune, volume remove, volume dismiss,
     auto-update app, auto-update nodes, apply, requests cancel, sentinel undo, state dismiss`,
   'it passes dryRun to its method, or plans with the same role':
     'ui enable, ui disable, app install, app catalog add, app catalog remove',

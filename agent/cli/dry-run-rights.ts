@@ -11,7 +11,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   approve: 'approve',
   'approvals.request':
     'image setup, node prepare, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
-  'backups.record': 'store backup, store drill, store recovery-key',
+  'backups.record': 'backup run, backup drill, backup key, store backup, store drill, store recovery-key',
   blink: 'blink',
   'config.change': 'config set, config unset, config rollback, node label, node rename, node restore',
   deny: 'deny',
@@ -30,7 +30,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'objects.get': 'store get',
   'objects.put': 'store put',
   'objects.remove': 'store rm',
-  'objects.restore': 'store restore',
+  'objects.restore': 'backup restore, store restore',
   'objects.set-retention': 'store retention',
   'plugins.set-author': 'plugin trust, plugin revoke',
   'pools.acquire': 'semaphore run',

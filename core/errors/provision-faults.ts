@@ -262,7 +262,7 @@ export const provisionFaults = {
     title: 'the node holds volumes or stored files',
     why: 'An undo deletes them. Another node may have no copy, or one without the latest writes.',
     effect: 'Nothing was removed from the host.',
-    next: 'Move them with `robonet node drain NODE`, or save them with `robonet store backup`. To delete them, add --force.',
+    next: 'Move them with `robonet node drain NODE`, or save them with `robonet backup run`. To delete them, add --force.',
     retry: 'never',
     exit: EXIT.failed,
   },

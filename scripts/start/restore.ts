@@ -27,6 +27,6 @@ export async function restore(nodes: readonly Host[], blank: Host, phone: Host):
   for (const node of nodes) if (node.isOn) await node.powerCut();
   note(`Every node is gone. ${blank.name} has only the backup and its recovery key.`);
   await showEnd(blank, 'sudo robonet init home', { lines: 2 });
-  await showEnd(blank, 'robonet store restore --from usb --key-file recovery.key --yes', { lines: 7 });
+  await showEnd(blank, 'robonet backup restore --from usb --key-file recovery.key --yes', { lines: 7 });
   await readRecord(phone);
 }

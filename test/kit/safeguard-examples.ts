@@ -204,7 +204,8 @@ export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
     volumes.set-limit volumes.delete-file
     services.delegate-updates services.fill-host-path services.request-stop autoupdate.schedule-app
     autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device
-    volumes.import-all volumes.recover volumes.take-over-from backups.restore-app backups.inherit`,
+    volumes.import-all volumes.recover volumes.take-over-from backups.restore-app backups.inherit
+    backups.start-restore backups.cancel-restore backups.set-up`,
   'test/sim/agents/scenarios/space.ts': 'volumes.prune',
   'test/undo-admissions.test.ts': 'approve access.verify',
   'test/undo-dismissals.test.ts': 'volumes.dismiss services.dismiss schedule-dismiss alerts.acknowledge',

@@ -49,7 +49,7 @@ export class Authority {
   readonly #members: Pick<Members, 'self' | 'list' | 'get'>;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #sessions = new Map<string, Session | null>();
-  readonly #agentTokens = new Map<string, string>();
+  readonly #agentTokens = new Map<string, () => Principal>();
   readonly #signatures = new Map<string, boolean>();
 
   constructor(
@@ -68,17 +68,22 @@ export class Authority {
   }
 
   /** Runs a process of the feature with a token that makes its calls on the socket the feature's own. Pass it as the secret `ROBONET_SESSION`. */
-  async withAgentToken<Result>(feature: string, run: (token: string) => Promise<Result>): Promise<Result> {
+  withAgentToken<Result>(feature: string, run: (token: string) => Promise<Result>): Promise<Result> {
+    return this.withToken(() => this.ofAgent(feature), run);
+  }
+
+  /** The same for a process that acts for a principal whose request this node has verified. */
+  async withToken<Result>(principal: () => Principal, run: (token: string) => Promise<Result>): Promise<Result> {
     const token = randomUUID();
-    this.#agentTokens.set(token, feature);
+    this.#agentTokens.set(token, principal);
     return run(token).finally(() => this.#agentTokens.delete(token));
   }
 
   /** A client of the API: an operator who has logged in, or else a user of this node's socket. */
   ofClient(login: Operator | undefined, token: string | undefined): Principal {
     const { aid: node, name } = this.#members.self();
-    const feature = login === undefined ? this.#agentTokens.get(token ?? '') : undefined;
-    if (feature !== undefined) return this.ofAgent(feature);
+    const delegated = login === undefined ? this.#agentTokens.get(token ?? '') : undefined;
+    if (delegated !== undefined) return delegated();
     // A login proves the operator, so this node's clock need not judge the token. Its receivers check the expiry.
     const signed =
       token === undefined ? undefined : this.#operatorOf(token, node, login === undefined ? this.#clock.now().wall : 0);

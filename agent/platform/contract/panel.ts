@@ -71,6 +71,12 @@ export interface StoredFile {
   readonly version: string;
 }
 
+export interface StreamedFile {
+  readonly name: string;
+  readonly size: number | undefined;
+  readonly open: (signal: AbortSignal) => AsyncIterable<Uint8Array>;
+}
+
 export interface ActionResult {
   readonly message: string;
   /** `good` by default. */
@@ -79,7 +85,7 @@ export interface ActionResult {
   readonly code?: string;
   /** The page to open next. */
   readonly link?: Link;
-  readonly download?: StoredFile;
+  readonly download?: StoredFile | StreamedFile;
 }
 
 export interface ActionContext {

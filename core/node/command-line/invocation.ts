@@ -30,6 +30,11 @@ export class Invocation {
     return new Invocation(this.arguments, Object.fromEntries(this.#options), env);
   }
 
+  /** For a command that is another spelling of one. */
+  with(positional: readonly (string | undefined)[], options: OptionValues = {}): Invocation {
+    return new Invocation(positional, { ...Object.fromEntries(this.#options), ...options }, this.env);
+  }
+
   /** The positional argument at `index`, where given. */
   argument(index: number): string | undefined {
     return this.arguments[index];

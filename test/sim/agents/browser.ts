@@ -7,7 +7,7 @@ import { Network } from './os/network.ts';
 const RESOLVE_MS = 200;
 const RESPONSE_MS = 2_000;
 
-async function resolveName(name: string): Promise<string | undefined> {
+export async function resolveName(name: string): Promise<string | undefined> {
   const socket = createSocket('udp4');
   socket.send(encode({ type: 'query', questions: [{ name, type: 'A' }] }), 5353, '224.0.0.251');
   const [packet] = await once(socket, 'message', { signal: AbortSignal.timeout(RESOLVE_MS) }).catch(() => []);

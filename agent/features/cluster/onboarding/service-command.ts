@@ -64,7 +64,7 @@ async function confirmPurge(invocation: Invocation, context: VerbContext): Promi
   const homes = [containerData, `${STATE_DIRECTORY}-services`];
   const { copies, keptFolders } = purgeEffects({ state: STATE_DIRECTORY, pool: volumePool, homes }, agent);
   const advice = {
-    member: 'To keep it, first run `robonet node drain NODE` or `robonet store backup`.',
+    member: 'To keep it, first run `robonet node drain NODE` or `robonet backup run`.',
     silent: 'To check for other copies, first run `robonet agent start`.',
     'outside-mesh': 'Check that the mesh or a backup has it.',
   }[agent.kind];

@@ -197,6 +197,7 @@ const inventory = z.object({
     ofVolume.extend({
       kind: volumeKind,
       isInUse: z.boolean(),
+      lastImport: z.int().optional().describe('changes with each import'),
       isOrphaned: z.boolean().optional().describe('its holder has left the mesh'),
     }),
   ),

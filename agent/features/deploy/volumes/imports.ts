@@ -173,7 +173,13 @@ class Import {
   /** Undoing an update that is on trial would also undo the import. */
   #switched(record: VolumeSet, pendingImport: PendingImport): VolumeSet {
     const volumes = { ...record.volumes, ...this.#kinds };
-    return { ...withoutTrial(record), epoch: pendingImport.epoch, volumes, pendingImport };
+    return {
+      ...withoutTrial(record),
+      epoch: pendingImport.epoch,
+      volumes,
+      pendingImport,
+      lastImport: pendingImport.id,
+    };
   }
 
   #unchanged(record: VolumeSet): VolumeSet {

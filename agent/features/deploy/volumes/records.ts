@@ -108,6 +108,8 @@ export const volumeSet = z.object({
   trial: mark.extend({ epoch: z.int() }).optional(),
   /** Until the holder has moved the imported volumes into place. */
   pendingImport: pendingImport.optional(),
+  /** The id of the last import, by which a restore that resumes knows that it has switched. */
+  lastImport: z.int().optional(),
 });
 export type VolumeSet = Readonly<z.infer<typeof volumeSet>>;
 

@@ -127,6 +127,7 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
         name,
         kind,
         isInUse: parts.plans.get(service)?.use === 'running',
+        lastImport: record.lastImport,
         isOrphaned: memberOf(parts, record.holder) === undefined,
       })),
     ),

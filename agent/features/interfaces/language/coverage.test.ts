@@ -12,14 +12,14 @@ const EXEMPT = {
   'it is an interface itself':
     'do, verbs, ui *, voice listen, voice ask, voice switch, voice setup, voice settings, voice phrase *',
   'it works on a file that the caller writes or builds': `apply, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev, plugin sign, plugin upgrade,
-    plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get`,
+    plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get, backup get`,
   'it takes a command line or a definition':
     'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add, volume limit',
   'it decides where apps come from': 'app catalog add, app catalog remove',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
     'task, trace, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
-  'it shows, takes or signs with a credential': `https *, secret set, store key, store recovery-key, store s3-key *, forge api, approve, deny, operator key, operator add, operator revoke, context *,
+  'it shows, takes or signs with a credential': `https *, secret set, store key, backup key, store s3-key *, forge api, approve, deny, operator key, operator add, operator revoke, context *,
     identity *, federation *, plugin trust, plugin revoke`,
   'it cannot be undone, so its own command shows what is lost':
     'node close, leave, secret revoke, store prune, store purged, forge remove, volume retention, volume prune',

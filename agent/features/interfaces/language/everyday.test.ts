@@ -221,7 +221,7 @@ test.each([
 
 test('a folder is restored only from a backup that the sentence locates, because the command reads it locally', async () => {
   const { intent } = await readOnNamedMesh('restore docs from the backup in /mnt/usb');
-  expect(intent.command).toEqual(['store', 'restore', 'docs', '--from', '/mnt/usb']);
+  expect(intent.command).toEqual(['backup', 'restore', '--files', 'docs', '--from', '/mnt/usb']);
   expect((await readOnNamedMesh('restore docs from the backup')).message).toContain('on the node that has the backup');
 });
 

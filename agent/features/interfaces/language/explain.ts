@@ -14,11 +14,11 @@ const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   [
     [/^(restore|recover|bring|get)\b.* from .*\bbackup\b/],
-    'run `robonet store restore [NAME] --from TARGET` on the node that has the backup; `robonet store backups` lists the targets. A file that was deleted or replaced recently needs no backup: say "restore NAME"',
+    'run `robonet backup restore [APP]`; `robonet backup list` lists the targets. A file that was deleted or replaced recently needs no backup: say "restore NAME"',
   ],
   [
     [ENDS, /\bback(ing)? ?ups?\b/, PERIODIC],
-    '`robonet store backup DIR --on NODE --off` ends a scheduled backup of the store, and `robonet schedule` lists the other schedules',
+    '`robonet backup run DIR --on NODE --off` ends a scheduled backup of the store, and `robonet schedule` lists the other schedules',
   ],
   [
     [ENDS, PERIODIC],
@@ -30,7 +30,7 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
       /^(?!wh|how|is |are |do(es)? (i|we|the)|did )/,
       PERIODIC,
     ],
-    'a backup of the store has its own schedule: `robonet store backup DIR --on NODE --every 1d`',
+    'a backup of the store has its own schedule: `robonet backup run DIR --on NODE --every 1d`',
   ],
   [
     [

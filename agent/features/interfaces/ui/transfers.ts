@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import * as z from 'zod';
 import { newToken } from '#agent/platform/http/guards.ts';
-import type { StoredFile } from '#agent/platform/contract/panel.ts';
+import type { StoredFile, StreamedFile } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { UI_LIMITS } from './limits.ts';
 import type { Session } from './session.ts';
@@ -35,10 +35,10 @@ export function upload(
 
 /** A browser's download sends no header, so its address holds a ticket for one version of one file. */
 export class Downloads {
-  readonly #tickets = new Map<string, { readonly session: Session; readonly file: StoredFile }>();
+  readonly #tickets = new Map<string, { readonly session: Session; readonly file: StoredFile | StreamedFile }>();
 
   /** Returns the address, relative to the page. */
-  offer(session: Session, file: StoredFile): string {
+  offer(session: Session, file: StoredFile | StreamedFile): string {
     const ticket = newToken();
     this.#tickets.set(ticket, { session, file });
     systemClock.after(UI_LIMITS.downloadTicketMs, () => this.#tickets.delete(ticket)).unref();
@@ -50,16 +50,18 @@ export class Downloads {
     const offered = this.#tickets.get(ticket);
     if (offered === undefined) return expired();
     const { client } = offered.session;
-    const object = await client.call('objects.stat', offered.file);
+    const { file } = offered;
+    const object = 'open' in file ? file : await client.call('objects.stat', file);
     if (object === null) return expired();
     const fileName = Buffer.from(object.name.replace(/.*\//s, '')).toString('hex').replace(/../g, '%$&');
-    const chunks = Readable.from(client.stream('objects.get', offered.file, { signal }), { objectMode: false });
+    const content = 'open' in file ? file.open(signal) : client.stream('objects.get', file, { signal });
+    const chunks = Readable.from(content, { objectMode: false });
     return new Response(ReadableStream.from(chunks), {
       headers: {
         // Stored HTML must never run in the page's origin, where it could use the device's key.
         'content-type': 'application/octet-stream',
         'content-disposition': `attachment; filename*=UTF-8''${fileName}`,
-        'content-length': String(object.size),
+        ...(object.size !== undefined && { 'content-length': String(object.size) }),
         'cache-control': 'no-store',
       },
     });

@@ -23,10 +23,13 @@ export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by
   if (isProtected(platform, name) && !platform.authority.actsAsAdmin(by))
     throw onlyAdmins(name, 'restore its data', by);
   const acting = platform.as(by);
-  const [app] = await acting.api.call('services.list', { name });
+  const app = (await acting.api.call('services.definitions', {})).find((each) => each.name === name);
   const volumes = Object.keys(app?.spec.volumes ?? {});
-  const next = `Run \`robonet store restore --from TARGET --app ${name}\` where the backup is.`;
-  if (volumes.length === 0) throw new Fault(errors['RN-BACKUP-004'], `${name} has no volumes`, { next });
+  const next = `Run \`robonet backup restore ${name}\` on the computer that has the recovery key.`;
+  if (volumes.length === 0)
+    throw new Fault(errors['RN-BACKUP-004'], `${name} ${app === undefined ? 'is not deployed' : 'has no volumes'}`, {
+      next,
+    });
   const source = newestBackup(parts, name);
   if (source === undefined) throw new Fault(errors['RN-BACKUP-004'], `no scheduled backup holds ${name}`, { next });
   const { runner, path, at } = source;

@@ -1,4 +1,4 @@
-/** `store backup` from this computer. */
+/** `backup run` from this computer. */
 import { mkdir } from 'node:fs/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';

@@ -29,7 +29,7 @@ export async function* browse(
   { node, ...request }: FileRequest & { readonly node?: string | undefined },
   { principal, signal }: Caller,
 ): AsyncGenerator<Uint8Array> {
-  checkRights(platform, request.path, principal);
+  checkBrowsing(platform, request.path, principal);
   const secrets = await platform.use('secrets');
   const online = platform.members
     .online()
@@ -51,7 +51,7 @@ export async function* browseHere(
   { target = '', isListing, ...selection }: FileRequest,
   { principal, signal }: Caller,
 ): AsyncGenerator<Uint8Array> {
-  checkRights(platform, selection.path, principal);
+  checkBrowsing(platform, selection.path, principal);
   if (!isListing) platform.activity.record(principal.node, 'files', accountedTo(principal));
   const address = addressOf(target);
   // Credentials can make rclone run a program, so they count only with an approved schedule.
@@ -86,7 +86,7 @@ export async function* browseHere(
 }
 
 /** An app that is gone may have been protected. The empty path shows only the names of volumes and host paths. */
-function checkRights(platform: Platform, typed: string, by: Principal): void {
+export function checkBrowsing(platform: Platform, typed: string, by: Principal): void {
   const path = normalPath(typed);
   if (path === '' || platform.authority.actsAsAdmin(by)) return;
   const [app = ''] = path.split('/');

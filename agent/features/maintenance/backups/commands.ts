@@ -81,7 +81,7 @@ const backup: VerbSpec = {
     },
     {
       flags: '--drill-every <duration>',
-      text: 'with --every: also run `robonet store drill` at this interval, or off',
+      text: 'with --every: also run `robonet backup drill` at this interval, or off',
       parse: (text) => (text === 'off' ? parsed(0) : parseDuration(text)),
     },
     {
@@ -94,10 +94,10 @@ const backup: VerbSpec = {
     dryRunOption,
   ],
   examples: [
-    ['robonet store backup /mnt/usb/backup', 'create or update a backup'],
-    ['robonet store backup /mnt/usb/backup --on pi-attic --every 1d', 'back up daily to the disk of a node'],
+    ['robonet backup run /mnt/usb/backup', 'create or update a backup'],
+    ['robonet backup run /mnt/usb/backup --on pi-attic --every 1d', 'back up daily to the disk of a node'],
     [
-      'robonet store backup s3://bucket/home --credentials s3.env --every 1d --drill-every 30d',
+      'robonet backup run s3://bucket/home --credentials s3.env --every 1d --drill-every 30d',
       'back up daily from any node, and prove it monthly',
     ],
   ],
@@ -113,11 +113,11 @@ const backup: VerbSpec = {
 const list: VerbSpec = {
   name: 'backups',
   summary: 'list the backups, or the generations of one',
-  arguments: [{ form: '[target]', text: 'a folder or address that `robonet store backup` wrote' }],
+  arguments: [{ form: '[target]', text: 'a folder or address that `robonet backup run` wrote' }],
   options: [keyFile, credentials],
   examples: [
-    ['robonet store backups', 'schedules and last good runs'],
-    ['robonet store backups /mnt/usb/backup', 'its generations'],
+    ['robonet backup list', 'schedules and last good runs'],
+    ['robonet backup list /mnt/usb/backup', 'its generations'],
   ],
   exits: [agentSilent],
   run: async (invocation, context) => (await import('./list-command.ts')).list(invocation, context),
@@ -137,8 +137,8 @@ const drill: VerbSpec = {
     dryRunOption,
   ],
   examples: [
-    ['robonet store drill', 'check all apps'],
-    ['robonet store drill /mnt/usb/backup --app notes', 'check one, from a disk on this computer'],
+    ['robonet backup drill', 'check all apps'],
+    ['robonet backup drill /mnt/usb/backup --app notes', 'check one, from a disk on this computer'],
   ],
   exits: [[EXIT.partlyFailed, 'an app did not become healthy'], agentSilent],
   run: async (invocation, context) => (await import('./drill-command.ts')).drill(invocation, context),
@@ -153,8 +153,8 @@ const recoveryKey: VerbSpec = {
     dryRunOption,
   ],
   examples: [
-    ['robonet store recovery-key', 'show where it is, or create it'],
-    ['robonet store recovery-key --key-file /media/usb/recovery.key', 'check a copy'],
+    ['robonet backup key', 'show where it is, or create it'],
+    ['robonet backup key --key-file /media/usb/recovery.key', 'check a copy'],
   ],
   exits: [[EXIT.failed, 'it is not the key of this mesh'], agentSilent, notApproved],
   run: async (invocation, context) => (await import('./recovery-key.ts')).recoveryKey(invocation, context),
@@ -170,77 +170,113 @@ const storeKey: VerbSpec = {
   run: async (invocation, context) => (await import('./store-key-command.ts')).key(invocation, context),
 };
 
+const restoreOptions: readonly OptionSpec[] = [
+  {
+    flags: '--from <target>',
+    text: 'a folder or address that `robonet backup run` wrote (default: the newest backup)',
+  },
+  {
+    flags: '--generation <number>',
+    text: 'one that `robonet backup list FOLDER` lists (default: the newest)',
+    parse: (text) =>
+      /^[1-9]\d{0,8}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not the number of a generation`),
+    conflicts: ['asOf'],
+  },
+  { flags: '--missing', text: 'leave the objects that have changed since as they are' },
+  {
+    flags: '--volume <name>',
+    text: 'only SERVICE/VOLUME, or the volumes of SERVICE, even if they exist',
+    conflicts: ['missing'],
+  },
+  {
+    flags: '--on <node>',
+    text: 'the node that gets new volumes and apps (default: those of the same names)',
+    complete: nodeNames,
+  },
+  {
+    flags: '--app <name>',
+    text: 'only this app, with its secrets, images and data',
+    conflicts: ['missing', 'volume'],
+  },
+  { flags: '--as <name>', text: 'restore the app under this name, beside the original' },
+  keyFile,
+  credentials,
+  bandwidth,
+  { flags: '--yes', text: 'accept the plan and its grants' },
+  { flags: '--dismiss', text: 'stop reporting what the last restore of a backup has left out', conflicts: ['from'] },
+];
+
 const restoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
-  summary: 'undo changes of an object or a folder, or restore a backup',
+  summary: 'bring back an app, or everything that the mesh lacks',
+  description:
+    "It shows the backup's date and the plan, and asks once. A node then runs the restore, also after Ctrl-C or a power cut. An app's present data is kept as a snapshot.",
+  arguments: [{ form: '[app]', text: 'the same as --app' }],
+  options: [
+    { ...asOf, conflicts: [] },
+    ...restoreOptions,
+    { flags: '--files <name>', text: 'only this stored file or folder' },
+    {
+      flags: '--resume',
+      text: 'follow a restore that is running, or continue one that has stopped',
+      conflicts: ['from', 'cancel', 'dismiss'],
+    },
+    { flags: '--cancel', text: 'end a restore; what it has restored stays', conflicts: ['from'] },
+    acceptRisk,
+    dryRunOption,
+  ],
+  examples: [
+    ['robonet backup restore notes', 'return an app to its newest backup'],
+    ['robonet backup restore notes --as notes-old --as-of 7d', 'run a copy of it as it was a week ago'],
+    ['robonet backup restore --from /mnt/usb/backup --key-file recovery.key', 'bring everything back on a new mesh'],
+  ],
+  exits: [notFound, someFailed, agentSilent, tooFew],
+  run: async (typed, context) => {
+    const named = typed.argument(0);
+    if (named !== undefined && ((typed.text('app') ?? typed.text('volume')) !== undefined || typed.flag('missing')))
+      throw new Fault('RN-CLI-001', 'the name of an app excludes --app, --volume and --missing');
+    const invocation = typed.with([typed.text('files')], { app: named ?? typed.text('app') });
+    if (invocation.flag('dismiss') || invocation.flag('cancel'))
+      return (await import('./restore-record.ts')).dismiss(invocation, context);
+    const { restoreBackup, resume } = await import('./restore-command.ts');
+    return invocation.flag('resume')
+      ? resume(invocation, context)
+      : restoreBackup(features, 'backup restore', invocation, context);
+  },
+});
+
+const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
+  name: 'restore',
+  summary: 'undo changes of an object or a folder',
+  description: 'To restore a backup, see `robonet backup restore`.',
   arguments: [{ form: '[name]', text: 'an object or a folder' }],
   options: [
-    versionId,
+    { ...versionId, conflicts: [...(versionId.conflicts ?? []), 'from'] },
     recursive('restore all deleted objects in a folder'),
     asOf,
     { flags: '--mirror', text: 'with --as-of: also delete the objects that were added since', conflicts: ['from'] },
-    {
-      flags: '--from <target>',
-      text: 'a folder or address that `robonet store backup` wrote',
-      conflicts: ['versionId'],
-    },
-    {
-      flags: '--generation <number>',
-      text: 'with --from: one that `robonet store backups FOLDER` lists (default: the newest)',
-      parse: (text) =>
-        /^[1-9]\d{0,8}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not the number of a generation`),
-      conflicts: ['asOf'],
-    },
-    { flags: '--missing', text: 'with --from: leave the objects that have changed since as they are' },
-    {
-      flags: '--volume <name>',
-      text: 'with --from: only SERVICE/VOLUME, or the volumes of SERVICE, even if they exist',
-      conflicts: ['missing'],
-    },
-    {
-      flags: '--on <node>',
-      text: 'with --from: the node that gets new volumes and apps (default: those of the same names), and that has the folder if the mesh does not know it',
-      complete: nodeNames,
-    },
-    {
-      flags: '--app <name>',
-      text: 'with --from: only this app, with its secrets, images and data, if it was removed or has lost its volumes',
-      conflicts: ['missing', 'volume'],
-    },
-    { flags: '--as <name>', text: 'with --app: restore it under this name, beside the original' },
-    keyFile,
-    credentials,
-    bandwidth,
-    { flags: '--yes', text: 'with --from: accept the plan and its grants' },
-    { flags: '--dismiss', text: 'stop reporting what the last restore of a backup has left out', conflicts: ['from'] },
+    ...restoreOptions.map((option) => ({ ...option, hidden: true })),
     acceptRisk,
     dryRunOption,
   ],
   examples: [
     ['robonet store restore docs/report.pdf', 'undo a deletion or overwrite'],
     ['robonet store restore photos --as-of 2d', 'put a folder back as it was two days ago'],
-    ['robonet store restore --from s3://bucket/home --key-file recovery.key', 'bring everything back on a new mesh'],
-    [
-      'robonet store restore --from /mnt/usb/backup --app notes --as notes-old --as-of 7d',
-      'run a copy of an app as it was a week ago',
-    ],
-    ['robonet store restore --from /mnt/usb/backup --volume db --as-of 20d', 'replace the data of the service db'],
   ],
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (invocation, context) => {
     if (invocation.flag('dismiss')) return (await import('./restore-record.ts')).dismiss(invocation, context);
-    if (invocation.text('as') !== undefined && invocation.text('app') === undefined)
-      throw new Fault('RN-CLI-001', '--as needs --app NAME');
-    if (invocation.text('volume') !== undefined)
-      return (await import('./volume-restore.ts')).restoreNamedVolumes(invocation, context);
     if (invocation.text('from') !== undefined)
-      return (await import('./restore-command.ts')).restoreBackup(await features(), invocation, context);
+      return (await import('./restore-command.ts')).restoreBackup(features, 'store restore', invocation, context);
     if (
       invocation.number('generation') !== undefined ||
       invocation.flag('missing') ||
-      (invocation.text('app') ?? invocation.text('on') ?? invocation.text('keyFile')) !== undefined
+      (['app', 'as', 'volume', 'on', 'keyFile'] as const).some((name) => invocation.text(name) !== undefined)
     )
-      throw new Fault('RN-CLI-001', '--app, --generation, --missing, --key-file and --on need --from FOLDER');
+      throw new Fault(
+        'RN-CLI-001',
+        '--app, --as, --volume, --generation, --missing, --key-file and --on need --from FOLDER',
+      );
     const time = invocation.number('asOf');
     if (time !== undefined)
       return (await import('#agent/features/storage/objects/public/as-of.ts')).restoreAsOf(invocation, context, time);
@@ -249,6 +285,87 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
   },
 });
 
+const browseOptions: readonly OptionSpec[] = [
+  { ...asOf, conflicts: [] },
+  { flags: '--from <target>', text: 'a folder or address (default: the newest backup that a node can read)' },
+  { ...keyFile, text: 'with --from: the recovery key, with which no mesh is needed' },
+  credentials,
+];
+
+const ls: VerbSpec = {
+  name: 'ls',
+  summary: "list the files of an app's volume or host path in a backup",
+  arguments: [{ form: '[path]', text: 'APP/VOLUME/FOLDER or /HOST/PATH (default: the volumes and host paths)' }],
+  options: [...browseOptions, { flags: '--dates', text: 'list the times that --as-of can choose' }],
+  examples: [['robonet backup ls photos/library/2025 --as-of 7d', 'a folder as it was a week ago']],
+  exits: [notFound, agentSilent],
+  run: async (invocation, context) => (await import('./files-command.ts')).listBackedUp(invocation, context),
+};
+
+const get: VerbSpec = {
+  name: 'get',
+  summary: 'copy a file or folder from a backup to this computer',
+  arguments: [
+    { form: '<path>', text: 'APP/VOLUME/FILE or /HOST/PATH' },
+    { form: '[target]', text: 'a folder, a new name, or - for standard output, where a folder is a tar archive' },
+  ],
+  options: [...browseOptions, dryRunOption],
+  examples: [
+    ['robonet backup get photos/library/2025/beach.jpg --as-of 7d', 'a file that was deleted since'],
+    ['robonet backup get photos/library --from /media/usb/backup --key-file recovery.key', 'without a mesh'],
+  ],
+  exits: [notFound, agentSilent],
+  run: async (invocation, context) => (await import('./files-command.ts')).getBackedUp(invocation, context),
+};
+
+const workerFor = (features: LoadFeatures): VerbSpec => ({
+  name: 'worker',
+  summary: 'plan or apply a restore for the agent',
+  hidden: true,
+  run: async (invocation, context) =>
+    (await import('./restore-worker.ts')).work(await features(), invocation.text('socket'), process.stdin, context),
+});
+
+const run: VerbSpec = {
+  ...backup,
+  name: 'run',
+  arguments: (backup.arguments ?? []).map(({ text }) => ({
+    form: '[target]',
+    text: `${text} (default: the scheduled one)`,
+  })),
+  run: async (invocation, context) => (await import('./schedule-command.ts')).runBackup(invocation, context),
+};
+
 export const commandsFor = (features: LoadFeatures): readonly CommandGroup[] => [
-  { parent: 'store', commands: [storeKey, restoreFor(features), backup, list, drill, recoveryKey] },
+  {
+    topic: 'Data and configuration',
+    commands: [
+      {
+        name: 'backup',
+        summary: 'back up the mesh, and get a file, an app or everything back',
+        examples: [
+          ['robonet backup run /mnt/usb/backup --on pi-attic --every 1d', 'back up daily to the disk of a node'],
+          ['robonet backup restore notes', 'return an app to its newest backup'],
+        ],
+        verbs: [
+          run,
+          { ...list, name: 'list' },
+          ls,
+          get,
+          restoreFor(features),
+          drill,
+          { ...recoveryKey, name: 'key' },
+          workerFor(features),
+        ],
+      },
+    ],
+  },
+  {
+    parent: 'store',
+    commands: [
+      storeKey,
+      storeRestoreFor(features),
+      ...[backup, list, drill, recoveryKey].map((verb) => ({ ...verb, hidden: true })),
+    ],
+  },
 ];

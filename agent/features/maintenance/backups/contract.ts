@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { credentialsSchema } from './storage/credentials.ts';
 import { errors } from './storage/errors.ts';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import { bucket } from './generations.ts';
@@ -9,6 +10,7 @@ import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { key as publicKey } from '#agent/features/security/secrets/public/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
 import { backupJob, excludes, job } from './restic/job.ts';
+import { restoreContract } from './restore-contract.ts';
 import { isRemoteAddress, parseAddress } from './storage/address.ts';
 
 export const VERSIONS_PER_CALL = 1_000;
@@ -172,11 +174,14 @@ export const contract = {
     BACKUP_INCOMPLETE: 'A backup holds no secrets, because the mesh has no recovery key.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
+    RESTORE_RUNNING: 'A node is restoring a backup.',
+    RESTORE_STOPPED: 'A restore has failed, needs a signature, or waits for the node that runs it.',
     RESTORE_INCOMPLETE: 'The restore of a whole backup has not finished, or has left out apps, data or settings.',
     BACKUP_OVERDUE:
       'A scheduled backup has had no good run for twice its interval, for example because its node is off.',
   },
   rpc: {
+    ...restoreContract.rpc,
     'backups.run-here': {
       summary: 'Start a scheduled backup of this node now.',
       access: 'work',
@@ -185,6 +190,7 @@ export const contract = {
     },
   },
   streams: {
+    ...restoreContract.streams,
     'backups.restore-here': {
       summary: "Import an app's volumes from a scheduled backup of this node.",
       access: 'work',
@@ -218,6 +224,7 @@ export const contract = {
     },
   },
   api: {
+    ...restoreContract.api,
     'backups.dependants': dependantsMethod,
     'backups.list': {
       summary: 'The known backups, with their schedules and last runs.',
@@ -249,6 +256,13 @@ export const contract = {
       upload: true,
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
+    },
+    'backups.may-browse': {
+      summary: 'Fails unless the caller may read that path of a backup.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ path: selection.path }),
+      output: z.null(),
     },
     'backups.files': {
       summary: "A folder in a backup. Without a path, the backup's volumes and host paths.",
@@ -404,6 +418,26 @@ export const contract = {
       timeline: 'schedule a backup',
       input: z.strictObject({ node: nodeReference.optional(), ...scheduleSettings.shape, dryRun }),
       output: requested,
+    },
+    'backups.set-up': {
+      summary:
+        'Schedule a backup with its credentials and recovery key. Omitted settings stay. Sign the requests in their order.',
+      role: 'admin',
+      risk: 'high',
+      safeguard: 'approval',
+      timeline: 'set up a backup',
+      input: z.strictObject({
+        node: nodeReference.optional(),
+        ...scheduleSettings.partial({ keep: true, systemDisk: true }).shape,
+        credentials: credentialsSchema.optional(),
+        recoveryKey: publicKey.optional().describe('for a mesh without one; the owner has saved its private half'),
+        dryRun,
+      }),
+      output: z.object({
+        keep: count,
+        readers: z.array(z.string()).describe('of the credentials'),
+        requests: z.array(z.string()),
+      }),
     },
     'backups.run': {
       summary: 'Start a scheduled backup now.',

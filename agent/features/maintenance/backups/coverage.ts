@@ -34,7 +34,7 @@ export function restoreAdviceFor(
 ): Advice | undefined {
   const [newest] = backupsOf(name, backups);
   if (newest === undefined) return undefined;
-  const words = `store restore --from ${shellWord(newest.path)} ${state === 'lost' ? '--app' : '--volume'} ${name}`;
+  const words = `backup restore --from ${shellWord(newest.path)} ${state === 'lost' ? '--app' : '--volume'} ${name}`;
   const restore = remedy('discards', words, ['backups.restore-app', { name }], { role: 'admin-key' });
   return advise`restore its backup (${lastGoodText(newest, now)}) with ${restore}`;
 }
@@ -104,7 +104,7 @@ export function drillProblem(name: string, drill: Drill | undefined): Problem[] 
       subject: name,
       service: name,
       text: `${name} did not start from its backup in ${target}: ${text}`,
-      ...advise`Back up again, then run ${remedy('repairs', `store drill ${shellWord(target)} --app ${name}`, null, { role: 'admin-key' })}.`,
+      ...advise`Back up again, then run ${remedy('repairs', `backup drill ${shellWord(target)} --app ${name}`, null, { role: 'admin-key' })}.`,
     },
   ];
 }
@@ -124,7 +124,7 @@ export function restoreProblem(
       severity: 'warning',
       scope: 'mesh',
       text: `the restore from ${from} ${isFinished ? `left out ${list}` : 'has not finished'}`,
-      ...advise`Run it again, in a terminal or with --yes. To do without the rest, run ${remedy('dismisses', 'store restore --dismiss', null, { role: 'admin-key' })}.`,
+      ...advise`Run it again, in a terminal or with --yes. To do without the rest, run ${remedy('dismisses', 'backup restore --dismiss', null, { role: 'admin-key' })}.`,
     },
   ];
 }

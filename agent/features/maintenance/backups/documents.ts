@@ -1,8 +1,8 @@
-/** What the backup commands print with `--json`, and what the API returns. `store backup` itself prints `store-transfer`. */
+/** What the backup commands print with `--json`, and what the API returns. `backup run` itself prints `store-transfer`. */
 import * as z from 'zod';
 import { defineOutputs, requestId } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, wall } from '#agent/platform/documents/shared.ts';
-import { destination } from './contract.ts';
+import { destination, fileListing } from './contract.ts';
 
 const generation = z.strictObject({
   number: count,
@@ -18,18 +18,24 @@ const volumeGeneration = generation.omit({ objects: true, missing: true }).exten
 
 export const documents = {
   'store-backups': documentOf('store-backups', { backups: z.array(destination) }).describe(
-    '`store backups`, and `store backup` with `--on` or `--off`',
+    '`backup list`, and `backup run` with `--on` or `--off`',
   ),
   'store-generations': documentOf('store-generations', {
     generations: z.array(generation),
     volumeGenerations: z.array(volumeGeneration),
-  }).describe('`store backups FOLDER`'),
+  }).describe('`backup list FOLDER`'),
   'store-recovery-key': documentOf('store-recovery-key', { path: z.string(), isNew: z.boolean() }).describe(
-    '`store recovery-key`',
+    '`backup key`',
   ),
+  'backup-files': documentOf('backup-files', {
+    path: z.string(),
+    pathType: fileListing.shape.type,
+    ...fileListing.omit({ type: true }).shape,
+  }).describe('`backup ls`'),
+  'backup-get': documentOf('backup-get', { path: z.string(), target: z.string(), time: wall }).describe('`backup get`'),
   'store-drill': documentOf('store-drill', {
     apps: z.array(z.strictObject({ name: z.string(), ok: z.boolean(), text: z.string() })),
-  }).describe('`store drill`'),
+  }).describe('`backup drill`'),
 } as const;
 
 const requested = z.strictObject({ request: requestId });

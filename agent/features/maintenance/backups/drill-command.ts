@@ -1,4 +1,4 @@
-/** `store drill`: has a node start an isolated copy of each app from the backup. */
+/** `backup drill`: has a node start an isolated copy of each app from the backup. */
 import * as z from 'zod';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
@@ -120,7 +120,7 @@ async function drillScheduled(invocation: Invocation, context: VerbContext): Pro
   const backup = scheduled.find(({ host }) => host !== ANY_NODE) ?? scheduled[0];
   if (backup === undefined)
     throw new Fault(errors['RN-BACKUP-004'], 'no backup is scheduled', {
-      next: 'Name one: `robonet store drill TARGET`.',
+      next: 'Name one: `robonet backup drill TARGET`.',
     });
   if (invocation.flag('dryRun')) {
     sayWould(context, `back up to ${backup.path}, and start each app from that backup`);

@@ -1,5 +1,5 @@
 /** Limits of store backups. */
-import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const BACKUP_LIMITS = {
   /** Generations that a backup keeps unless `--keep` was given. A schedule keeps at least this many days of runs. */
@@ -26,6 +26,20 @@ export const BACKUP_LIMITS = {
   everyMsMin: MINUTE,
   /** A failed scheduled run is repeated after a minute, and then at doubling intervals up to this one. */
   retryMsMax: HOUR,
+  /** A run that has failed within this time, as without its disk, is repeated sooner. */
+  cheapRunMs: 20 * SECOND,
+  /** The longest wait after such a run. */
+  cheapRetryMsMax: 4 * MINUTE,
+  /** The plan of a restore can be confirmed for this long. */
+  planMs: HOUR,
+  /** One attempt of a restore is stopped after this time. */
+  restoreMsMax: 14 * DAY,
+  /** Attempts of a restore that is interrupted again and again. */
+  restoreAttemptsMax: 5,
+  /** An older restore of an app resumes only when an admin asks, because the app may have new data. */
+  resumeMsMax: DAY,
+  /** How long an interrupted restore waits for the nodes that were online when it began. */
+  resumeWaitMs: 3 * MINUTE,
   /** A scheduled run is stopped after this time, and the next one resumes it. */
   runMsMax: 7 * DAY,
   /** Schedules of a mesh; more are refused. Also the backups made by hand that it remembers; the oldest is forgotten. */

@@ -1,4 +1,4 @@
-/** `store backups`. */
+/** `backup list`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
@@ -65,7 +65,7 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   const now = systemClock.wall();
   output.document('store-backups', { backups });
   if (backups.length === 0) {
-    output.note('no backup is known; make one with `robonet store backup FOLDER`');
+    output.note('no backup is known; make one with `robonet backup run FOLDER`');
     return undefined;
   }
   const rows = backups.map((backup) => [

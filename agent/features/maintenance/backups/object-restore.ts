@@ -43,7 +43,7 @@ export async function restoreObjects(
   );
   if (entries.length + listedBuckets.length === 0 && only !== '')
     throw new Fault(errors['RN-OBJECT-001'], `generation ${generation.number} of the backup has no object "${only}"`, {
-      next: `Check the name, or choose an earlier --generation from \`robonet store backups ${folder.path}\`.`,
+      next: `Check the name, or choose an earlier --generation from \`robonet backup list ${folder.path}\`.`,
     });
   const fallbacks = new Set(generation.fallbacks);
   output.note(`restoring generation ${generation.number}${generation.isFinished ? '' : ', whose run was interrupted'}`);
@@ -106,9 +106,7 @@ export async function restoreObjects(
   if (isDryRun) return { report, would };
   if (!generation.isFinished && report.failed.length > 0)
     output.note(
-      printable(
-        `For a complete generation, choose one from \`robonet store backups ${folder.path}\` with --generation.`,
-      ),
+      printable(`For a complete generation, choose one from \`robonet backup list ${folder.path}\` with --generation.`),
     );
   for (const name of verified.sort()) output.line(printable(`verified: ${name}`));
   for (const name of buckets.restored) output.line(printable(`restored bucket ${name}, without public access`));

@@ -77,5 +77,5 @@ function firstStep({ backups }: Holdings, uncovered: readonly Coverage[]): Advic
   if (uncovered.every(({ subject, gap }) => gap !== subject))
     return 'Include what `robonet status --verbose` lists as not in any backup';
   const known = backups.find(({ schedule }) => schedule !== null) ?? backups[0];
-  return known === undefined ? 'Set one up (`robonet store backup --help`)' : advise`Run ${runOf(known)}`;
+  return known === undefined ? 'Set one up (`robonet backup run --help`)' : advise`Run ${runOf(known)}`;
 }

@@ -18,6 +18,13 @@ import { openOnNode, openTarget, type Target } from './target.ts';
 export interface OpenBackup {
   readonly folder: BackupFolder;
   readonly keys: RecoveryFile;
+  /** The key was given, so the backup may be another mesh's. */
+  readonly isForeign: boolean;
+}
+
+export async function keysOf(invocation: Invocation, context: VerbContext): Promise<RecoveryFile> {
+  const keyFile = invocation.text('keyFile');
+  return keyFile === undefined ? recoveryFileOfMesh(clientFor(invocation), context) : readRecoveryFile(keyFile);
 }
 
 export async function withBackup<Result>(
@@ -27,13 +34,16 @@ export async function withBackup<Result>(
   work: (backup: OpenBackup) => Promise<Result>,
 ): Promise<Result> {
   const keyFile = invocation.text('keyFile');
-  const keys =
-    keyFile === undefined ? await recoveryFileOfMesh(clientFor(invocation), context) : readRecoveryFile(keyFile);
+  const keys = await keysOf(invocation, context);
   const target = await findTarget(typed, keys, invocation, context).catch(rethrowLocal);
   const { folder, toKeep } = target;
   try {
     requireBackup(target, typed, keyFile);
-    return await work({ folder, keys: { ...keys, targets: { ...keys.targets, ...toKeep } } });
+    return await work({
+      folder,
+      keys: { ...keys, targets: { ...keys.targets, ...toKeep } },
+      isForeign: keyFile !== undefined,
+    });
   } finally {
     await folder.storage.close();
   }
@@ -61,26 +71,18 @@ async function findTarget(
   return there;
 }
 
-/** The node of `--on`, unless only other online nodes are known to back up to that path: then the one with the newest backup. */
-async function nodeWithDisk(path: string, invocation: Invocation): Promise<string | undefined> {
-  const client = clientFor(invocation);
+async function nodeWithDisk(from: string, invocation: Invocation): Promise<string | undefined> {
   const on = invocation.text('on');
   try {
-    const { nodes } = await client.call('status', {});
-    const online = nodes.filter(({ self, liveness }) => self || liveness === 'up').map(({ name }) => name);
-    const hosts = (await client.call('backups.list', {}))
-      .filter((backup) => backup.path === path && online.includes(backup.host))
-      .sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0))
-      .map(({ host }) => host);
-    return hosts.find((host) => host === on) ?? hosts[0] ?? on;
+    return (await clientFor(invocation).call('backups.locate', { from, on })).node?.name ?? on;
   } catch (error) {
     // A backup can be listed without an agent.
-    if (isFault(error)) return undefined;
+    if (isFault(error)) return on;
     throw error;
   }
 }
 
-function requireBackup({ found, isNested }: Target, typed: string, keyFile: string | undefined): void {
+export function requireBackup({ found, isNested }: Target, typed: string, keyFile: string | undefined): void {
   if (found === 'other-key' || (found === 'empty' && isNested))
     throw new Fault(
       errors['RN-OBJECT-008'],
@@ -132,17 +134,17 @@ export async function chooseGeneration(
       errors['RN-OBJECT-008'],
       `the generations of ${folder.path} are missing, and its data cannot be restored without them`,
       {
-        next: 'Put its folder `generations` back, or use another backup. If the store is intact, run `robonet store backup` again.',
+        next: 'Put its folder `generations` back, or use another backup. If the store is intact, run `robonet backup run` again.',
       },
     );
   if (numbers.length === 0)
     throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, {
-      next: 'Run `robonet store backup` again on the mesh that made it.',
+      next: 'Run `robonet backup run` again on the mesh that made it.',
     });
   const what =
     wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
   throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no intact ${what}`, {
-    next: `List them with \`robonet store backups ${folder.path}\`.`,
+    next: `List them with \`robonet backup list ${folder.path}\`.`,
   });
 }
 

@@ -33,7 +33,7 @@ async function press(label, run) {
     if (method === 'services.definitions') return [{ name: 'notes', spec: { containers: {} } }];
     return attic.client.call(method, input);
   };
-  const [targets] = await panels[0].load({ api: attic.client, formatDate: String });
+  const [, targets] = await panels[0].load({ api: attic.client, formatDate: String });
   return targets.rows[0].actions.find((action) => action.label === label).run({ api: { call }, progress() {} });
 }
 

@@ -10,6 +10,8 @@ import type {
   Row,
 } from '#agent/platform/contract/panel.ts';
 import type { AppBackup, Destination } from './contract.ts';
+import { filesPanel } from './files-panel.ts';
+import { PLAIN_RESTIC } from './restic/instructions.ts';
 import { followRun } from './follow-run.ts';
 
 const NEVER: Cell = { text: 'never', tone: 'warning' };
@@ -21,14 +23,19 @@ export const panels: readonly Panel[] = [
     async load(request) {
       const { api } = request;
       const [destinations, apps] = await Promise.all([api.call('backups.list', {}), api.call('backups.apps', {})]);
+      const links = [
+        { label: 'Browse files', panel: filesPanel.id, method: 'backups.files' },
+        { label: 'Recovery', panel: 'recovery' },
+      ] as const;
       return [
+        { kind: 'toolbar', links: destinations.length === 0 ? [] : links },
         {
           kind: 'table',
           title: 'Targets',
           columns: ['Target', 'Last run', 'Last good run', 'Size', 'Every', 'Made by', 'Note'],
           rows: destinations.map(targetRow),
           empty:
-            'Nothing is backed up. Schedule a backup with `robonet store backup /mnt/usb/backup --on NODE --every 1d`.',
+            'Nothing is backed up. Schedule a backup with `robonet backup run /mnt/usb/backup --on NODE --every 1d`.',
         },
         {
           kind: 'table',
@@ -37,6 +44,25 @@ export const panels: readonly Panel[] = [
           rows: apps.map((app) => appRow(request, app)),
           empty: 'No apps yet.',
         },
+      ];
+    },
+  },
+  filesPanel,
+  {
+    id: 'recovery',
+    title: 'Recovery',
+    parent: 'backups',
+    async load({ api }) {
+      const targets = (await api.call('backups.list', {})).map(({ host, path }) => `${path} (${host})`);
+      const restore =
+        'Provision new machines, and run:\n  robonet backup restore --from TARGET --key-file recovery.key';
+      return [
+        {
+          kind: 'text',
+          title: 'Keep this with your recovery key',
+          text: ['Targets:', ...targets, '', restore].join('\n'),
+        },
+        { kind: 'text', title: 'Without a mesh', text: PLAIN_RESTIC.join('\n') },
       ];
     },
   },

@@ -17,6 +17,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { PLAIN_RESTIC } from './restic/instructions.ts';
 import { errors } from './storage/errors.ts';
 
 /** What precedes the 32 bytes of an X25519 key in PKCS #8 (RFC 8410). */
@@ -50,7 +51,9 @@ export async function handOverKey(
   const state = await client
     .call('backups.recovery-key', {})
     .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
-  if (state?.key === null && state.canSetAtOnce) {
+  // A restored mesh waits for the owner's key, which a repeated restore brings.
+  const isRestored = (state?.lineage?.length ?? 1) > 1;
+  if (state?.key === null && state.canSetAtOnce && !isRestored) {
     const path = await replaceKey(client, context, file);
     context.output.note(printable(`Your recovery key is in ${path}. ${ADVICE}`));
   } else if (Object.entries(targets).some(([address, credentials]) => own.targets[address] !== credentials)) {
@@ -58,12 +61,30 @@ export async function handOverKey(
     const text =
       own.secretsKeys.length === 0
         ? "This computer does not have the recovery key. Keep the target's credentials with it; a restore needs both."
-        : `The credentials were added to your recovery key in ${saveRecoveryFile(file, context.env)}. Replace your copy of it.`;
+        : `The credentials were added to your recovery key in ${saveRecoveryFile(file, context.env, PLAIN_RESTIC)}. Replace your copy of it.`;
     context.output.note(printable(text));
   }
 }
 
-/** `store recovery-key`. */
+/** After a restore: saves the key on this computer if it is now the mesh's, so that later commands need no --key-file. */
+export async function keepInherited(client: AgentClient, given: RecoveryFile, context: VerbContext): Promise<void> {
+  try {
+    const own = await recoveryFileOfMesh(client, context);
+    const { key } = await client.call('backups.recovery-key', {});
+    if (own.storeKey !== given.storeKey || !given.secretsKeys.some((each) => publicKeyOf(privateKeyOf(each)) === key))
+      return;
+    const copy =
+      own.secretsKeys.length === 0
+        ? ` A copy is in ${saveRecoveryFile(given, context.env, PLAIN_RESTIC)}; keep it on no node.`
+        : '';
+    context.output.note(printable(`Your recovery key stays the same.${copy}`));
+  } catch (error) {
+    // A user may restore files, but not read the key.
+    if (!isFault(error)) throw error;
+  }
+}
+
+/** `backup key`. */
 export async function recoveryKey(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const own = await recoveryFileOfMesh(client, context);
@@ -79,7 +100,9 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
       next: 'Check your copy with --key-file FILE. If it is lost, make another with --new, and back up again.',
     });
   if (invocation.flag('dryRun')) return sayWould(context, isNew ? ['create a recovery key'] : []);
-  const path = isNew ? await replaceKey(client, context, own) : (name ?? saveRecoveryFile(own, context.env));
+  const path = isNew
+    ? await replaceKey(client, context, own)
+    : (name ?? saveRecoveryFile(own, context.env, PLAIN_RESTIC));
   context.output.document('store-recovery-key', { path, isNew });
   context.output.line(printable(`${path} is the mesh's recovery key. ${ADVICE}`));
   if (isNew) context.output.note('It opens the secrets of the generations that are made from now on.');
@@ -106,7 +129,7 @@ function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {
 /** The private half is on the disk before anything is sealed to it. Returns the file's path. */
 async function replaceKey(client: AgentClient, context: VerbContext, file: RecoveryFile): Promise<string> {
   const digits = randomBytes(32).toString('hex');
-  const path = saveRecoveryFile({ ...file, secretsKeys: [...file.secretsKeys, digits] }, context.env);
+  const path = saveRecoveryFile({ ...file, secretsKeys: [...file.secretsKeys, digits] }, context.env, PLAIN_RESTIC);
   const { request } = await client.call('backups.set-recovery-key', { key: publicKeyOf(privateKeyOf(digits)) });
   await approved(client, { request, value: null }, context);
   return path;

@@ -21,6 +21,7 @@ import {
 import { ANY_NODE, NODE_GONE, SCHEDULES } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { type RestoreOperation, restoreOperation } from './restore-messages.ts';
 import { isRemoteAddress } from './storage/address.ts';
 
 export const RECOVERY_KEY = 'approved/recovery-key';
@@ -52,6 +53,8 @@ export class Registry {
   readonly drills: FeatureStore<Drill>;
   /** Under the empty key. */
   readonly restore: FeatureStore<z.infer<typeof restore>>;
+  /** The restores that run or have stopped, by app, or under `*` the whole one. */
+  readonly operations: FeatureStore<RestoreOperation>;
   readonly #platform: Platform;
   readonly #schedules: FeatureStore<Schedule>;
   readonly #results: FeatureStore<z.infer<typeof result>>;
@@ -60,12 +63,25 @@ export class Registry {
     this.#platform = platform;
     this.drills = platform.store.at('trusted/drills/', drill);
     this.restore = platform.store.at('trusted/restore', restore);
+    this.operations = platform.store.at('trusted/operations/', restoreOperation);
     this.#schedules = platform.store.at(SCHEDULES, schedule).cached();
     this.#results = platform.store.at(RESULTS, result).cached();
   }
 
   schedules(): Schedule[] {
     return this.#schedules.local.list('').entries.map(({ value }) => value);
+  }
+
+  restores(): RestoreOperation[] {
+    return this.operations.local.list('').entries.map(({ value }) => value);
+  }
+
+  isRunning({ node, failure: cause }: RestoreOperation): boolean {
+    return cause === null && this.#platform.members.online().some(({ aid }) => aid === node);
+  }
+
+  isRestoringFrom(path: string): boolean {
+    return this.restores().some((each) => each.request.from === path && this.isRunning(each));
   }
 
   recoveryKey(): string | null {
@@ -191,7 +207,7 @@ export class Registry {
       throw new Fault('RN-MESH-131', `the backup could not run: ${ended}`, { next: 'Schedule it as an admin.' });
     if (this.schedules().filter((other) => keyOf(other) !== keyOf(value)).length >= LIMITS.destinationsMax)
       throw new Fault('RN-CLI-001', `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, {
-        next: 'End one with `robonet store backup FOLDER --on NODE --off`.',
+        next: 'End one with `robonet backup run FOLDER --on NODE --off`.',
       });
     if (isDryRun) return null;
     const reason = `back up the mesh to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${value.keep} generations`;

@@ -31,7 +31,7 @@ export const titleOf = (backup: Destination): string => `the backup to ${placeTe
 
 /** Only a scheduled backup can be started from another node. */
 export function runOf({ host, path, schedule }: Destination): Remedy {
-  const words = `store backup ${shellWord(path)}`;
+  const words = `backup run ${shellWord(path)}`;
   const node = host === ANY_NODE ? undefined : host;
   if (schedule === null) return remedy('repairs', words, null, { role: 'admin-key', node: node ?? null });
   return remedy(
@@ -66,7 +66,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   const isAnywhere = host === ANY_NODE;
   const disk = isAnywhere ? 'the target' : `the disk on ${host}`;
   const last = `last good run: ${lastGoodText(backup, now)}`;
-  const words = `store backup ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
+  const words = `backup run ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
   const place = { path, ...(!isAnywhere && { node: host }) };
   const off = remedy('dismisses', `${words} --off`, ['backups.forget', place], { role: 'admin-key' });
   const base = {
@@ -78,7 +78,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     const every = formatLimit(schedule.everyMs);
     const advice =
       schedule.ended === NODE_GONE
-        ? advise`End it with ${off}, then schedule another with \`robonet store backup FOLDER --on NODE --every ${every}\`.`
+        ? advise`End it with ${off}, then schedule another with \`robonet backup run FOLDER --on NODE --every ${every}\`.`
         : advise`Become its author with ${remedy('repairs', `${words} --every ${every}`, null, { role: 'admin-key' })}.`;
     return {
       ...base,
@@ -130,7 +130,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       code: 'BACKUP_INCOMPLETE',
       severity: 'warning',
       text: `${what} holds no secrets and no sources of apps`,
-      ...advise`On your own computer, run ${remedy('repairs', 'store recovery-key', null, { role: 'admin-key' })}. Then back up again with ${run}.`,
+      ...advise`On your own computer, run ${remedy('repairs', 'backup key', null, { role: 'admin-key' })}. Then back up again with ${run}.`,
     };
   const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
   const found = findingOf(backup);

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { renamedSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
@@ -18,10 +18,11 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { isTargetFault } from './storage/errors.ts';
+import { errors, isTargetFault } from './storage/errors.ts';
 import type { VolumeRestore } from './volume-restore.ts';
 import { kindsOf } from './state/kinds.ts';
-import { keyOf, type SavedItem, SERVICE, titleOf, withNeeds } from './state/manifest.ts';
+import type { Attempt } from './restore-messages.ts';
+import { blobName, keyOf, type SavedItem, SERVICE, titleOf, withNeeds } from './state/manifest.ts';
 import type { SavedState } from './saved-state.ts';
 import { omissionsOf, stateOfMesh } from './state-backup.ts';
 
@@ -39,13 +40,26 @@ export interface RestorePlan {
   readonly failed: TransferReport['failed'];
   /** What stays as it is, or was never in the backup. */
   readonly notes: string[];
+  readonly loss: Attempt['loss'];
+  readonly opened: Record<string, string>;
 }
+
+export const emptyPlan = (): RestorePlan => ({ steps: [], failed: [], notes: [], loss: undefined, opened: {} });
+
+/** Has the request signed, and waits until it is done. */
+export type Approve = (request: string | null) => Promise<void>;
+
+const NO_STEP: RestoreStep = { apply: () => Promise.resolve() };
 
 interface Sources {
   readonly features: readonly Feature[];
   readonly saved: SavedState;
   readonly volumes: VolumeRestore;
   readonly secretsKeys: readonly string[];
+  /** The app is restored even if it has its data. */
+  readonly replaces: boolean;
+  readonly approve: Approve;
+  readonly attempt?: Attempt | undefined;
 }
 
 export async function planRestore(
@@ -53,7 +67,7 @@ export async function planRestore(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<RestorePlan> {
-  const { saved, secretsKeys } = sources;
+  const { saved, attempt } = sources;
   const { manifest } = saved;
   const kinds = await kindsOf(sources.features);
   const listing = await stateOfMesh(clientFor(invocation), manifest.parts, context);
@@ -65,10 +79,10 @@ export async function planRestore(
   const wanted = manifest.items.filter((item) => item.isOnDemand !== true || needed.has(keyOf(item)));
   const items = app === undefined ? wanted : withNeeds(findApp(app, manifest.items), manifest.items);
   const restore = await restoreContext(sources, invocation, context);
-  const loss = app === undefined ? undefined : await lossOf(app, sources.volumes, restore);
+  const loss = app === undefined ? undefined : await lossOf(app, sources, restore);
   const omitted = omissionsOf({ items, omitted: app === undefined ? manifest.omitted : [] });
   omitted.push(...manifest.outdated.map((name) => `the latest changes of ${name}, which that run could not read`));
-  const plan: RestorePlan = { steps: [], failed: [], notes: omitted.map((text) => `not in the backup: ${text}`) };
+  const plan: RestorePlan = { ...emptyPlan(), loss, notes: omitted.map((text) => `not in the backup: ${text}`) };
   const order = [...kinds.keys()];
   const lost: SavedItem[] = [];
   for (const item of items.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind))) {
@@ -76,14 +90,29 @@ export async function planRestore(
     const name = kind === SERVICE ? (restore.copy?.to ?? item.name) : renamedSecret(item.name, restore.copy);
     const current = existing.get(keyOf({ kind, name }));
     const { state } = kinds.get(kind) ?? {};
-    const isReplaced =
-      loss !== undefined &&
+    const confirmed = attempt?.grants[keyOf(item)];
+    if (attempt !== undefined && confirmed === undefined) continue;
+    const verify = (): Promise<void> => awaitHealthy(name, restore.api);
+    if (attempt?.applied.includes(keyOf(item)) === true) {
+      plan.steps.push({ item, step: kind === SERVICE ? { ...NO_STEP, verify } : NO_STEP, isLast: false });
+      continue;
+    }
+    // An interrupted step leaves a service without replicas while it fills the host paths.
+    const isHalfRestored =
+      attempt !== undefined &&
+      kind === SERVICE &&
       current !== undefined &&
-      (kind === SERVICE || state?.isLost?.(current.value, restore.nodes) === true);
+      (await restore.api.call('services.list', { name }))[0]?.spec.replicas === 0;
+    const isLost =
+      current !== undefined && (kind === SERVICE || state?.isLost?.(current.value, restore.nodes) === true);
+    const isReplaced = isHalfRestored || (loss !== undefined && isLost);
     // The app keeps its present version, which does not need what the mesh has dropped since.
     if (loss === 'volumes' && current === undefined) continue;
     if (current !== undefined && !isReplaced) {
-      if (!isDeepStrictEqual(current.value, item.value)) plan.notes.push(`${titleOf(item)} exists, and stays as it is`);
+      if (attempt !== undefined && kind === SERVICE)
+        plan.steps.push({ item, step: { ...NO_STEP, verify }, isLast: false });
+      else if (!isDeepStrictEqual(current.value, item.value))
+        plan.notes.push(`${titleOf(item)} exists, and stays as it is`);
       continue;
     }
     try {
@@ -92,8 +121,11 @@ export async function planRestore(
       if (unlisted !== undefined) throw new Error(`the mesh cannot tell whether it exists: ${unlisted.error}`);
       requireNeeds(item, lost);
       if (kind === SERVICE && loss === 'volumes') {
-        const volumes = sources.volumes.planService(name, [], name, invocation.text('on'));
-        plan.steps.push({ item, step: { ...volumes, verify: () => awaitHealthy(name, restore.api) }, isLast: false });
+        const [present] = await restore.api.call('services.list', { name });
+        plan.notes.push(...(present === undefined ? [] : hostPathWarnings(present.spec)));
+        const volumes =
+          attempt?.isImported === true ? NO_STEP : sources.volumes.planService(name, [], name, invocation.text('on'));
+        plan.steps.push({ item, step: { ...volumes, verify }, isLast: false });
         continue;
       }
       const step = await state.plan(
@@ -101,10 +133,12 @@ export async function planRestore(
         {
           ...restore,
           read: (id) => saved.read(kind, id),
-          readPrivate: (id) => saved.readPrivate(kind, id, secretsKeys),
+          readPrivate: (id) => readPrivate(sources, plan, kind, id),
         },
       );
       if (step === undefined) continue;
+      if (typeof step !== 'string' && confirmed !== undefined && !isDeepStrictEqual(step.grants ?? [], confirmed))
+        throw new Error('its rights differ from those that were confirmed; restore again');
       if (typeof step === 'string') plan.notes.push(`${titleOf(item)} does not return: ${step}`);
       else
         plan.steps.push({
@@ -120,6 +154,19 @@ export async function planRestore(
   return plan;
 }
 
+async function readPrivate(
+  { saved, secretsKeys, attempt }: Sources,
+  { opened }: RestorePlan,
+  kind: string,
+  id: string,
+): Promise<string> {
+  const text =
+    attempt === undefined ? await saved.readPrivate(kind, id, secretsKeys) : attempt.opened[blobName(kind, id)];
+  if (text === undefined) throw new Fault(errors['RN-BACKUP-009'], 'the recovery key did not open it');
+  opened[blobName(kind, id)] = text;
+  return text;
+}
+
 export function describeStep({ item, step: { grants = [], notes = [] } }: Planned): string {
   const rights = grants.length === 0 ? '' : `, with ${grants.join(', ')}`;
   return [`restore ${titleOf(item)}${rights}`, ...notes].join('; ');
@@ -129,7 +176,7 @@ export function describeStep({ item, step: { grants = [], notes = [] } }: Planne
 export async function applySteps(
   steps: readonly Planned[],
   failed: RestorePlan['failed'],
-  beforeLast: () => Promise<void>,
+  { beforeLast, onApplied }: { beforeLast: () => Promise<void>; onApplied: ((item: string) => void) | undefined },
   context: VerbContext,
 ): Promise<string[]> {
   const lost: SavedItem[] = [];
@@ -148,6 +195,7 @@ export async function applySteps(
       await attempt(planned.item, async () => {
         await planned.step.apply();
         applied.push(planned);
+        onApplied?.(keyOf(planned.item));
         context.output.line(printable(`restored ${titleOf(planned.item)}`));
       });
   };
@@ -189,26 +237,32 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
   if (found !== undefined) return found;
   const names = apps.map((each) => each.name).join(', ') || 'none';
   throw new Fault(objectErrors['RN-OBJECT-001'], printable(`that generation has no app "${name}"; it has ${names}`), {
-    next: 'Check the name, or choose an earlier time with --as-of.',
+    next: 'Check the name, or choose another time with --as-of. Stored files need --files NAME.',
   });
 }
 
 /** What the restore replaces. An app that is tied to lost nodes is deployed again. Throws if it exists and is intact. */
 async function lossOf(
   app: string,
-  volumes: VolumeRestore,
+  { volumes, replaces, attempt }: Sources,
   { api, copy, nodes, nodeFor }: Omit<Restore, 'read' | 'readPrivate'>,
 ): Promise<'all' | 'volumes' | undefined> {
+  if (attempt !== undefined) {
+    if (attempt.loss !== undefined && !attempt.isImported)
+      await volumes.findLoss(app, nodeFor(''), replaces || attempt.loss === 'volumes');
+    return attempt.loss;
+  }
   const name = copy?.to ?? app;
   const spec = (await api.call('services.definitions', {})).find((each) => each.name === name)?.spec;
-  const isLost = copy === undefined && (await volumes.findLoss(app, nodeFor('')));
+  const isLost = copy === undefined && (await volumes.findLoss(app, nodeFor(''), replaces));
   if (spec === undefined) return isLost ? 'all' : undefined;
   const hasNode =
     spec.on.length === 0 || nodes.some((node) => spec.on.includes(node.aid) || spec.on.includes(node.name));
   if (copy === undefined && spec.volumes !== undefined && !hasNode) return 'all';
   if (isLost) return 'volumes';
+  if (replaces && copy === undefined) return 'all';
   throw new Fault('RN-CLI-001', `${name} exists, and a restore does not replace it`, {
-    next: `Restore a copy with --as NAME, or replace only its data with --volume ${app}.`,
+    next: `Restore a copy with --as NAME, or replace its data with \`robonet backup restore ${app}\`.`,
   });
 }
 
@@ -222,7 +276,7 @@ async function awaitHealthy(name: string, api: ApiCaller): Promise<void> {
 }
 
 async function restoreContext(
-  { saved, volumes }: Sources,
+  { saved, volumes, approve, attempt }: Sources,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<Omit<Restore, 'read' | 'readPrivate'>> {
@@ -249,8 +303,9 @@ async function restoreContext(
     copy,
     nodeFor,
     replacedNodes: new Map(absent.map((name) => [name, nodeFor(name)])),
-    approve: ({ request = null }) => approved(client, { request, value: undefined }, context),
-    planVolumes: (service, names, node) => volumes.planService(service, names, copy?.to ?? service, node),
+    approve: ({ request = null }) => approve(request),
+    planVolumes: (service, names, node) =>
+      attempt?.isImported === true ? NO_STEP : volumes.planService(service, names, copy?.to ?? service, node),
   };
 }
 

@@ -125,9 +125,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
   ];
   if (!output.json) for (const text of findings) output.complain(printable(text));
   if (known === null)
-    output.note(
-      'the backup is encrypted: keep the recovery key somewhere else; `robonet store recovery-key` names its file',
-    );
+    output.note('the backup is encrypted: keep the recovery key somewhere else; `robonet backup key` names its file');
   // A schedule would repeat a run that is complete.
   const hasLost =
     (lost.vanished > 0 && !invocation.flag('scheduled')) ||
@@ -140,7 +138,7 @@ function failureOf({ report, carried, damagedGenerations }: RunResult, path: str
   if (carried.length > 0)
     return {
       cause: `the store has no record of ${counted(carried.length, 'object')} in the backup, such as ${carried[0]}`,
-      next: `Bring them back with \`robonet store restore --from ${path} --missing\`, or let them go with \`robonet store backup ${path} --allow-shrink\`.`,
+      next: `Bring them back with \`robonet backup restore --from ${path} --missing\`, or let them go with \`robonet backup run ${path} --allow-shrink\`.`,
     };
   if (first !== undefined)
     return {

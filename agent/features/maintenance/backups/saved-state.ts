@@ -1,7 +1,7 @@
 /** Reads one generation of the features' state. */
 import { json } from 'node:stream/consumers';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
-import { unseal } from '#agent/features/security/secrets/public/envelope.ts';
+import { publicKeyOf, unseal } from '#agent/features/security/secrets/public/envelope.ts';
 import type { Envelope } from '#agent/features/security/secrets/public/schemas.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { BackupFolder } from './backup-folder.ts';
@@ -75,6 +75,19 @@ export class SavedState {
         ? 'this key lacks the line "secrets key"'
         : 'the secrets key has a typing error, or it was sealed to another secrets key';
     throw new Fault(errors['RN-BACKUP-009'], `${why}; give the whole recovery key with --key-file`);
+  }
+
+  /** The public half of the last key that fits: a typing error must not become the mesh's key. */
+  recoveryKeyOf(keys: readonly string[]): string | null {
+    const given = keys.map((key) => publicKeyOf(privateKeyOf(key)));
+    // A manifest of version 0.3 lacks the key, but it is the ETag of each private blob.
+    const known = this.manifest.items
+      .flatMap(({ kind, blobs }) =>
+        blobs.filter(({ access }) => access === 'private').map(({ id }) => blobName(kind, id)),
+      )
+      .flatMap((name) => this.#streams.get(name)?.[0]?.etag ?? [])
+      .concat(this.manifest.recoveryKey ?? []);
+    return given.findLast((key) => known.length === 0 || known.includes(key)) ?? null;
   }
 
   /** Throws unless all of the item's blobs are intact. */

@@ -1,4 +1,4 @@
-/** `store backup` for a backup that a node runs. */
+/** `backup run` for a backup that a node runs. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
@@ -15,13 +15,12 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { backup } from './backup-command.ts';
 import type { Destination } from './contract.ts';
-import { ANY_NODE } from './keys.ts';
-import { keepOfSchedule } from './generations.ts';
+import { ANY_NODE, secretOf } from './keys.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
 import { excludesOf } from './exclusions.ts';
 import { partsOf } from './parts-option.ts';
 import { handOverKey } from './recovery-key.ts';
-import { storeCredentials } from './schedule-credentials.ts';
+import { checkedCredentials } from './schedule-credentials.ts';
 import { addressOf } from './storage/address.ts';
 import { findingOf, problemOf } from './report.ts';
 import { placeOf } from './target.ts';
@@ -29,6 +28,40 @@ import { placeOf } from './target.ts';
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
 const FOLLOW_MS = 30 * SECOND;
 const POLL_MS = 250;
+
+/** `backup run`. A folder that a node's schedule writes needs no --on, and the only schedule no name. */
+export async function runBackup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const typed = invocation.argument(0);
+  const on = invocation.text('on');
+  const isOfSchedule = invocation.number('every') !== undefined || !isForHere(invocation);
+  if (typed !== undefined && (on !== undefined || !isOfSchedule)) return backupOrSchedule(invocation, context);
+  const scheduled = (await clientFor(invocation).call('backups.list', {})).filter(
+    (each) =>
+      each.schedule !== null &&
+      each.path === (typed?.replace(/\/$/, '') ?? each.path) &&
+      each.host === (on ?? each.host),
+  );
+  const [only, other] = scheduled;
+  if (only === undefined && typed !== undefined) return backupOrSchedule(invocation, context);
+  if (only === undefined)
+    throw new Fault('RN-CLI-001', 'no backup is scheduled', {
+      next: 'Run `robonet backup run /mnt/usb/backup --on NODE --every 1d`.',
+    });
+  if (other !== undefined) {
+    const names = scheduled.map(({ host, path }) => (host === ANY_NODE ? path : `${path} --on ${host}`));
+    throw new Fault('RN-CLI-001', 'several backups are scheduled', { next: `Name one: ${names.join(', ')}.` });
+  }
+  return backupOrSchedule(
+    invocation.with([only.path], { on: only.host === ANY_NODE || !isOfSchedule ? on : only.host }),
+    context,
+  );
+}
+
+function isForHere(invocation: Invocation): boolean {
+  return (
+    hasSettings(invocation) || (['scheduled', 'verify', 'allowShrink'] as const).some((flag) => invocation.flag(flag))
+  );
+}
 
 /** A node runs a remote target that has a schedule, unless an option asks for something else than that schedule. */
 export async function backupOrSchedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -38,12 +71,10 @@ export async function backupOrSchedule(invocation: Invocation, context: VerbCont
     throw new Fault('RN-CLI-001', '--drill-every needs --every');
   if (address === undefined && (invocation.text('credentials') ?? invocation.number('bandwidth')) !== undefined)
     throw new Fault('RN-CLI-001', '--credentials and --bandwidth are for a remote target');
-  const isForHere =
-    hasSettings(invocation) || (['scheduled', 'verify', 'allowShrink'] as const).some((flag) => invocation.flag(flag));
   if (hasInterval || invocation.text('on') !== undefined || invocation.flag('off'))
     return schedule(invocation, context);
   const known =
-    address === undefined || isForHere
+    address === undefined || isForHere(invocation)
       ? null
       : await clientFor(invocation).call('backups.find', { path: address.text });
   return known?.schedule == null ? backup(invocation, context) : schedule(invocation, context);
@@ -114,27 +145,26 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
     await client.call('backups.run', { node, path, dryRun });
     if (dryRun) return sayWould(context, `start the backup to ${path} on ${runner}`);
   } else {
-    const known = before.find((each) => (address !== undefined || each.host === node) && each.path === path);
-    const keep =
-      invocation.number('keep') ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
     const settings = {
       node,
       path,
       everyMs,
-      keep,
+      keep: invocation.number('keep'),
       systemDisk: invocation.flag('systemDisk'),
-      parts: partsOf(invocation) ?? known?.schedule?.parts,
-      excludes: excludesOf(invocation) ?? known?.schedule?.excludes,
-      bytesPerSecond: invocation.number('bandwidth') ?? known?.schedule?.bytesPerSecond,
-      drillEveryMs: invocation.number('drillEvery') ?? known?.schedule?.drillEveryMs,
+      parts: partsOf(invocation),
+      excludes: excludesOf(invocation),
+      bytesPerSecond: invocation.number('bandwidth'),
+      drillEveryMs: invocation.number('drillEvery'),
     };
-    await client.call('backups.schedule', { ...settings, dryRun: true });
-    const toKeep = address === undefined ? {} : await storeCredentials(address, invocation, context);
+    const { keep } = await client.call('backups.set-up', { ...settings, dryRun: true });
+    const credentials = address && (await checkedCredentials(address, invocation, context));
     const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${counted(keep, 'generation')}`;
     if (dryRun) return sayWould(context, `back up ${what}`);
-    await handOverKey(client, context, toKeep);
-    const { request } = await client.call('backups.schedule', settings);
-    await approved(client, { request, value: null }, context);
+    await handOverKey(client, context, credentials === undefined ? {} : { [path]: JSON.stringify(credentials) });
+    const { requests, readers } = await client.call('backups.set-up', { ...settings, credentials });
+    for (const request of requests) await approved(client, { request, value: null }, context);
+    if (readers.length > 0)
+      output.note(printable(`the credentials are in the secret ${secretOf(path)}, for ${readers.join(', ')}`));
     output.line(printable(`scheduled a backup ${what}`));
   }
   const follow = (): Promise<Destination | undefined> => {
@@ -167,7 +197,7 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
     return EXIT.failed;
   }
   if (result?.lastGood == null) {
-    output.line(printable(`${runner} has not finished the run yet; \`robonet store backups\` will show its result`));
+    output.line(printable(`${runner} has not finished the run yet; \`robonet backup list\` will show its result`));
     return undefined;
   }
   const { generation, objects, bytes, apps = [], omitted = [] } = result.lastGood;

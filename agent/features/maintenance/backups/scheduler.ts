@@ -1,27 +1,24 @@
-/**
- * Runs the schedules of this node. The agent cannot write outside its state folder, and a disk that hangs must not block it, so a run is
- * `robonet store backup` in a process of its own.
- */
+/** Runs the schedules of this node. */
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
-import { randomUUID } from 'node:crypto';
-import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
-import { SOCKET_NAME } from '#agent/platform/host/paths.ts';
-import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { keyOf, type Location, type Registry, type Schedule } from './registry.ts';
+import { startOwnCommand } from './own-command.ts';
 import { ageOf } from './report.ts';
 import { ANY_NODE, secretOf } from './keys.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 
-/** An upper bound. The sandbox lowers it on a small machine. */
-const MEMORY_BYTES = 2 * 1024 ** 3;
-const STDERR_CHARACTERS_MAX = 2_000;
+/** Enough for an error document. The report of a run can be long. */
+const OUTPUT_CHARACTERS_MAX = 20_000;
+
+type RunFailure = Pick<Fault, 'message' | 'next'> & { readonly code?: string };
+
+const unexplained = (message: string): RunFailure => ({ message, next: 'Check the node with `robonet doctor`.' });
 
 interface Attempts {
   /** The schedule that they belong to. A changed one runs at once. */
@@ -77,12 +74,14 @@ export class Scheduler {
     }
     for (const schedule of own) {
       const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
+      // A run could delete the generation that is being restored.
+      if (this.#registry.isRestoringFrom(schedule.path)) continue;
       if (!attempts.isRunning && attempts.nextAt <= clock.now().mono)
         void health.loop('recording the result of a backup', LONG_ROUNDS).run(() => this.#run(schedule, attempts));
     }
   }
 
-  #ownSchedule(path: string): Schedule {
+  ownSchedule(path: string): Schedule {
     const { aid: host, name } = this.#platform.members.self();
     const schedule = this.#registry.schedules().find((each) => this.runnerOf(each) === host && each.path === path);
     if (schedule === undefined)
@@ -97,20 +96,11 @@ export class Scheduler {
     return schedule;
   }
 
-  /** Imports the volumes of a service. A dry run verifies their archives. */
-  async restore(path: string, service: string, isDryRun: boolean): Promise<void> {
-    const schedule = this.#ownSchedule(path);
-    const words = ['restore', '--from', path, '--volume', service, '--quiet', isDryRun ? '--dry-run' : '--yes'];
-    const cause = await this.#platform.authority.withAgentToken('backups', (token) =>
-      this.#runStoreCommand(schedule, words, token),
-    );
-    if (cause !== undefined) throw new Fault(errors['RN-BACKUP-010'], cause);
-  }
-
   runNow(path: string, wantsDrill: boolean, isDryRun: boolean): { isRunning: boolean } {
-    const schedule = this.#ownSchedule(path);
+    const schedule = this.ownSchedule(path);
     const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
     if (isDryRun) return { isRunning: attempts.isRunning };
+    if (this.#registry.isRestoringFrom(path)) throw new Fault(errors['RN-BACKUP-003'], `a restore is reading ${path}`);
     Object.assign(attempts, { nextAt: 0, isRequested: true, wantsDrill: wantsDrill || attempts.wantsDrill });
     this.check();
     return { isRunning: true };
@@ -158,18 +148,23 @@ export class Scheduler {
     Object.assign(attempts, { isRunning: true, hasReported: false, nextAt: Infinity });
     const cause = await authority
       .withAgentToken('backups', (token) => this.#execute(schedule, attempts, token))
-      .catch(messageOf);
+      .catch((error: unknown) => unexplained(messageOf(error)));
     // A good run that could not be recorded, as without a quorum, is repeated so that `status` learns of it.
     attempts.failures = cause === undefined && attempts.hasReported ? 0 : attempts.failures + 1;
-    const retryMs = Math.min(MINUTE * 2 ** (attempts.failures - 1), LIMITS.retryMsMax, schedule.everyMs);
+    const wasCheap = clock.now().mono - startedAt < LIMITS.cheapRunMs;
+    const retryMs = Math.min(
+      MINUTE * 2 ** (attempts.failures - 1),
+      wasCheap ? LIMITS.cheapRetryMsMax : LIMITS.retryMsMax,
+      schedule.everyMs,
+    );
     const nextAt = attempts.failures === 0 ? startedAt + schedule.everyMs : clock.now().mono + retryMs;
     Object.assign(attempts, { isRunning: false, stop: undefined, nextAt: Math.min(attempts.nextAt, nextAt) });
     const isCurrent = this.#registry.schedules().some(({ author }) => author.signature === attempts.signature);
-    if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.includes('RN-BACKUP-003'))
+    if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.code === 'RN-BACKUP-003')
       return;
     await this.#registry.record(
       schedule,
-      { failure: { cause, next: 'Check the node with `robonet doctor`.' } },
+      { failure: { cause: cause.message, next: cause.next } },
       true,
       this.#platform.authority.ofAgent('backups'),
     );
@@ -184,10 +179,10 @@ export class Scheduler {
   }
 
   /** Returns why it failed. */
-  async #execute(schedule: Schedule, attempts: Attempts, token: string): Promise<string | undefined> {
+  async #execute(schedule: Schedule, attempts: Attempts, token: string): Promise<RunFailure | undefined> {
     const { path, keep, systemDisk, parts, bytesPerSecond = 0 } = schedule;
     const options = [
-      ...['--scheduled', '--quiet', '--keep', String(keep)],
+      ...['--scheduled', '--json', '--keep', String(keep)],
       ...(systemDisk ? ['--system-disk'] : []),
       ...['--include', parts?.join() || 'none'],
       ...['none', ...(schedule.excludes ?? [])].map((excluded) => `--exclude=${excluded}`),
@@ -195,38 +190,30 @@ export class Scheduler {
       ...(attempts.wantsDrill || this.#isDrillDue(schedule) ? ['--drill'] : []),
     ];
     attempts.wantsDrill = false;
-    return this.#runStoreCommand(schedule, ['backup', path, ...options], token, attempts);
-  }
-
-  /** Returns why it failed. */
-  async #runStoreCommand(
-    { path, author }: Schedule,
-    words: readonly string[],
-    token: string,
-    attempts?: Attempts,
-  ): Promise<string | undefined> {
-    const { workloads, runDirectory } = this.#platform;
-    const run = (await workloads.launcher())({
-      kind: 'backup',
+    const { kind, name } = schedule.author;
+    const run = await startOwnCommand(this.#platform, {
       name: path,
-      principal: { kind: author.kind, name: author.name, via: 'scheduled backup' },
-      id: randomUUID(),
-      command: [...selfCommand(), '--socket', join(runDirectory, SOCKET_NAME), 'store', ...words],
-      environment: {},
-      secrets: { ROBONET_SESSION: token },
+      principal: { kind, name, via: 'scheduled backup' },
+      words: ['run', path, ...options],
+      token,
       timeoutMs: LIMITS.runMsMax,
-      memoryBytes: MEMORY_BYTES,
-      grant: { user: 'root' },
-      hasInput: false,
     });
-    if (attempts !== undefined) attempts.stop = () => run.stop();
+    attempts.stop = () => run.stop();
     const timer = systemClock.after(LIMITS.runMsMax, () => run.stop()).unref();
-    let stderr = '';
-    run.stdout.resume();
-    run.stderr.setEncoding('utf8').on('data', (text: string) => {
-      stderr = (stderr + text).slice(-STDERR_CHARACTERS_MAX);
+    let printed = '';
+    run.stdout.setEncoding('utf8').on('data', (text: string) => {
+      printed = (printed + text).slice(-OUTPUT_CHARACTERS_MAX);
     });
     const code = await run.exited.finally(() => clearTimeout(timer));
-    return code === 0 ? undefined : `the command ${run.describeExit()} ${stderr.replaceAll(/\s+/g, ' ')}`.trim();
+    return code === 0 ? undefined : (errorIn(printed) ?? unexplained(`the command ${run.describeExit()}`));
+  }
+}
+
+function errorIn(documents: string): Fault | undefined {
+  try {
+    const { error } = JSON.parse(documents.trimEnd().split('\n').at(-1) ?? '') as { error?: unknown };
+    return error === undefined ? undefined : faultFromReport(error);
+  } catch {
+    return undefined; // it was killed, or has printed a long report
   }
 }

@@ -16,6 +16,9 @@ import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './in
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
 import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
+import { subjectOf } from './restore-messages.ts';
+import { RestoreRunner } from './restore-runner.ts';
+import { restoreHandlers, restoreProblems, restoreScheduled } from './restore-service.ts';
 import { Scheduler } from './scheduler.ts';
 import { appBackupOf, coverageOf, drillProblem, restoreAdviceFor, restoreProblem } from './coverage.ts';
 import { BACKUP_MISSING, backupObligations, FILES, type Holdings, missingProblem } from './obligations.ts';
@@ -40,6 +43,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
   const registry = new Registry(platform);
   const secrets = await platform.use('secrets');
   const scheduler = new Scheduler(platform, registry, secrets);
+  const restoring = { platform, registry, scheduler, runner: new RestoreRunner(platform, registry, secrets) };
+  const restores = restoreHandlers(restoring);
   const locationOf = ({ path, computer }: Place): Location => {
     const host = isRemoteAddress(path, true) ? ANY_NODE : computer;
     return { path, host: host ?? members.self().aid, hostName: host ?? members.self().name };
@@ -84,7 +89,11 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       const wakeOn = [(wake: () => void): (() => void) => store.raw.onChange(DEFINITIONS, wake)];
       platform.loop('looking for data without a backup', { every: 3 * CHECK_MS, startNow: true, wakeOn }, findData);
       const activity = 'starting scheduled backups';
-      platform.loop(activity, { every: CHECK_MS }, () => scheduler.check());
+      const onRestores = [(wake: () => void): (() => void) => registry.operations.onChange('', wake)];
+      platform.loop('resuming restores', { every: CHECK_MS, startNow: true, wakeOn: onRestores }, () =>
+        restoring.runner.check(),
+      );
+      platform.loop(activity, { every: CHECK_MS, wakeOn: onRestores }, () => scheduler.check());
       const check = (): void => {
         void health.loop(activity).run(() => scheduler.check());
         health.loop('keeping names from the former mesh').runUntilDone(async () => {
@@ -96,6 +105,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       check();
     },
     api: {
+      ...restores.api,
       'backups.dependants': (holder) =>
         registry
           .schedules()
@@ -103,7 +113,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           .map(({ path, hostName }) => ({
             what: `the backup to ${path} on ${hostName}`,
             ends: true,
-            next: 'Schedule it again with `robonet store backup FOLDER --on NODE --every 1d`.',
+            next: 'Schedule it again with `robonet backup run FOLDER --on NODE --every 1d`.',
           })),
       'backups.list': () => registry.list(),
       'backups.apps': apps,
@@ -138,6 +148,12 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         const writes = [{ kind: 'put', key: RECOVERY_KEY, value: key }] as const;
         return { request: (await store.requestApproval({ writes }, 'set the recovery key of backups')).request };
       },
+      'backups.may-browse': async ({ path }, { principal }) => {
+        (await import('./browse-service.ts')).checkBrowsing(platform, path, principal);
+        return null;
+      },
+      'backups.set-up': async (input, { principal }) =>
+        (await import('./set-up.ts')).setUp(platform.as(principal), input),
       'backups.key': (_, { principal }) => backupKeyOf(platform.as(principal)),
       'backups.inherit': (input) => requestInheritance(platform, input),
       'backups.credentials': ({ path }, { principal }) => {
@@ -236,11 +252,13 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
     },
     rpc: {
+      ...restores.rpc,
       'backups.run-here': ({ path, drill, dryRun }) => scheduler.runNow(path, drill, dryRun),
     },
     streams: {
-      async *'backups.restore-here'({ name, path, dryRun }) {
-        await scheduler.restore(path, name, dryRun);
+      ...restores.streams,
+      async *'backups.restore-here'({ name, path, dryRun }, { signal }) {
+        await restoreScheduled(restoring, path, name, dryRun, signal);
         yield true;
       },
       'backups.read-here': (file, { principal }) => readBackup(platform, file, principal),
@@ -253,7 +271,10 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.blob-here': (blob, { principal }) => readBlobHere(platform, policy, blob, principal),
     },
     problems: () => [
-      ...registry.restore.local.list('').entries.flatMap(({ value }) => restoreProblem(value, serviceKeys())),
+      ...restoreProblems(restoring),
+      ...(registry.restores().some(({ request }) => subjectOf(request) === undefined)
+        ? []
+        : registry.restore.local.list('').entries.flatMap(({ value }) => restoreProblem(value, serviceKeys()))),
       ...registry.list().flatMap((backup) => {
         const problem = problemOf(backup, clock.wall());
         const host = members.list().find(({ name }) => name === backup.host);

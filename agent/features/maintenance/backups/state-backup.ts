@@ -165,7 +165,7 @@ export class StateBackup {
     const written = await this.#series.copy(MANIFEST, '', [Buffer.from(JSON.stringify(manifest))]);
     const entries = [...written, ...[...this.#blobs.values()].flat()];
     const lacksSecrets = key === null && items.some(({ blobs }) => blobs.some(({ access }) => access === 'private'));
-    const secrets = lacksSecrets ? ["secrets and apps' sources (run `robonet store recovery-key`)"] : [];
+    const secrets = lacksSecrets ? ["secrets and apps' sources (run `robonet backup key`)"] : [];
     return {
       ...(await this.#series.finish(entries, failed.length > 0)),
       items,

@@ -130,12 +130,17 @@ test('a smaller mesh with other names gets the same state, and a second restore 
   expect((await restore(node, path('key'), '--yes')).code).toBe(0);
   expect((await node.client.call('kv.get', { key: 'colour' })).value).toBe('red');
 
-  // The key selects between the two meshes' backups at the target.
+  // The same key opens the later generations, and so does the output of `store key`.
   cpSync(path('backup'), path('shared'), { recursive: true });
   await must(node, `store backup ${path('shared')} --keep 1`);
   const check = `store restore --from ${path('shared')} --dry-run`;
   expect((await must(node, check)).err).not.toContain('colour exists');
-  expect((await must(node, `${check} --key-file ${path('key')}`)).err).toContain('colour exists');
+  for (const key of [path('key'), file('later-key', (await must(node, 'store key')).out)])
+    expect((await must(node, `${check} --key-file ${key}`)).err).not.toContain('colour exists');
+  const mistyped = file('mistyped', readFileSync(path('key'), 'utf8').replace(/^\w{8}/, '00000000'));
+  expect((await node.robonet(['backup', 'key', '--key-file', mistyped])).err).toMatch(
+    /typing error in group 1.*opens nothing/s,
+  );
 });
 
 test("the store's key opens no secret, and a script without --yes grants nothing", async () => {

@@ -40,7 +40,7 @@ export async function key(invocation: Invocation, context: VerbContext): Promise
   );
   if (backupKey !== undefined) context.output.line(`# backup key: ${backupKey}`);
   if (secretsKeys.length === 0)
-    context.output.note('This opens no secrets in a backup. For the key that does, run `robonet store recovery-key`.');
+    context.output.note('This opens no secrets in a backup. For the key that does, run `robonet backup key`.');
 }
 
 function readDataKeys(path: string): string[] {

@@ -102,7 +102,7 @@ async function overview(backups: readonly Destination[], { api, now }: AnswerCon
     text: [
       ...sentences,
       ...(await workflowSentences(api)),
-      ...(backups.length === 0 ? ['The object store has no known backup; `robonet store backup` makes one.'] : []),
+      ...(backups.length === 0 ? ['The object store has no known backup; `robonet backup run` makes one.'] : []),
     ].join(' '),
     rows: backups.map(({ host, path, lastGood }) => ({
       backup: `${host}:${path}`,
@@ -163,7 +163,7 @@ function destinationOf({ backup }: { readonly backup: string }): { node: string;
 }
 
 function started(_: unknown, { backup }: { readonly backup: string }): Answer {
-  return { text: `The backup to ${backup} has started; \`robonet store backups\` shows how it ends.` };
+  return { text: `The backup to ${backup} has started; \`robonet backup list\` shows how it ends.` };
 }
 
 const toEachDestination = (): Restatement => toDestinations('');
@@ -179,7 +179,7 @@ function toDestinations(prefix: string): Restatement {
 }
 
 function backUp(asked: { readonly folder: string; readonly node: string | undefined }): readonly string[] {
-  return ['store', 'backup', asked.folder, ...optionWords('--on', asked.node)];
+  return ['backup', 'run', asked.folder, ...optionWords('--on', asked.node)];
 }
 
 export const vocabulary: Vocabulary = {
@@ -187,7 +187,7 @@ export const vocabulary: Vocabulary = {
   frames: [
     frame({
       method: 'backups.list',
-      commands: ['store backups'],
+      commands: ['backup list'],
       examples: [
         '(list|show [me]) [the|my] backups',
         'when was the last backup',
@@ -209,7 +209,7 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['back up the store to {backup}'],
       verbs: BACK_UP,
       also: CONTENTS,
@@ -220,7 +220,7 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['run the store backup to {backup}'],
       verbs: START,
       nouns: ['store backup, backup of store, scheduled backup'],
@@ -231,7 +231,7 @@ export const vocabulary: Vocabulary = {
     }),
     restatedFrame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['back up the store'],
       verbs: BACK_UP,
       nouns: ['store, data, file, everything, now, =apps, stuff, mesh, usb, =photos, =documents'],
@@ -240,7 +240,7 @@ export const vocabulary: Vocabulary = {
     }),
     restatedFrame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['run the store backup'],
       verbs: START,
       nouns: ['=backup, store backup, backup of store, scheduled backup'],
@@ -249,7 +249,7 @@ export const vocabulary: Vocabulary = {
     }),
     restatedFrame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['run the store backup on {node}'],
       verbs: `${START}, ${BACK_UP}`,
       nouns: ['=backup, store, data, everything, now'],
@@ -259,7 +259,7 @@ export const vocabulary: Vocabulary = {
     }),
     restatedFrame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['back up to {node}'],
       verbs: 'back up, backup',
       nouns: ['=to'],
@@ -268,7 +268,7 @@ export const vocabulary: Vocabulary = {
     }),
     commandFrame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['back up the store to {folder} [on {node}]'],
       verbs: BACK_UP,
       also: `${CONTENTS}, into, onto, at`,
@@ -277,7 +277,7 @@ export const vocabulary: Vocabulary = {
     }),
     commandFrame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['make a backup in {folder} [on {node}]'],
       verbs: START,
       nouns: ['backup'],
@@ -287,7 +287,7 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'backups.apps',
-      commands: ['store backups'],
+      commands: ['backup list'],
       examples: ['is {app} backed up'],
       nouns: [`${IN_BACKUP}, i restore, be restored, restorable`],
       also: ABOUT_APPS,
@@ -298,7 +298,7 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'backups.apps',
-      commands: ['store backups'],
+      commands: ['backup list'],
       examples: ['which apps are backed up'],
       nouns: [
         IN_BACKUP,
@@ -322,7 +322,7 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'backups.apps',
-      commands: ['store backups'],
+      commands: ['backup list'],
       examples: ['did the restore test [of {app}] pass'],
       nouns: [
         'restore test, restore drill, backup test, backup drill, test restore, last drill, backup tested, been tested, last tested, ever tested, be restored, restorable, =backup restores, =i restore from',
@@ -336,27 +336,27 @@ export const vocabulary: Vocabulary = {
     }),
     commandFrame({
       method: 'backups.run',
-      commands: ['store drill'],
+      commands: ['backup drill'],
       examples: ['test the backup'],
       verbs: 'test, drill, rehearse, test-restore, verify, validate, prove',
       nouns: ['backup, restore'],
       also: 'that, whether, if, can, be, really, actually, work, last, latest, from, last night, newest, most recent, usb, is, are, ok, good, intact, restorable, i can, still',
       slots: { app: { type: APP, isSingle: true } },
-      command: () => ['store', 'drill'],
+      command: () => ['backup', 'drill'],
     }),
     commandFrame({
       method: 'backups.run',
-      commands: ['store drill'],
+      commands: ['backup drill'],
       examples: ['run a restore test'],
       verbs: START,
       nouns: ['restore test, restore drill, backup test, backup drill, test restore'],
       also: 'backup, from, last, latest',
       slots: { app: { type: APP, isSingle: true } },
-      command: () => ['store', 'drill'],
+      command: () => ['backup', 'drill'],
     }),
     restatedFrame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['back up {app}'],
       verbs:
         'back up, backup, make backup of, take backup of, run backup of, do backup of, create backup of, start backup of',
@@ -366,7 +366,7 @@ export const vocabulary: Vocabulary = {
     }),
     restatedFrame({
       method: 'backups.run',
-      commands: ['store backup'],
+      commands: ['backup run'],
       examples: ['back up the stored folder {path}'],
       verbs: 'back up, backup',
       also: 'stored',
@@ -375,26 +375,26 @@ export const vocabulary: Vocabulary = {
     }),
     commandFrame({
       method: 'backups.list',
-      commands: ['store restore'],
+      commands: ['backup restore'],
       examples: ['restore the file {path} from the backup in {folder}'],
       verbs: 'restore, recover, bring back, get back',
       nouns: ['=from'],
       also: 'backup, at',
       slots: { path: { type: STORED, isRequired: true }, folder },
-      command: ({ path, folder }) => ['store', 'restore', path, '--from', folder],
+      command: ({ path, folder }) => ['backup', 'restore', '--files', path, '--from', folder],
     }),
     commandFrame({
       method: 'backups.list',
-      commands: ['store restore'],
+      commands: ['backup restore'],
       examples: ['restore the app {app} from {folder}'],
       verbs: 'restore, recover',
       also: 'from, backup, at',
       slots: { app, folder },
-      command: ({ app, folder }) => ['store', 'restore', '--from', folder, '--app', app],
+      command: ({ app, folder }) => ['backup', 'restore', '--from', folder, '--app', app],
     }),
     frame({
       method: 'backups.restore-app',
-      commands: ['store restore'],
+      commands: ['backup restore'],
       examples: ['restore {app} from the newest backup'],
       verbs: 'restore, recover, bring back, get back, put back',
       nouns: ['=backup'],
@@ -408,7 +408,7 @@ export const vocabulary: Vocabulary = {
     }),
     restatedFrame({
       method: 'backups.restore-app',
-      commands: ['store restore'],
+      commands: ['backup restore'],
       examples: ['restore {app} from the backup of {range}'],
       verbs: 'restore, recover, bring back, get back, put back',
       nouns: ['=backup'],
@@ -419,12 +419,12 @@ export const vocabulary: Vocabulary = {
           (await api.call('backups.apps', {}))
             .filter(({ name, backedUpAt }) => name === app && backedUpAt !== null && isWithin(backedUpAt, range))
             .map(() => `restore ${app} from the newest backup`),
-        ifNone: `the newest backup of ${app} is not from that time. \`robonet store restore --from TARGET --app ${app} --generation NUMBER\` restores another`,
+        ifNone: `the newest backup of ${app} is not from that time. \`robonet backup restore ${app} --as-of TIME\` restores another`,
       }),
     }),
     frame({
       method: 'backups.list',
-      commands: ['store backups'],
+      commands: ['backup list'],
       examples: ['is the file {path} backed up'],
       nouns: [IN_BACKUP],
       also: ABOUT_APPS,
@@ -436,7 +436,7 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'backups.recovery-key',
-      commands: ['store recovery-key'],
+      commands: ['backup key'],
       examples: ['where is the recovery key'],
       nouns: ['recovery key, backup key'],
       also: 'kept, saved, stored, set up',
@@ -445,8 +445,8 @@ export const vocabulary: Vocabulary = {
       answer: ({ key }) => ({
         text:
           key === null
-            ? 'The mesh has no recovery key; `robonet store recovery-key` creates one.'
-            : 'The recovery key is a file on the computer that created it; `robonet store recovery-key` shows its path there.',
+            ? 'The mesh has no recovery key; `robonet backup key` creates one.'
+            : 'The recovery key is a file on the computer that created it; `robonet backup key` shows its path there.',
       }),
     }),
   ],

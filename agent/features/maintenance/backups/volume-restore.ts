@@ -2,24 +2,17 @@
 import { nextForOrphaned } from '#agent/features/deploy/volumes/public/errors.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
-import {
-  localFault,
-  patient,
-  rethrowLocal,
-  type TransferReport,
-} from '#agent/features/storage/objects/public/transfer.ts';
+import { localFault, patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { type Entry, totalBytes } from './generations.ts';
-import { chooseGeneration, withBackup } from './open-backup.ts';
+import { chooseGeneration, type Chosen } from './open-backup.ts';
 import { LOCAL, referenceOf, volumesOfMesh } from './volume-backup.ts';
 import type { RestoreStep } from '#agent/platform/contract/backup.ts';
 import { contentOf, verifyContent } from './chunk-series.ts';
@@ -32,31 +25,6 @@ const serviceOf = (volume: string): string => volume.slice(0, volume.indexOf('/'
 const isLocal = (entries: readonly Entry[]): boolean => entries[0]?.etag === LOCAL;
 const describeArchives = (archives: readonly Archive[]): { name: string; isLocal: boolean }[] =>
   archives.map(([volume, entries]) => ({ name: volume.slice(volume.indexOf('/') + 1), isLocal: isLocal(entries) }));
-
-/** `store restore --from FOLDER --volume NAME`, which replaces the present contents. */
-export async function restoreNamedVolumes(invocation: Invocation, context: VerbContext): Promise<number> {
-  const { output } = context;
-  const path = invocation.text('from');
-  if (path === undefined || invocation.argument(0) !== undefined)
-    throw new Fault('RN-CLI-001', '--volume needs --from FOLDER, and no name of an object');
-  const failed: Failures = [];
-  const restored = await withBackup(path, invocation, context, async ({ folder }) => {
-    const volumes = new VolumeRestore(folder, invocation, context, failed);
-    await volumes.replace(invocation.text('volume') ?? '');
-    return volumes.restored;
-  });
-  if (invocation.flag('dryRun'))
-    sayWould(
-      context,
-      ...restored.map((name) => `restore volume ${name}`),
-      ...failed.map(({ name, error }) => `fail to restore ${name}: ${error}`),
-    );
-  else {
-    output.document('store-transfer', { done: [], unchanged: [], failed, volumes: restored });
-    if (!output.json) for (const { name, error } of failed) output.complain(printable(`failed: ${name}: ${error}`));
-  }
-  return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
-}
 
 /** The volumes of one generation. Names are `SERVICE/VOLUME`. */
 export class VolumeRestore {
@@ -92,7 +60,11 @@ export class VolumeRestore {
     if (numbers.length > 0)
       await this.#attempt('volumes', async () => {
         const found = preferred === undefined ? undefined : (await this.#folder.readGeneration(preferred)).generation;
-        await (found === undefined ? this.#load(undefined, asOf) : this.#load(found.number, undefined));
+        await this.#load(
+          found === undefined
+            ? await chooseGeneration(this.#folder, undefined, asOf)
+            : { generation: found, skipped: [] },
+        );
       });
     // Pruning never removes the newest generation.
     const isLost = preferred !== undefined && numbers.every((number) => number < preferred);
@@ -108,11 +80,11 @@ export class VolumeRestore {
     return withProgress(contentOf(this.#folder, this.#archiveOf(volume)), this.#context, { bytes: 0 });
   }
 
-  /** Whether the holder of the service's volumes is gone or has lost them. `planService` then replaces them. */
-  async findLoss(service: string, node: string): Promise<boolean> {
+  /** Whether the holder of the service's volumes is gone or has lost them, or the owner gives them up. `planService` then replaces them. */
+  async findLoss(service: string, node: string, isGivenUp: boolean): Promise<boolean> {
     const archives = this.#archivesOf(service);
     if (archives.length === 0 || !this.#hasVolumes(service)) return false;
-    if ((await this.#check(service, archives, node))?.isLost === true) this.#lost = service;
+    if ((await this.#check(service, archives, node))?.isLost === true || isGivenUp) this.#lost = service;
     return this.#lost === service;
   }
 
@@ -166,21 +138,21 @@ export class VolumeRestore {
     await this.#importAll(absent.filter((archive) => !hasSibling(archive)));
   }
 
+  /** For `replace`. Throws if the generation lacks that volume or service. */
+  async select(chosen: Chosen, wanted: string): Promise<void> {
+    await this.#load(chosen);
+    if (this.#archives.has(wanted) || this.#archivesOf(wanted).length > 0) return;
+    const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
+    throw new Fault(errors['RN-OBJECT-001'], printable(text), {
+      next: `See \`robonet backup list ${this.#folder.storage.name}\`.`,
+    });
+  }
+
   /** `wanted` is a volume or a service. */
   async replace(wanted: string): Promise<void> {
-    const path = this.#folder.storage.name;
-    const next = `See \`robonet store backups ${path}\`.`;
-    if ((await this.#folder.numbers()).length === 0)
-      throw new Fault(errors['RN-OBJECT-001'], `${path} holds no volumes`, { next });
-    await this.#load(this.#invocation.number('generation'), this.#invocation.number('asOf'));
-    const chosen = [...this.#archives].filter(([name]) => name === wanted || name.startsWith(`${wanted}/`));
-    if (chosen.length === 0) {
-      const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
-      throw new Fault(errors['RN-OBJECT-001'], printable(text), { next });
-    }
     if (!wanted.includes('/')) return this.#replaceService(wanted);
     await this.#attempt(`volume ${wanted}`, () =>
-      this.#importSingly(serviceOf(wanted), chosen, this.#invocation.text('on')),
+      this.#importSingly(serviceOf(wanted), [[wanted, this.#archiveOf(wanted)]], this.#invocation.text('on')),
     );
   }
 
@@ -192,8 +164,7 @@ export class VolumeRestore {
     await this.#importAll(this.#archivesOf(service));
   }
 
-  async #load(number: number | undefined, asOf: number | undefined): Promise<void> {
-    const { generation, skipped } = await chooseGeneration(this.#folder, number, asOf).catch(rethrowLocal);
+  async #load({ generation, skipped }: Chosen): Promise<void> {
     for (const each of skipped)
       this.#failed.push({
         name: `generation ${each.number} of volumes`,

@@ -33,9 +33,16 @@ const transfer = {
       lost: z.array(z.string()).describe('names with an older version that cannot be repaired'),
     })
     .optional()
-    .describe('from `store backup`'),
+    .describe('from `backup run`'),
   volumes: z.array(z.string()).optional().describe('the volumes that the backup holds, or that were restored from it'),
   state: z.array(z.string()).optional().describe('the apps, secrets and settings that were restored from a backup'),
+  source: z
+    .strictObject({
+      at: z.number().nullable(),
+      newer: z.strictObject({ at: z.number().nullable(), where: z.string() }).nullable(),
+    })
+    .optional()
+    .describe('the time of what was restored, and a later backup'),
   unconfirmed: z.array(z.string()).optional().describe('those that were not restored, for lack of `--yes`'),
   kept: z
     .array(z.strictObject({ path: z.string(), keptAs: z.string() }))

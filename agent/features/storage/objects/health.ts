@@ -172,7 +172,7 @@ export function problemsOf(
       severity: 'critical',
       text: `${counted(unavailable, 'stored version')} cannot be read`,
       dependsOn,
-      ...advise`Start the nodes that ${SHOW} shows as offline; ${SCRUB} names the objects. If the data is lost, run \`robonet store restore --from FOLDER --missing\`; lost old versions count until they expire or are pruned.`,
+      ...advise`Start the nodes that ${SHOW} shows as offline; ${SCRUB} names the objects. If the data is lost, run \`robonet backup restore --from FOLDER --missing\`; lost old versions count until they expire or are pruned.`,
     });
   else if (degraded > 0)
     problems.push({

@@ -106,7 +106,7 @@ export class StoreLocation {
     if (remote !== undefined)
       throw refusal(
         `${path} is on a network or FUSE file system (${remote.type}), where the store's index is not safe and an outage would stop the agent`,
-        'Choose a disk that is attached to this node. To keep a copy on the share, use `robonet store backup`.',
+        'Choose a disk that is attached to this node. To keep a copy on the share, use `robonet backup run`.',
       );
     if (!existsSync(path) || !statSync(path).isDirectory())
       throw refusal(

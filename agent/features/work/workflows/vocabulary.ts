@@ -389,7 +389,7 @@ export const vocabulary: Vocabulary = {
           ...nextRuns(workflows).map((run) => `the workflow ${run}`),
         ];
         return {
-          text: `${listing('schedule', all)} Scheduled backups are not counted; \`robonet store backups\` lists them.`,
+          text: `${listing('schedule', all)} Scheduled backups are not counted; \`robonet backup list\` lists them.`,
           rows: [
             ...schedules.map(({ id, sentence, nextAt, suspended }) => ({
               schedule: id.slice(0, 8),

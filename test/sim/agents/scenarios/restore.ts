@@ -12,7 +12,7 @@ import type { Scenario, World } from '../world.ts';
 const LOCAL_FILES = 'x-robonet: {volumes: {files: {copies: 1}}}\n';
 
 /** An app that has changed since its backup. */
-async function backedUp(world: World, nodes: number, extras = '') {
+export async function backedUp(world: World, nodes: number, extras = '') {
   const owner = await Owner.setUp(world, nodes, 0);
   const app = world.addApp();
   app.extras = extras;
@@ -50,8 +50,13 @@ async function breakEachStep(world: World, isPowerCut: boolean): Promise<void> {
     machine.callFaults.clear();
     await sleep(1_000);
     machine.powerOn();
+    assert(
+      await world.until(async () => (await machine.api('backups.restores'))?.length === 0),
+      `no end after step ${step}`,
+    );
     assert(await world.until(() => world.serves(app)), `no start after step ${step}`);
     await sleep(1_000);
+    if (isPowerCut) assert.equal(app.rewinds.size, 0, `it did not resume after step ${step}`);
     if (calls < step) return assert(isDone && step > 6);
   }
 }

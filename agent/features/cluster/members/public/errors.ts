@@ -7,7 +7,7 @@ export const errors = defineErrors({
     why: 'No other node is known to have a complete copy of the volumes or files that the message names.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Move the data with `robonet node drain NODE`, or save it with `robonet store backup`.',
+    next: 'Move the data with `robonet node drain NODE`, or save it with `robonet backup run`.',
     retry: 'never',
     exit: EXIT.failed,
   },

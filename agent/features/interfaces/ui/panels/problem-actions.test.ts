@@ -8,7 +8,7 @@ const EXCEPTIONS = {
   'it prints credentials': /store s3 --rotate/,
   '`store prune` frees stored data for good': /objects\/health.ts: 'discards', words, call/,
   'the request is answered on its own page': /\['(answer|workflows\.(approve|answer))'/,
-  "the private key is made on the admin's computer": /https local --renew|name certificate|recovery-key/,
+  "the private key is made on the admin's computer": /https local --renew|name certificate|backup key/,
   "it installs the command's own release": /update --everywhere/,
   'the owner must tell the clones apart at the machines': /\['settle'/,
   'the command reads or writes the backup itself': /^agent\/features\/maintenance\/backups\/.*, null\b/s,

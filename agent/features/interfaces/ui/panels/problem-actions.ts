@@ -96,6 +96,12 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     confirm: `End the backups to ${path}? Its files stay.`,
     danger: true,
   }),
+  'backups.cancel-restore': ({ id = '' }) => ({
+    label: 'End this restore',
+    method: 'backups.cancel-restore',
+    input: { id },
+    confirm: 'End this restore? What it has restored stays.',
+  }),
   'backups.restore-app': ({ name = '' }) => ({
     label: 'Restore the backup',
     method: 'backups.restore-app',

@@ -57,7 +57,7 @@ export function parseCredentials(text: string, file: string): Credentials {
       remotes.set(section, options);
     } else if (HOST_KEY.test(line)) hostKeys.push(line);
     else if (name === undefined)
-      throw badCredentials(`line ${index + 1} of ${file} is not NAME=VALUE`, 'See `robonet store backup --help`.');
+      throw badCredentials(`line ${index + 1} of ${file} is not NAME=VALUE`, 'See `robonet backup run --help`.');
     else options[optionName(name)] = /^(["'])(.*)\1(?:\s+#.*)?$/.exec(value)?.[2] ?? value.replace(/\s+#.*/, '');
   }
   return {

@@ -49,7 +49,7 @@ export async function stateAt(client: AgentClient, name: string, time: number, c
     const why = own.whyUnknown ?? (unknown[0] && `${unknown[0].name}: ${unknown[0].error}`);
     const what = `the store has no version of "${name}" from ${formatLocal(time).slice(0, 19)}`;
     throw new Fault(errors['RN-OBJECT-001'], why === undefined ? what : `${what} (${why})`, {
-      next: 'Choose a later time. Versions that have expired may be in a backup: `robonet store restore --from FOLDER --as-of TIME`.',
+      next: 'Choose a later time. Versions that have expired may be in a backup: `robonet backup restore --from FOLDER --as-of TIME`.',
     });
   }
   const gap = isFolder ? await whyIncomplete(client, asFolder(name), time, now) : undefined;

@@ -93,7 +93,7 @@ export const errors = defineErrors({
     why: 'A backup is encrypted with the key of the store that it was made from.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Pass the folder that `robonet store backup` wrote, and the key that `robonet store key` printed on that mesh.',
+    next: 'Pass the folder that `robonet backup run` wrote, and the key that `robonet store key` printed on that mesh.',
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -105,7 +105,7 @@ export function notFound(name: string, version?: string): Fault {
     errors['RN-OBJECT-001'],
     `"${name}" has no content with version ${version}; if that was pruned, purged or has expired, a backup may have it`,
     {
-      next: 'List its versions with `robonet store versions NAME`, or run `robonet store restore NAME --from FOLDER --as-of TIME`.',
+      next: 'List its versions with `robonet store versions NAME`, or run `robonet backup restore --files NAME --from FOLDER --as-of TIME`.',
     },
   );
 }

@@ -85,11 +85,12 @@ export function ownRecoveryFile(storeKey: string, env: Environment): RecoveryFil
 }
 
 /** Returns the path. */
-export function saveRecoveryFile(file: RecoveryFile, env: Environment): string {
+export function saveRecoveryFile(file: RecoveryFile, env: Environment, instructions: readonly string[]): string {
   const lines = [
     `${HEADING} Keep every line, in a safe place away from the nodes.`,
     '# To restore: robonet backup restore --from TARGET --key-file THIS_FILE',
     ...recoveryLines(file),
+    ...instructions.map((line) => `# ${line}`),
   ];
   return asInvokingUser(env, (folder) => {
     const path = pathIn(folder, file.storeKey);

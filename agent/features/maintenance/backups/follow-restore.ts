@@ -1,0 +1,88 @@
+/** A client's side of a restore that a node runs, for the command and the page. */
+import type { SentCall } from '#agent/api/client.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary } from './restore-messages.ts';
+import { errors } from './storage/errors.ts';
+
+const RECONNECT_MS = 2 * MINUTE;
+
+export interface Follower {
+  readonly show: (kind: 'line' | 'note' | 'progress', text: string) => void;
+  readonly sign: (request: string, origin: SentCall | undefined) => Promise<unknown>;
+  readonly session: () => Promise<string | undefined>;
+  readonly signal: AbortSignal;
+}
+
+export interface Collected {
+  plan?: { readonly id: string; readonly summary: RestoreSummary };
+  readonly report: RestoreReport;
+  /** Null after an end without an error. */
+  end?: Fault | null;
+}
+
+export async function collect(
+  events: AsyncIterable<RestoreEvent>,
+  show: Follower['show'],
+  onRequest?: (request: string, operator: string | undefined) => Promise<void>,
+): Promise<Collected> {
+  const found: Collected = { report: emptyReport() };
+  for await (const event of events) {
+    if (event.kind === 'plan') found.plan = event;
+    else if (event.kind === 'sign') await onRequest?.(event.request, event.operator);
+    else if (event.kind === 'end') found.end = event.error === undefined ? null : faultFromReport(event.error);
+    else if (event.kind !== 'report') show(event.kind, event.text);
+    else
+      for (const [field, rows] of Object.entries<unknown[]>(found.report))
+        rows.push(...(event.part[field as keyof RestoreReport] ?? []));
+  }
+  return found;
+}
+
+/** Starts or resumes it. Of the requests that add an operator, it signs only those in the confirmed summary. */
+export async function runRestore(
+  api: ApiCaller,
+  job: { readonly node: string; readonly id: string },
+  { operators }: RestoreSummary,
+  { show, sign, session, signal }: Follower,
+): Promise<RestoreReport> {
+  const onRequest = async (request: string, operator: string | undefined): Promise<void> => {
+    const input = operators.find(({ name }) => name === operator);
+    if ((await api.call('request', { request })).phase === 'open')
+      await sign(request, input && { method: 'approvals.add-operator', input });
+  };
+  await api.call('backups.start-restore', { ...job, session: await session() });
+  let failedSince: number | undefined;
+  let found: Collected | undefined;
+  while (found?.end === undefined) {
+    const startedAt = systemClock.mono();
+    try {
+      found = await collect(
+        api.stream('backups.follow-restore', { ...job, session: await session() }, { signal }),
+        show,
+        onRequest,
+      );
+      failedSince = undefined;
+    } catch (error) {
+      if (!isFault(error) || isFault(error, 'RN-BACKUP-011') || isFault(error, 'RN-MESH-134')) throw error;
+      const now = systemClock.mono();
+      if (failedSince === undefined || now - startedAt > MINUTE) failedSince = now;
+      const { exit, message } = error as Fault;
+      if (signal.aborted || exit === EXIT.notPermitted || now - failedSince > RECONNECT_MS)
+        throw new Fault(signal.aborted ? 'RN-CLI-003' : errors['RN-BACKUP-011'], message, {
+          effect: 'The restore goes on while its node runs.',
+          next: 'Follow it with `robonet backup restore --resume`, or end it with --cancel.',
+        });
+      show('progress', `waiting: ${message}`);
+      await systemClock.sleep(SECOND / 2);
+    }
+  }
+  // The person sees the failure now. If this call fails, `status` repeats it.
+  if (found.end !== null || found.report.failed.length > 0)
+    await api.call('backups.cancel-restore', { id: job.id }).catch(() => null);
+  if (found.end !== null) throw found.end;
+  return found.report;
+}

@@ -1,0 +1,123 @@
+/** What a client, the node that runs a restore, and that node's worker process send each other. */
+import * as z from 'zod';
+import { objectInfo } from '#agent/features/storage/objects/public/object-info.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+
+const name = z.string().min(1).max(200);
+const time = z.number().describe('milliseconds since 1970');
+const failures = z.array(z.object({ name: z.string(), error: z.string() }));
+
+/** Without `app` and `volume`, it restores everything that the mesh lacks. */
+export const restoreRequest = z.object({
+  from: z.string().min(1).max(4_096).describe("a folder of the node, or a remote target's address"),
+  app: name.optional(),
+  as: name.optional().describe('the name of a copy of the app'),
+  replace: z.boolean().default(false).describe('also if the app has its data'),
+  volume: name.optional().describe('only the data of SERVICE or SERVICE/VOLUME'),
+  on: nodeReference.optional().describe('the node that gets new volumes and apps'),
+  asOf: time.optional(),
+  generation: z.int().min(1).optional(),
+  bandwidth: z.number().min(0).optional(),
+  acceptRisk: z.boolean().default(false),
+});
+export type RestoreRequest = z.infer<typeof restoreRequest>;
+
+const restoreSummary = z.object({
+  at: time.nullable().describe('of the last change that it restores'),
+  newer: z.object({ at: time.nullable(), where: z.string() }).nullable().describe('a later backup'),
+  steps: z.array(z.string()),
+  failed: failures.describe('what cannot return'),
+  notes: z.array(z.string()),
+  operators: z.array(z.object({ name: z.string(), role: z.string(), key: z.string() })).describe('those that it adds'),
+});
+export type RestoreSummary = z.infer<typeof restoreSummary>;
+
+const report = z.object({
+  done: z.array(objectInfo),
+  unchanged: z.array(z.string()),
+  failed: failures,
+  volumes: z.array(z.string()),
+  state: z.array(z.string()),
+  would: z.array(z.string()).describe('in a dry run'),
+});
+export type RestoreReport = z.infer<typeof report>;
+
+export const emptyReport = (): RestoreReport => ({
+  done: [],
+  unchanged: [],
+  failed: [],
+  volumes: [],
+  state: [],
+  would: [],
+});
+
+export const restoreEvent = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('plan'), id: z.string(), summary: restoreSummary }),
+  z.object({ kind: z.enum(['line', 'note', 'progress']), text: z.string() }),
+  z.object({ kind: z.literal('sign'), request: z.string(), operator: z.string().optional() }),
+  z.object({ kind: z.literal('report'), part: report.partial() }).describe('the result comes in parts'),
+  z.object({ kind: z.literal('end'), error: z.record(z.string(), z.unknown()).optional() }),
+]);
+export type RestoreEvent = z.infer<typeof restoreEvent>;
+
+export const restoreOperation = z.object({
+  id: z.string(),
+  node: z.string().describe('the identity of the node that runs it'),
+  request: restoreRequest,
+  startedAt: time,
+  failure: z.string().nullable().describe('why it has stopped'),
+});
+export type RestoreOperation = z.infer<typeof restoreOperation>;
+
+/** Fixes a plan, so that every attempt does what was confirmed. It does not hold the secrets key. */
+export interface PinnedPlan {
+  readonly summary: RestoreSummary;
+  /** The number of the generation of objects, or with `volume` of volumes. */
+  readonly generation: number;
+  readonly stateTime: number | undefined;
+  /** By item, the rights that its step gives. */
+  readonly grants: Readonly<Record<string, readonly string[]>>;
+  readonly loss: 'all' | 'volumes' | undefined;
+  /** By blob, the private text that the steps need. */
+  readonly opened: Readonly<Record<string, string>>;
+  readonly recoveryKey: string | null;
+}
+
+export interface Attempt extends PinnedPlan {
+  /** The items that earlier attempts have applied. */
+  readonly applied: readonly string[];
+  /** An earlier attempt has switched the app's volumes. Another import would discard what it has written since. */
+  readonly isImported: boolean;
+}
+
+/** The worker's standard input. Without `attempt` it only plans. */
+export interface WorkerInput {
+  readonly request: RestoreRequest;
+  /** The text of a recovery file. */
+  readonly key: string;
+  readonly verifies?: boolean;
+  readonly attempt?: Attempt;
+}
+
+export type WorkerEvent =
+  | RestoreEvent
+  | { readonly kind: 'pinned'; readonly plan: PinnedPlan }
+  | { readonly kind: 'applied'; readonly item: string };
+
+/** The app whose data it writes. Undefined for a whole restore. */
+export const subjectOf = ({ app, as, volume }: RestoreRequest): string | undefined =>
+  as ?? app ?? volume?.split('/')[0];
+
+export const describeRestore = (request: RestoreRequest): string =>
+  `the restore of ${subjectOf(request) ?? 'everything'} from ${request.from}`;
+
+/** A last line that was cut off is left out. */
+export async function* parseLines<Value>(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Value> {
+  const decoder = new TextDecoder();
+  let rest = '';
+  for await (const piece of bytes) {
+    const lines = (rest + decoder.decode(piece, { stream: true })).split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines) yield JSON.parse(line) as Value;
+  }
+}

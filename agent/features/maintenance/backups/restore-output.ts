@@ -1,0 +1,45 @@
+/** Prints the plan and the result of a restore. */
+import { formatLocal } from '#agent/cli/moment.ts';
+import { finish, finishDryRun } from '#agent/features/storage/objects/public/transfer.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatRelative } from '#core/terminal/duration.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { RestoreReport, RestoreSummary } from './restore-messages.ts';
+
+export const formatDate = (at: number): string =>
+  `${formatLocal(at).slice(0, 16)} (${formatRelative(at, systemClock.wall())})`;
+
+export function describeDate({ at, newer }: Pick<RestoreSummary, 'at' | 'newer'>): string {
+  const date = at === null ? 'the backup has no date' : `the backup has the changes up to ${formatDate(at)}`;
+  if (newer === null) return `${date}; no newer one is known`;
+  return printable(
+    `${date}; a NEWER one is in ${newer.where}${newer.at === null ? '' : `, from ${formatDate(newer.at)}`}`,
+  );
+}
+
+export function showPlan(summary: RestoreSummary, withSteps: boolean, { output }: VerbContext): void {
+  const { notes, steps, failed, operators } = summary;
+  output.note(describeDate(summary), ...notes.map(printable));
+  if (!withSteps || steps.length === 0) return;
+  // The node words the steps, so what this computer will sign is stated from the data.
+  const signed = operators.map(
+    ({ name, role, key }) => `restore operator ${name}, with the role ${role} for the key ${key}`,
+  );
+  const lines = [
+    ...new Set([...steps, ...signed]),
+    ...failed.map(({ name, error }) => `CANNOT restore ${name}: ${error}`),
+  ];
+  output.note('The plan:', ...lines.map((text) => printable(`  ${text}`)));
+}
+
+export function showResult(
+  { would, volumes, state, ...report }: RestoreReport & { unconfirmed?: string[] },
+  { at, newer }: RestoreSummary,
+  isDryRun: boolean,
+  context: VerbContext,
+): number {
+  if (isDryRun) return finishDryRun(context, would, 'restore', report.failed);
+  const all = { ...report, volumes, ...(state.length > 0 && { state }), source: { at, newer } };
+  return finish(context, all, 'restored', at === null ? '' : ` as of ${formatLocal(at).slice(0, 16)}`);
+}

@@ -1,0 +1,192 @@
+/** The handlers of restores, and what `status` says about them. */
+import { json } from 'node:stream/consumers';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { ANY_NODE } from './keys.ts';
+import type { Registry } from './registry.ts';
+import { shellWord } from './report.ts';
+import type { restoreContract } from './restore-contract.ts';
+import { failureIn } from './restore-job.ts';
+import { describeRestore, parseLines, type RestoreEvent, restoreRequest, subjectOf } from './restore-messages.ts';
+import type { RestoreRunner } from './restore-runner.ts';
+import type { Scheduler } from './scheduler.ts';
+import { isRemoteAddress } from './storage/address.ts';
+import { errors } from './storage/errors.ts';
+
+interface Parts {
+  readonly platform: Platform;
+  readonly registry: Registry;
+  readonly scheduler: Scheduler;
+  readonly runner: RestoreRunner;
+}
+
+type Declared = typeof restoreContract;
+type All = Service<'backups'>;
+interface Handlers {
+  readonly api: Pick<All['api'], keyof Declared['api']>;
+  readonly rpc: Pick<All['rpc'], keyof Declared['rpc']>;
+  readonly streams: Pick<All['streams'], keyof Declared['streams']>;
+}
+
+export function restoreHandlers(parts: Parts): Handlers {
+  const { platform, registry, runner } = parts;
+  const { authority, members } = platform;
+  const requireAdmin = (by: Principal): Principal => {
+    if (authority.actsAsAdmin(by)) return by;
+    throw new Fault('RN-MESH-131', 'only an admin may restore a backup in the mesh', { next: USE_ADMIN_KEY });
+  };
+  /** Other nodes accept only a token that was signed for this one. */
+  const adminOf = (by: Principal, session: string | undefined): Principal => {
+    const own = authority.ofPeer(members.self().aid, session);
+    const proof = own.key !== undefined && own.key === by.key ? own.proof : by.proof;
+    return { ...requireAdmin(by), role: 'admin', proof };
+  };
+  return {
+    api: {
+      'backups.locate': (wanted, { principal }) => locate(parts, wanted, principal),
+      'backups.plan-restore': ({ node, ...input }, { principal, signal }) =>
+        parseLines(platform.as(requireAdmin(principal)).streams.open(node, 'backups.plan-here', input, { signal })),
+      'backups.start-restore': ({ node, ...input }, { principal }) =>
+        platform.as(requireAdmin(principal)).rpc.call(node, 'backups.start-here', input),
+      'backups.follow-restore': ({ node, ...input }, { principal, signal }) =>
+        parseLines(platform.as(requireAdmin(principal)).streams.open(node, 'backups.follow-here', input, { signal })),
+      'backups.restores': () => registry.restores(),
+      'backups.cancel-restore': ({ id }, { principal }) => {
+        requireAdmin(principal);
+        return cancel(registry, id);
+      },
+    },
+    rpc: {
+      'backups.start-here': ({ id, session }, { principal }) =>
+        runner.start(id, adminOf(principal, session)).then(() => null),
+    },
+    streams: {
+      'backups.plan-here': ({ request, key, verifies, session }, { principal, signal }) => {
+        const isFolder = !isRemoteAddress(request.from, true);
+        if (
+          (isFolder && !request.from.startsWith('/')) ||
+          (request.app === undefined ? request.as : request.volume) !== undefined
+        )
+          throw new Fault('RN-CLI-001', 'a folder must be absolute, `as` needs `app`, and `app` excludes `volume`');
+        return asLines(runner.plan(request, key, verifies, adminOf(principal, session), signal));
+      },
+      'backups.follow-here': ({ id, session }, { principal, signal }) =>
+        asLines(runner.follow(id, adminOf(principal, session), signal)),
+    },
+  };
+}
+
+async function cancel({ operations }: Registry, id: string): Promise<null> {
+  const entry = (await operations.list('')).entries.find(({ value }) => value.id === id);
+  if (entry !== undefined) await operations.delete(entry.key, { ifRevision: entry.revision });
+  return null;
+}
+
+async function* asLines(events: AsyncIterable<RestoreEvent>): AsyncGenerator<Uint8Array> {
+  for await (const event of events) yield Buffer.from(`${JSON.stringify(event)}\n`);
+}
+
+/** For `backups.restore-app`. It acts as the agent, so it reads only a backup that this node's schedule writes. */
+export async function restoreScheduled(
+  { platform, scheduler, runner }: Parts,
+  from: string,
+  volume: string,
+  isDryRun: boolean,
+  caller: AbortSignal,
+): Promise<void> {
+  scheduler.ownSchedule(from);
+  const { authority, signal } = platform;
+  const by = authority.ofAgent('backups');
+  let events = await Array.fromAsync(
+    runner.plan(restoreRequest.parse({ from, volume }), undefined, isDryRun, by, signal),
+  );
+  const id = events.find((event) => event.kind === 'plan')?.id;
+  if (id !== undefined && !isDryRun) {
+    await runner.start(id, by);
+    do events = await Array.fromAsync(runner.follow(id, by, caller));
+    while (events.at(-1)?.kind !== 'end');
+  }
+  const failure = failureIn(events);
+  if (failure !== null) throw new Fault(errors['RN-BACKUP-010'], failure);
+}
+
+async function locate(
+  { platform, registry, scheduler }: Parts,
+  { from, app, on }: ParsedInputOf<Api['backups.locate']>,
+  by: Principal,
+): Promise<OutputOf<Api['backups.locate']>> {
+  const { members } = platform;
+  const online = members.online().filter(({ access }) => access?.rights.work !== false);
+  const known = registry
+    .list()
+    .filter(({ path, lastGood }) => (from === undefined ? lastGood !== null : path === from));
+  // A scheduled backup has a removed app in an earlier generation.
+  const rankOf = ({ host, schedule, lastGood }: (typeof known)[number]): number =>
+    2 * Number(schedule !== null || lastGood?.apps?.includes(app ?? '') === true) +
+    Number(host === ANY_NODE || online.some(({ name }) => name === host));
+  known.sort((a, b) => rankOf(b) - rankOf(a) || (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0));
+  const path = from ?? known[0]?.path;
+  if (path === undefined)
+    throw new Fault(errors['RN-BACKUP-004'], 'this mesh knows no backup', {
+      next: 'Add --from TARGET, and --key-file FILE if another mesh made it.',
+    });
+  if (isRemoteAddress(path, true)) {
+    const schedule = registry.schedules().find((each) => each.path === path);
+    const { aid, name } =
+      online.find((node) => node.aid === (schedule && scheduler.runnerOf(schedule))) ?? members.self();
+    return { from: path, node: { aid, name } };
+  }
+
+  // The disk may have been moved to another node.
+  const hosts = known.filter((each) => each.path === path).map(({ host }) => host);
+  const names = new Set([...hosts.filter((host) => host === on), ...hosts, on, ...online.map(({ name }) => name)]);
+  for (const { aid, name } of [...names].flatMap((each) => online.filter((node) => node.name === each)).slice(0, 16)) {
+    const files = await json(
+      platform.as(by).streams.open(aid, 'backups.read-here', { path, folder: 'generations/' }),
+    ).catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
+    if (Array.isArray(files) && files.length > 0) return { from: path, node: { aid, name } };
+  }
+  const host = online.find(({ name }) => hosts.includes(name));
+  return { from: path, node: host === undefined ? null : { aid: host.aid, name: host.name } };
+}
+
+export function restoreProblems({ platform, registry }: Parts): Problem[] {
+  return registry.restores().map((operation): Problem => {
+    const { id, node, request, failure } = operation;
+    const app = subjectOf(request);
+    const words = app === undefined ? 'backup restore' : `backup restore ${shellWord(app)}`;
+    const resume = remedy('discards', `${words} --resume`, null, { role: 'admin-key' });
+    const end = remedy('dismisses', `${words} --cancel`, ['backups.cancel-restore', { id }], { role: 'admin-key' });
+    const name = platform.members.get(node)?.name ?? 'a node that has left';
+    const what = describeRestore(request);
+    const common = {
+      code: 'RESTORE_STOPPED',
+      severity: 'warning',
+      scope: 'mesh',
+      subject: app ?? request.from,
+    } as const;
+    if (registry.isRunning(operation))
+      return {
+        ...common,
+        code: 'RESTORE_RUNNING',
+        severity: 'notice',
+        text: `${what} is running on ${name}`,
+        next: `Follow it with \`${resume.command}\`.`,
+      };
+    if (failure !== null)
+      return {
+        ...common,
+        text: `${what} has stopped: ${failure}`,
+        ...advise`Remove the cause and run ${resume}, or end it with ${end}.`,
+      };
+    return {
+      ...common,
+      text: `${what} resumes when ${name} is back`,
+      ...advise`Start that node, or end the restore with ${end}.`,
+    };
+  });
+}

@@ -1,0 +1,40 @@
+/** `backups.set-up`, with the rights of its caller. */
+import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { scheduleOptions } from './contract.ts';
+import { keepOfSchedule } from './generations.ts';
+import { secretOf } from './keys.ts';
+import { isRemoteAddress } from './storage/address.ts';
+
+type Method = Api['backups.set-up'];
+
+export async function setUp(
+  { api, members }: Platform,
+  { credentials, recoveryKey, dryRun, ...given }: ParsedInputOf<Method>,
+): Promise<OutputOf<Method>> {
+  const { node, path, everyMs, systemDisk = false } = given;
+  const known = (await api.call('backups.list', {})).find(
+    (each) => each.path === path && (isRemoteAddress(path, true) || each.host === node),
+  );
+  const keep = given.keep ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
+  const settings = { ...scheduleOptions.parse(known?.schedule ?? {}), ...given, keep, systemDisk };
+  await api.call('backups.schedule', { ...settings, dryRun: true });
+  if (recoveryKey !== undefined && ![null, recoveryKey].includes((await api.call('backups.recovery-key', {})).key))
+    throw new Fault('RN-CLI-001', 'the mesh has a recovery key already', { next: 'See `robonet backup key`.' });
+
+  const name = secretOf(path);
+  const able = members.online().filter(({ access }) => access?.rights.work !== false);
+  const nodes = node === undefined ? able.map(({ aid }) => aid) : [node];
+  const readers = credentials === undefined ? [] : await api.call('secrets.readers', { name, nodes });
+  const result = { keep, readers: readers.map((reader) => reader.name), requests: [] };
+  if (dryRun) return result;
+  const responses = [
+    credentials &&
+      (await api.call('secrets.set', { name, envelope: seal(name, JSON.stringify(credentials), readers) })),
+    recoveryKey === undefined ? undefined : await api.call('backups.set-recovery-key', { key: recoveryKey }),
+    await api.call('backups.schedule', settings),
+  ];
+  return { ...result, requests: responses.flatMap((response) => response?.request ?? []) };
+}

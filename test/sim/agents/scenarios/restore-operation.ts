@@ -1,0 +1,147 @@
+/** Restores that outlast their client or their node, and meshes that were restored from another. */
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { App } from '../app.ts';
+import { resolveName } from '../browser.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
+import { sleep } from '../os/time.ts';
+import { BACKUP, Owner } from '../owner.ts';
+import type { Scenario, World } from '../world.ts';
+import { backedUp } from './restore.ts';
+
+const KEY = `${SHARED_FOLDER}/printed.key`;
+const RESTORE_ALL = `backup restore --from ${BACKUP} --key-file ${KEY} --yes`;
+const BACK_UP = `backup run ${BACKUP} --system-disk`;
+
+const hasEnded = (world: World) =>
+  world.until(async () => (await world.terminal()?.api('backups.restores'))?.length === 0, 300_000);
+
+/** The victim loses power while the holder unpacks, and the upload breaks off. */
+function cutAt(world: World, holder, victim): Promise<void> {
+  world.faults.begin([victim]);
+  return new Promise((resolve) =>
+    holder.callFaults.add((name) => {
+      if (name !== 'volumeDisk.unpack') return undefined;
+      holder.callFaults.clear();
+      void world.main.run(() => sleep(0).then(() => resolve(victim.powerCut())));
+      return sleep(1_000).then(() => Promise.reject(new Error('the archive ended early')));
+    }),
+  );
+}
+
+/** Only the printed key and the backup are left. */
+async function replaceMesh(world: World, owner: Owner) {
+  for (const machine of world.members) owner.discard(machine);
+  rmSync(`${SHARED_FOLDER}/.config`, { recursive: true });
+  const machine = await world.addMachine();
+  await world.must('init home --no-start');
+  await sleep(5_000);
+  return machine;
+}
+
+async function printKey(world: World): Promise<string> {
+  const text = readFileSync(JSON.parse(await world.must('backup key --json')).path, 'utf8');
+  writeFileSync(KEY, text);
+  return text;
+}
+
+export const scenarios: Record<string, Scenario> = {
+  async 'a stored restore finds a removed app on the disk of another node, and outlasts power cuts'(world) {
+    const { owner, app } = await backedUp(world, 3, 'x-robonet: {on: [c]}\n');
+    const [a, b, c] = world.machines;
+    await world.must('backup run /srv/backup --on b --every 1d --system-disk');
+    await sleep(3_000);
+    await owner.stop(app, 'down');
+    await sleep(5_000);
+    await world.must('volume remove app1 --yes');
+    await world.must('backup run');
+    assert(await owner.rewind(app, 'backup restore app1 --yes'));
+    await sleep(5_000);
+
+    for (const victim of [b, c]) {
+      const restoring = owner.rewind(app, 'backup restore app1 --yes', undefined, a);
+      await cutAt(world, c, victim);
+      await sleep(20_000);
+      const { problems } = JSON.parse((await world.robonet('status --json')).out);
+      assert.match(problems.map(({ code }) => code).join(), victim === b ? /RESTORE_STOPPED/ : /RESTORE_RUNNING/);
+      victim.powerOn();
+      assert(await restoring, `after a power cut of ${victim.name}`);
+      await sleep(5_000);
+    }
+
+    // The app writes again while the node that runs the restore is off. The world notices if those writes are lost.
+    const restoring = owner.rewind(app, 'backup restore app1 --yes', undefined, a);
+    const imports = async () => (await c.api('volumes.inventory')).volumes[0].lastImport;
+    const before = await imports();
+    await world.until(async () => (await imports()) !== before, 30_000, 5);
+    b.powerCut();
+    const switched = await imports();
+    await sleep(20_000);
+    b.powerOn();
+    assert(await restoring);
+    assert.equal(await imports(), switched);
+
+    for (const isCancelled of [true, false]) {
+      void world.robonet('backup restore app1 --yes', b);
+      await cutAt(world, c, b);
+      await sleep(15_000);
+      if (isCancelled) await world.must('backup restore app1 --cancel');
+      else b.wallOffsetMs += 2 * 86_400_000;
+      b.powerOn();
+      await sleep(30_000);
+      assert.equal(await imports(), switched);
+    }
+    assert.match((await a.api('backups.restores'))[0].failure, /more than a day/);
+  },
+
+  async 'a stored restore of a whole mesh resumes by itself, and the printed key opens the later backups'(world) {
+    const { owner, app } = await backedUp(world, 1);
+    const printed = await printKey(world);
+    const second = await replaceMesh(world, owner);
+    void owner.rewind(app, RESTORE_ALL, owner.backups.get(app));
+    await cutAt(world, second, second);
+    second.powerOn();
+    assert(await world.until(() => world.serves(app)));
+    assert(await hasEnded(world));
+    await world.must(`backup key --key-file ${KEY}`);
+    await world.must('kv put later yes');
+    await world.must(BACK_UP);
+
+    // The app cannot return, and must stay in the backup for the next try.
+    await replaceMesh(world, owner);
+    writeFileSync(KEY, printed.replace(/(?<=secrets key: )\w{8}/, '00000000'));
+    assert.match((await world.robonet(RESTORE_ALL)).err, /typing error/);
+    assert.equal((await world.terminal().api('backups.recovery-key')).key, null);
+    await world.robonet(BACK_UP);
+    writeFileSync(KEY, printed);
+    assert(await owner.rewind(app, RESTORE_ALL));
+    assert(await world.until(() => world.serves(app)));
+    assert.match(await world.must('kv get later'), /yes/);
+    await world.must(`backup key --key-file ${KEY}`);
+  },
+
+  async 'a node that returns after a stored restore gets neither the name nor the backup'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    const [former] = world.machines;
+    // It runs in both meshes, so the world does not check it.
+    assert(await owner.deploy(new App(0)));
+    await world.must(BACK_UP);
+    await printKey(world);
+    const successor = await replaceMesh(world, owner);
+    await world.must(RESTORE_ALL);
+    await world.must(BACK_UP);
+
+    successor.powerCut();
+    former.isGone = false;
+    former.powerOn();
+    assert(await world.until(async () => (await resolveName('app1.local')) === former.address));
+    successor.powerOn();
+    await sleep(45_000);
+    assert.equal(await resolveName('app1.local'), successor.address);
+    assert.match((await world.robonet('status --json', successor)).out, /former mesh is running at 10.77.0.11/);
+    assert.match((await world.robonet(BACK_UP, former)).err, /another mesh was restored/);
+    successor.powerCut();
+    await sleep(45_000);
+    assert.equal(await resolveName('app1.local'), undefined);
+  },
+};
