@@ -104,7 +104,9 @@ const measureLibrary = async (): Promise<void> => {
 mkdir $n; head -c ${FOLDER_FILES * FILE_BYTES} /dev/urandom | split -a 3 -b ${FILE_BYTES} - $n/; done
 head -c 4000000 /dev/urandom >1/photo.jpg; sync -f .`,
   );
-  report(`memory of the first backup: ${await withMemory(laptop, `${BACKUP} --every 1d --credentials s3.env`)}`);
+  // The command that makes a schedule does not wait for a long run.
+  const first = `${BACKUP} --every 1d --credentials s3.env; ${BACKUP}`;
+  report(`memory of the first backup: ${await withMemory(laptop, first)}`);
 
   // restic alone continues a copy of that repository, with a key of its own making and a warm cache.
   execFileSync('cp', ['-al', `${served}/bucket/home/restic/volumes`, `${served}/bucket/alone`]);
@@ -113,7 +115,7 @@ head -c 4000000 /dev/urandom >1/photo.jpg; sync -f .`,
     String.raw`grep -ohE '([0-9a-f]{8}-){7}[0-9a-f]{8}' .config/robonet/recovery-*.key | sed -n 1p`,
   );
   const restic =
-    '. /root/s3.env; RESTIC_PASSWORD=${password:-alone} /usr/bin/restic -q -r s3:$AWS_ENDPOINT_URL/bucket/alone';
+    '. ~/s3.env; RESTIC_PASSWORD=${password:-alone} /usr/bin/restic -q -r s3:$AWS_ENDPOINT_URL/bucket/alone';
   await eventually(a, `password=${password}; ${restic} key add --new-password-file <(echo alone)`);
   const alone = `${LIVE}/..; ${restic} backup data`;
   await sh(a, `${alone} --parent ${readdirSync(`${served}/bucket/alone/snapshots`).join()}`);
@@ -148,7 +150,7 @@ try {
   const keys = 'export AWS_ACCESS_KEY_ID=benchkey\nexport AWS_SECRET_ACCESS_KEY=benchsecret\n';
   for (const host of [laptop, a])
     for (const [name, port] of Object.entries({ s3: 9_000, faulty: 9_001 }))
-      await host.writeFile(`/root/${name}.env`, `${keys}export AWS_ENDPOINT_URL=http://${laptop.address}:${port}\n`);
+      await sh(host, `cat >${name}.env`, `${keys}export AWS_ENDPOINT_URL=http://${laptop.address}:${port}\n`);
   for (const node of [a, b]) await sh(node, 'cd /usr/local/bin; cat >restic; chmod +x restic', COUNTING_RESTIC);
   await provision(laptop, 'home', [a]);
   await measureFaults();

@@ -30,7 +30,8 @@ const PACKS = 'backup/restic/volumes/data/*/*';
 const PLAIN = `RESTIC_PASSWORD=${grouped(secret.toString('hex'))} restic --no-cache --no-lock -r backup/restic/volumes`;
 let top, restic, snapshot, time;
 
-const sh = (script, input?) => execFileSync('bash', ['-ec', script], { cwd: top, input }).toString('latin1').trim();
+const sh = (script, input?) =>
+  execFileSync('bash', ['-ec', script], { cwd: top, input, stdio: 'pipe' }).toString('latin1').trim();
 const real = RESTIC.linux();
 const fake = fakeRestic(
   faultlessHost((path) => ({
@@ -113,16 +114,18 @@ describe.each(Object.entries({ real, fake }))('%s restic', (_, port) => {
   });
 });
 
-test('a restore keeps links, holes, modes, times, pipes and any name', async () => {
+test('a restore keeps links, holes, modes, times, attributes, pipes and any name', async () => {
   restic = real;
   change(String.raw`ln note album/linked; ln -s "$(seq -s/ 60)" link; mkfifo pipe; mkdir -m 1777 empty; chmod 4751 note
 touch $'caf\xe9 "\\\n\u00a0é' "$(seq -s- 70)"; chmod 2750 .; truncate -s 9M hole
-seq 200000 >sparse; truncate -s 20000001 sparse; echo middle >>sparse; truncate -s 30M sparse`);
+seq 200000 >sparse; truncate -s 20000001 sparse; echo middle >>sparse; truncate -s 30M sparse; touch ../tagged
+tar -c -C .. --pax-option=$'SCHILY.xattr.user.tag:=red,SCHILY.acl.access:=u::rw\nu:1234:r\ng::r\nm::r\no::-' tagged | tar -xp --acls --xattrs`);
   expect((await run()).failed).toEqual([]);
   sh(`set -f; mkdir out; tar ${TAR_OPTIONS.join(' ')} -xp -C out`, await archive(1));
   const describeAll = (folder) =>
     sh(`cd ${folder}; { find . -printf '%p %M %n %U %T@ %l\n'; find . -type f -exec cksum {} +; } | sort`);
   expect(describeAll('out')).toBe(describeAll('data'));
+  expect(sh('tar -c --acls --xattrs out/tagged')).toMatch(/user:1234:r--.*user\.tag=red/s);
   expect(Number.parseInt(sh('du -sm out'), 10)).toBeLessThan(5);
 });
 

@@ -9,6 +9,7 @@ import { patternsWithin } from './exclusions.ts';
 import { type Entry, snapshotOf } from './generations.ts';
 import { idOf } from './restic/format.ts';
 import type { Job, JobSource } from './restic/job.ts';
+import type { Session } from './restic/session.ts';
 import type { Tunnel } from './restic/tunnel.ts';
 import { RepositoryWriter } from './restic/writer.ts';
 import { errors } from './storage/errors.ts';
@@ -139,7 +140,7 @@ export class Snapshots {
 
   async #runRestic(files: Files, earlier: Entry | undefined, parent: Entry | undefined): Promise<Entry> {
     const { writer } = this;
-    const { repository, marker } = this.#folder;
+    const { marker } = this.#folder;
     const { name, etag, path, source } = files;
     const excludes = patternsWithin(path, files.excludes);
     const parentSnapshot = parent && snapshotOf(parent);
@@ -153,7 +154,7 @@ export class Snapshots {
     const { saved, packs } = await writer.run(tunnel, parentFile === undefined ? [] : [parentFile], false);
     if (this.#options.verifiesAll) await writer.verify(packs);
     await writer.repair();
-    const size = saved && (await repository.measure(saved.tree));
+    const size = saved && (await this.#sizeOf(saved));
     if (saved === undefined || size === undefined) {
       await writer.repair();
       throw new Fault(errors['RN-BACKUP-021'], `the target does not have all of ${path} intact`);
@@ -164,6 +165,13 @@ export class Snapshots {
     const id = idOf(writer.fileOf(snapshot));
     const metadata = { ...snapshot, id, node: saved.hostname, excludes: excludes.join('\n') };
     return { name, size, etag, metadata, version: id.slice(0, 32) };
+  }
+
+  /** Undefined unless it is whole. restic has just found each of its blobs in the index. */
+  async #sizeOf({ tree, summary }: NonNullable<Session['snapshot']>): Promise<number | undefined> {
+    const { repository } = this.#folder;
+    if (summary === undefined || this.#options.verifiesAll) return repository.measure(tree);
+    return (await repository.isWhole(tree)) ? summary.total_bytes_processed : undefined;
   }
 
   #tunnelFor(job: Job): Tunnel {

@@ -6,7 +6,12 @@ import type { Repository } from './repository.ts';
 import { type Request, type Response, SESSION_PASSWORD } from './tunnel.ts';
 
 const PATH = /^\/(?:config|(data|index|keys|locks|snapshots)\/([0-9a-f]{64})?)$/;
-const madeSnapshot = z.object({ tree: z.string().regex(/^[0-9a-f]{64}$/), hostname: z.string().max(100) });
+const madeSnapshot = z.object({
+  tree: z.string().regex(/^[0-9a-f]{64}$/),
+  hostname: z.string().max(100),
+  /** From restic 0.17. */
+  summary: z.object({ total_bytes_processed: z.int().min(0) }).optional(),
+});
 
 export interface SessionOptions {
   readonly snapshots: readonly Buffer[];

@@ -3,7 +3,7 @@
 # restic speaks HTTP/2 to what it takes for rclone, which is this script's standard input and output.
 exec 3<&0 4>&1 </dev/null >/dev/null
 # restic assembles each pack in a temporary file, which must not pass through a card.
-export RESTIC_PASSWORD="$1" TMPDIR=/dev/shm GOGC=40 GOMAXPROCS=2
+export RESTIC_PASSWORD="$1" TMPDIR=/dev/shm GOGC=60 GOMAXPROCS=2
 cache=$2
 shift 2
 
@@ -29,7 +29,10 @@ back_up() {
     exit 1
   fi
   # Each btrfs snapshot has another device ID, with which restic would store every folder's listing again.
-  if restic features 2>&1 | grep -q device-id-for-hardlinks; then export RESTIC_FEATURES=device-id-for-hardlinks; fi
+  if restic features 2>&1 | grep -q device-id-for-hardlinks; then
+    export RESTIC_FEATURES=device-id-for-hardlinks
+    set -- --no-scan "$@"
+  fi
   # These file systems number their inodes anew at each mount.
   case $(stat -f -c %T "$path") in msdos | exfat | fuse* | cifs | smb*) set -- --ignore-inode "$@" ;; esac
   cd "$(dirname "$path")" || exit
