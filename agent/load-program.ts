@@ -11,7 +11,10 @@ export const FREQUENT_COMMANDS = new Map<string, readonly Declarations[]>([
   ['kv', [() => import('./features/cluster/kv/commands.ts')]],
   ['pool', [() => import('./features/work/pools/commands.ts')]],
   ['run', [() => import('./features/work/tasks/commands.ts')]],
-  ['status', [() => import('./features/cluster/status/commands.ts')]],
+  [
+    'status',
+    [() => import('./features/cluster/status/commands.ts'), () => import('./features/cluster/approvals/commands.ts')],
+  ],
   [
     'store',
     [

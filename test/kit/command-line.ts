@@ -1,5 +1,7 @@
 /** The real command line, run inside the test process. */
-import { robonetProgram } from '#agent/program.ts';
+import { loadProgram } from '#agent/load-program.ts';
+// Loading it would otherwise count against the first test's time.
+import '#agent/program.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
 
@@ -20,7 +22,7 @@ export async function runRobonet(
   const out: Buffer[] = [];
   const err: Buffer[] = []; // joined as bytes: a character may come in two pieces
   const argv = ['--socket', path, ...words];
-  const code = await runProgram(robonetProgram, {
+  const code = await runProgram(await loadProgram(words[0]), {
     argv,
     env,
     stdout: { write: (text) => out.push(Buffer.from(text as string)) },
