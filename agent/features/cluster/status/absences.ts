@@ -47,7 +47,10 @@ export class Absences {
       node.probePort(address),
       Promise.race([workloads.holdings(aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })]),
     ]);
-    const names = holdings?.filter(mayBeOnlyCopy).map(({ name }) => name) ?? UNKNOWN_COPIES;
+    // Unreplicated changes have their own line beneath the node's problem.
+    const names =
+      holdings?.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'snapshot').map(({ name }) => name) ??
+      UNKNOWN_COPIES;
     return { port, onlyCopies: [...new Set(names)] };
   }
 }

@@ -99,6 +99,7 @@ export const restored = z.object({
   snapshot: snapshotId,
   at: z.number(),
   undo: snapshotId.nullable(),
+  isAbandoned: z.boolean().optional().describe('the service had gone on without this snapshot, as after a failover'),
   closer: z
     .object({ snapshot: snapshotId, at: z.number(), node: z.string() })
     .optional()

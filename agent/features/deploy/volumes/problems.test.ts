@@ -18,7 +18,7 @@ function setUp(reportOfStandby) {
   };
   const set = {
     service: 'db',
-    record: { holder: 'a', standbys: ['b'], volumes: { data: 'replicated' } },
+    record: { holder: 'a', standbys: ['b'], volumes: { data: 'replicated' }, loss: null },
     currentPath: '/pool/db',
     damage: [],
     guard: { supersededBy: () => undefined, awaited: () => [] },

@@ -25,6 +25,7 @@ interface ServiceLoss {
 
 /** btrfs refuses writes before its free space is zero. */
 const FULL_BYTES = 8 * 1_024 * 1_024;
+const CURRENT_LAG_MS = LIMITS.lagWarningMs / 4;
 
 export class Problems {
   readonly #parts: Parts;
@@ -32,6 +33,8 @@ export class Problems {
   readonly #sizes: Sizes;
   /** Since when each service's holder has been unreachable. */
   readonly #offlineSince = new Map<string, number>();
+  /** By service and standby, from an outage until its copy is current: when it first returned, or null before that. */
+  #returnedAt = new Map<string, number | null>();
 
   /** For each service whose holder is in trouble, the name of the standby with the newest usable copy. A service has no entry until its copies were compared. */
   readonly #newest = new Map<string, string | undefined>();
@@ -75,8 +78,7 @@ export class Problems {
       if (record.standbys.length === 0) return [storing];
       const behind = record.standbys.filter((node) => {
         const status = holder?.replicator.statusOf(node);
-        const isCurrent =
-          status?.ageMs != null && status.lagMs < LIMITS.lagWarningMs / 4 && status.failure === undefined;
+        const isCurrent = status?.ageMs != null && status.lagMs < CURRENT_LAG_MS && status.failure === undefined;
         return !isCurrent || !isOnline(this.#parts, node);
       });
       const reason = `it waits for ${behind.map((node) => nameOf(this.#parts, node)).join(', ')}`;
@@ -123,14 +125,17 @@ export class Problems {
     const extent = ofNode.some((each) => each.loss.until === null) ? '' : `, up to ${String(seconds)} seconds of them`;
     const snapshots = remedy('reads', `volume snapshots ${service}`, ['volumes.snapshots', { volume: service }]);
     const forAll = byService.size > 1 ? advise` To do without those of every app, run ${dismiss}.` : '';
-    let advice = advise`${snapshots} lists them as unreplicated. Restore that snapshot, or run ${dismissal(parts, [service])}.${forAll}`;
+    // A restore of that snapshot would set aside everything written since the failover.
+    const get = `robonet volume get ${service}/VOLUME PATH --snapshot ID`;
+    let advice = advise`${snapshots} lists them as unreplicated. Copy the files that you miss with \`${get}\`, then run ${dismissal(parts, [service])}.${forAll}`;
     if (memberOf(parts, loss.node) === undefined) advice = advise`Check the latest data, then run ${dismiss}.`;
     else if (!isOnline(parts, loss.node))
       advice = advise`When ${node} is back, it tells what was lost. To do without that, run ${dismiss}.`;
     return {
       code: 'VOLUME_CHANGES_LOST',
       severity: 'critical',
-      subject: `${service} ${String(loss.since)}`,
+      // The period that a pinned holder reports later is news for alerts.
+      subject: [service, loss.since, loss.until].join(' ').trim(),
       service,
       text: `service ${service} failed over and ${describeLoss({ ...loss, node })}`,
       summary: `failed over, and may lack the last changes made on ${node}${extent}`,
@@ -345,29 +350,38 @@ export class Problems {
   }
 
   #lagging(): readonly Problem[] {
+    const earlier = this.#returnedAt;
+    this.#returnedAt = new Map();
     return this.#local.all().flatMap(({ set: { service, record }, holder }) =>
       record.standbys.flatMap((node): Problem[] => {
         const { lagMs = 0, ageMs = null, failure } = holder?.replicator.statusOf(node) ?? {};
-        if (lagMs < LIMITS.lagWarningMs) return [];
+        if (lagMs < CURRENT_LAG_MS) return [];
         const name = nameOf(this.#parts, node);
-        const cause = isOnline(this.#parts, node)
-          ? (holder?.failure?.text ?? failure ?? this.#whyNoCopy(name))
-          : `${name} is offline`;
+        const subject = `${service} on ${name}`;
+        const isUp = isOnline(this.#parts, node);
+        if (!isUp || earlier.has(subject))
+          this.#returnedAt.set(subject, earlier.get(subject) ?? (isUp ? sinceBoot() : null));
+        const backForMs = sinceBoot() - (this.#returnedAt.get(subject) ?? -Infinity);
+        const isCatchingUp = isUp && backForMs < LIMITS.lagAlertMs && holder?.failure === undefined;
+        const common = {
+          code: 'VOLUME_LAGGING',
+          subject,
+          service,
+          explains: [fact('copied', service)],
+          dependsOn: needsOfCopy(service, node),
+        };
+        if (isCatchingUp) {
+          const summary = `the copy on ${name} is catching up`;
+          return [
+            { ...common, severity: 'notice', text: `${service}: ${summary}`, summary, next: `Leave ${name} on.` },
+          ];
+        }
+        if (lagMs < LIMITS.lagWarningMs) return [];
+        const cause = isUp ? (holder?.failure?.text ?? failure ?? this.#whyNoCopy(name)) : `${name} is offline`;
         const text = `the copy of ${service}'s volumes on ${name} is ${ageMs === null ? 'not up to date after ' : 'behind by '}${formatDuration(lagMs)}: ${cause}`;
         const severity = lagMs < LIMITS.lagAlertMs ? 'warning' : 'critical';
-        return [
-          {
-            code: 'VOLUME_LAGGING',
-            severity,
-            subject: `${service} on ${name}`,
-            text,
-            service,
-            summary: `the copy on ${name} is behind${isOnline(this.#parts, node) ? `: ${cause}` : ''}`,
-            explains: [fact('copied', service)],
-            dependsOn: needsOfCopy(service, node),
-            ...advise`See ${show(service)}.`,
-          },
-        ];
+        const advice = advise`See ${show(service)}. If the copy makes no progress, check the network and the disk of ${name}.`;
+        return [{ ...common, severity, text, summary: `the copy on ${name} is behind`, ...advice }];
       }),
     );
   }
@@ -385,7 +399,8 @@ export class Problems {
     const { sets, platform } = this.#parts;
     if (sets.local.list('', { limit: 1 }).entries.length === 0) return [];
     const text = this.#diskFailure();
-    const next = 'Free space on it, or check its cable. If that does not help, reboot the node.';
+    const first = isDiskHung(this.#parts) ? 'Check its cable and power' : 'Free space on it, or check its cable';
+    const next = `${first}. If that does not help, reboot the node.`;
     const failed: Problem[] =
       text === undefined ? [] : [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', text, next }];
     const low = lowSpace(
@@ -417,8 +432,22 @@ function lastStandbyCopy(parts: Parts, name: string, { holder, standbys }: Volum
   return [{ kind: 'volume', name, text, blocks: false, folder: name, next: `Run \`robonet volume show ${name}\`.` }];
 }
 
-/** Volumes that can move block a drain until they have. The others are named as data that stays. */
 export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
+  return [...volumesOn(parts, node), ...unreplicatedOn(parts, node)];
+}
+
+/** Only a former holder has the changes that a failover lost. They count until the owner dismisses the loss. */
+function unreplicatedOn(parts: Parts, node: string): readonly Holding[] {
+  return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
+    if (!lossesOf(value).some((loss) => loss.node === node)) return [];
+    const text = `any unreplicated changes of ${name} from before its failover stay on ${nameOf(parts, node)}`;
+    const next = `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${name}\`.`;
+    return [{ kind: 'snapshot', name, text, blocks: false, folder: name, next }];
+  });
+}
+
+/** Volumes that can move block a drain until they have. The others are named as data that stays. */
+function volumesOn(parts: Parts, node: string): readonly Holding[] {
   return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
     if (isEmpty(value)) return [];
     if (value.holder !== node) return lastStandbyCopy(parts, name, value, node);

@@ -278,7 +278,8 @@ export class Replicator {
         () => void Object.assign(peer, { matchedAt: newest.at, failure: undefined }),
         (error: unknown) => {
           peer.failure = {
-            text: messageOf(error),
+            text:
+              error instanceof Error && error.name === 'AbortError' ? 'the transfer was interrupted' : messageOf(error),
             retryAt: sinceBoot() + retryDelayMs(failures, sinceBoot() - startedAt),
             count: failures + 1,
           };

@@ -13,6 +13,7 @@ import {
   compareSnapshots,
   contradictionOf,
   newestOf,
+  isAbandoned,
   parseSnapshot,
   type Snapshot,
   snapshotToRestore,
@@ -99,6 +100,7 @@ export class Requests {
       snapshot,
       at: parseSnapshot(snapshot).at,
       undo: null,
+      ...(isAbandoned(parseSnapshot(snapshot), record.forks) && { isAbandoned: true }),
     };
     if (dryRun) return result;
     await keepUndoPoint(this.#parts, service, this.#principal, 'data');
@@ -205,7 +207,7 @@ export class Requests {
     if (report === undefined)
       throw refused(`${holder} holds the volumes of ${service}, and does not respond`, 'Try again.');
     const all = (await listSnapshots(this.#parts, found))
-      .filter(({ isAbandoned }) => isAbandoned !== true)
+      .filter((each) => each.isAbandoned !== true)
       .map(({ id }) => id);
     const own = report.snapshots.filter((id) => all.includes(id));
     const snapshot = snapshotToRestore(own, all, at);

@@ -159,11 +159,16 @@ export async function restoreVolume(invocation: Invocation, context: VerbContext
   const input = { ...inputOf(invocation), at: invocation.number('at'), snapshot: invocation.text('snapshot') };
   const result = await clientFor(invocation).call('volumes.restore', input, { signal, timeoutMs: 0 });
   const what = `the volumes of ${result.service} to snapshot ${result.snapshot} of ${formatTimestamp(result.at)}`;
-  if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`);
+  const since = result.isAbandoned === true ? 'the failover or undone update that left that snapshot behind' : 'then';
+  const aside = `everything that ${result.service} has written since ${since}`;
+  if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`, `set aside ${aside}`);
   output.document('volume-restore', result);
   output.line(`Restored ${what}.`);
   if (result.undo !== null)
-    output.line(`To undo it, run \`robonet volume restore ${result.service} --snapshot ${result.undo}\`.`);
+    output.line(
+      `Set aside ${aside}.`,
+      `To undo it, run \`robonet volume restore ${result.service} --snapshot ${result.undo}\`.`,
+    );
   return undefined;
 }
 

@@ -120,9 +120,12 @@ export async function retireNode(invocation: Invocation, context: VerbContext): 
 function requireNoData(name: string, copies: readonly OnlyCopy[]): void {
   const staying = copies.map(({ text }) => text);
   if (staying.length === 0) return;
+  const step = copies.every(({ kind }) => kind === 'snapshot')
+    ? `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${copies.map((each) => each.name).join(' ')}\``
+    : 'Let another node take it with `robonet node prepare NODE`, or copy it';
   throw new Fault('RN-MESH-072', printable(`${name} has data that cannot move: ${staying.join('; ')}`), {
     effect: 'It is still a member.',
-    next: `Let another node take it with \`robonet node prepare NODE\`, or copy it. \`robonet node forget ${name}\` leaves it behind.`,
+    next: printable(`${step}. \`robonet node forget ${name}\` leaves it behind.`),
   });
 }
 

@@ -31,7 +31,7 @@ export const linesOf = (entry: Entry): readonly ListedProblem[] => [entry, ...en
 
 /** A short answer leaves out notices, except those that would make its "all is well" false. */
 export function isWorthSaying({ severity, code }: Pick<ListedProblem, 'severity' | 'code'>): boolean {
-  return severity !== 'notice' || code === 'OBLIGATION_PENDING' || code === 'BACKUP_MISSING';
+  return severity !== 'notice' || ['OBLIGATION_PENDING', 'BACKUP_MISSING', 'VOLUME_LAGGING'].includes(code);
 }
 
 /** For a short answer: the problems, and then each unconfirmed obligation that has none yet. */
