@@ -26,7 +26,7 @@ interface Wanted {
 const unhealthy = (service: string): Availability => ({
   service,
   survives: [],
-  text: 'is not healthy on any reachable node',
+  text: 'lacks a healthy replica on a reachable node',
 });
 
 export async function availabilityOf(parts: Parts): Promise<readonly Availability[]> {

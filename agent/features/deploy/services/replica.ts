@@ -319,6 +319,9 @@ export class Replica {
     };
     const askedAt = systemClock.mono();
     const failure = running.pid === 0 ? null : (running.unready ?? (await probe(assignment, supervisor, readSecrets)));
+    // A move may have stopped the service since it was inspected.
+    const isFirstFailure = failure !== null && health.status.state === 'healthy';
+    if (isFirstFailure && processOf(await supervisor.inspect(name), assignment) !== 'assigned') return 0;
     if (health !== this.#health) return 0;
     if (failure !== null && this.#host.wasFrozenInLast?.(systemClock.mono() - askedAt) === true) return FROZEN;
     health.endWait();

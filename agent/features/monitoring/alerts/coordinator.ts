@@ -169,7 +169,7 @@ export class Coordinator {
   #evaluate(): void {
     const { node, clock } = this.#platform;
     const { problems } = this.#mesh;
-    problems.refresh();
+    problems.refresh(this.#store.list());
     const changed = evaluate(this.#store.list(), {
       now: clock.now().wall,
       settings: this.#store.settings,

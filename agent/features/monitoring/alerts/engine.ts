@@ -190,7 +190,13 @@ function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
 
 /** Receivers that were told of an alert also hear of its end, even during a silence. */
 function resolved(alert: Alert, { now, settings }: Situation): Alert {
-  return queued({ ...alert, state: 'resolved', endedAt: now }, alert.queuedAt === null ? [] : settings.receivers, now);
+  // Subjects that a silence has held back must not count as sent.
+  const nodes = alert.hasNews ? alert.nodes.map(({ aid, name }) => ({ aid, name })) : alert.nodes;
+  return queued(
+    { ...alert, nodes, state: 'resolved', endedAt: now },
+    alert.queuedAt === null ? [] : settings.receivers,
+    now,
+  );
 }
 
 function summaryOf(rule: Rule, nodes: Alert['nodes'], observed: ReadonlyMap<string, Observation>): string {

@@ -12,6 +12,8 @@ export const ALERT_LIMITS = {
   evaluateMs: 5 * SECOND,
   /** An alert waits this long for other nodes that cross the same threshold. */
   groupWaitMs: 12 * SECOND,
+  /** A node counts as offline from its last answer, but from at most this long before that was noticed. */
+  detectionMsMax: 30 * SECOND,
   /** Disks or services that one alert tells apart on a node. */
   subjectsMax: 20,
   /** A node's report counts for this long. */

@@ -31,7 +31,7 @@ export class MeshWatch {
 
   refresh(): void {
     const status = { ...this.#platform.node.ownStatus(), nodes: this.#platform.members.list() };
-    const { mono } = this.#platform.clock.now();
+    const { mono, wall } = this.#platform.clock.now();
     const margin = quorumMargin(status) ?? -1;
     const nodes = status.state === 'member' ? status.nodes : [];
     const online = nodes.filter(({ self, liveness }) => self || liveness === 'up');
@@ -46,11 +46,18 @@ export class MeshWatch {
     const [deputy] = candidates.sort((a, b) => Number(b.voter) - Number(a.voter) || (a.aid < b.aid ? -1 : 1));
     if (leader === undefined) this.coordinator = mono - this.#ledAt >= LIMITS.leaderlessMs ? deputy : undefined;
     else this.coordinator = hasFailedFeature(leader, 'alerts') ? deputy : leader;
+    const startOf = (rule: string, lastSeen: number | null): number => {
+      const silentMs = rule === 'node-down' && lastSeen !== null ? Math.max(0, wall - lastSeen) : 0;
+      return mono - Math.min(silentMs, LIMITS.detectionMsMax);
+    };
     this.#conditions = new Map(
       [...membershipConditions(nodes, margin, this.hasLeader)].map(([rule, affected]) => [
         rule,
         new Map(
-          affected.map(({ aid, name }) => [aid, { name, since: this.#conditions.get(rule)?.get(aid)?.since ?? mono }]),
+          affected.map(({ aid, name, lastSeen }) => [
+            aid,
+            { name, since: this.#conditions.get(rule)?.get(aid)?.since ?? startOf(rule, lastSeen) },
+          ]),
         ),
       ]),
     );

@@ -4,6 +4,7 @@ import { type Check, type Located, namesOf } from '#agent/features/cluster/statu
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Observation } from './engine.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import type { Alert } from './records.ts';
 import { COVERED_CODES } from './rules.ts';
 import { MINUTE } from '#core/time/time.ts';
 
@@ -15,6 +16,19 @@ const LATE_CONSEQUENCE_MS = 10 * MINUTE;
 
 const keyOf = ({ node, problem }: Located): string => `${problem.code} ${(node ?? MESH).aid}`;
 
+/** A loss outlasts its cause. The cause's alert stores this subject, so that no coordinator sends a second alert. */
+function lossSubjectOf({ problem: { code, subject = '' } }: Located): string | undefined {
+  return code === 'VOLUME_CHANGES_LOST' ? `loss ${subject}` : undefined;
+}
+
+/** Services that fare alike share a line. */
+function linesOf(problems: readonly Located[]): readonly string[] {
+  return [...Map.groupBy(problems, ({ problem }) => problem.summary ?? problem.text)].map(([text, group]) => {
+    const services = group.flatMap(({ problem }) => (problem.summary === undefined ? [] : (problem.service ?? [])));
+    return services.length === 0 ? text : `${namesOf(services)}: ${text}`;
+  });
+}
+
 export class ProblemWatch {
   checks: ReadonlyMap<string, Check> = new Map();
   problems: readonly Located[] = [];
@@ -23,6 +37,8 @@ export class ProblemWatch {
   /** Members that have announced a change since they were last asked. */
   readonly #changed = new Set<string>();
   #since = new Map<string, number>();
+  /** The subjects of the critical alerts that were queued for delivery. */
+  #sent = new Set<string | undefined>();
 
   constructor(platform: Platform, health: HealthInterface) {
     this.#platform = platform;
@@ -42,7 +58,9 @@ export class ProblemWatch {
   }
 
   /** Does not wait for the members; their answers count from the next call on. */
-  refresh(): void {
+  refresh(alerts: readonly Alert[]): void {
+    const sent = alerts.filter(({ severity, hasNews }) => severity === 'critical' && !hasNews);
+    this.#sent = new Set(sent.flatMap(({ nodes }) => nodes.flatMap(({ subjects = [] }) => subjects)));
     void this.#health.refresh(({ aid }, last) =>
       this.#changed.delete(aid) ? 0 : 'report' in last ? LIMITS.recheckMs : LIMITS.reportValidMs,
     );
@@ -62,15 +80,15 @@ export class ProblemWatch {
   consequencesOf(aid: string): Pick<Observation, 'detail' | 'subjects'> {
     const key = `NODE_DOWN ${aid}`;
     const following = this.problems.filter(({ causes = [] }) => causes.some((cause) => keyOf(cause) === key));
-    const lines = [...Map.groupBy(following, ({ problem }) => problem.summary ?? problem.text)].map(([text, group]) => {
-      const services = group.flatMap(({ problem }) => (problem.summary === undefined ? [] : (problem.service ?? [])));
-      return services.length === 0 ? text : `${namesOf(services)}: ${text}`;
-    });
+    const lines = linesOf(following);
     const lateFrom = (this.#since.get(key) ?? Infinity) + LATE_CONSEQUENCE_MS;
     const late = following.filter(
       (each) => each.problem.severity === 'critical' && (this.#since.get(keyOf(each)) ?? 0) > lateFrom,
     );
-    const subjects = [...new Set(late.map(({ problem }) => problem.code))];
+    const subjects = [
+      ...new Set(late.map(({ problem }) => problem.code)),
+      ...following.flatMap((each) => lossSubjectOf(each) ?? []),
+    ];
     return { detail: lines.join('; ').slice(0, 2 * DETAIL_CHARACTERS_MAX), ...(subjects.length > 0 && { subjects }) };
   }
 
@@ -89,15 +107,23 @@ export class ProblemWatch {
       const causes = group.map(({ problem: { text } }) =>
         text.startsWith(`${name}: `) ? text.slice(name.length + 2) : text,
       );
+      const losses = this.problems.filter(
+        (each) => lossSubjectOf(each) !== undefined && each.causes?.some((cause) => keyOf(cause) === `${code} ${aid}`),
+      );
+      const summary = [causes, linesOf(losses)]
+        .flatMap((lines) => lines.join('; ').slice(0, DETAIL_CHARACTERS_MAX) || [])
+        .join('; ');
+      const subjects = group.flatMap(({ problem }) => problem.subject?.slice(0, 64) ?? []).slice(0, 10);
       return {
         aid,
         name,
-        detail:
-          `${causes.join('; ').slice(0, DETAIL_CHARACTERS_MAX)}. ${group[0]?.problem.next.slice(0, DETAIL_CHARACTERS_MAX) ?? ''}`.trim(),
-        subjects: group.flatMap(({ problem }) => problem.subject?.slice(0, 64) ?? []).slice(0, 10),
+        detail: `${summary}. ${group[0]?.problem.next.slice(0, DETAIL_CHARACTERS_MAX) ?? ''}`.trim(),
+        subjects: [...subjects, ...losses.flatMap((each) => lossSubjectOf(each) ?? [])],
         forMs: mono - (this.#since.get(`${code} ${aid}`) ?? mono),
         ageMs: 0,
-        isConsequence: isCriticalOnly && group.every((each) => each.causes?.some(hasAlert) === true),
+        isConsequence:
+          isCriticalOnly &&
+          group.every((each) => each.causes?.some(hasAlert) === true || this.#sent.has(lossSubjectOf(each))),
       };
     });
   }

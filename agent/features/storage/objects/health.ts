@@ -178,7 +178,7 @@ export function problemsOf(
     problems.push({
       code: 'OBJECT_REDUNDANCY',
       severity: 'warning',
-      text: degradedText(nodes, copiesWanted),
+      text: degradedText(nodes, copiesWanted) + (objects === 0 ? ' (only internal files and old versions)' : ''),
       dependsOn,
       ...advise`See ${SHOW}.`,
     });

@@ -33,6 +33,10 @@ async function replaceDisk(world: World, machine: SimMachine): Promise<void> {
   await off;
 }
 
+async function alertsSoFar(world: World) {
+  return JSON.parse(await world.must('alerts --all --json')).alerts;
+}
+
 export const scenarios: Record<string, Scenario> = {
   async 'twenty apps on one node fit on a screen, and each risk shows until it is accepted'(world) {
     const owner = await household(world, 1);
@@ -80,6 +84,58 @@ export const scenarios: Record<string, Scenario> = {
     const { alerts } = await world.terminal().api('alerts.list');
     assert.equal(alerts.map(({ rule }) => rule).join(), 'node-down');
     assert.match(alerts[0].summary, /app1: failed over.*up to \d+ seconds/);
+  },
+
+  async 'after an outage, lost changes send one alert, are fetched, and hold up a retirement'(world) {
+    await Owner.setUp(world, 3, 1);
+    const { holder } = world.apps[0];
+    const outage = inject(world, 'unplug', holder, 90_000);
+    await sleep(79_000);
+    assert.equal((await alertsSoFar(world)).length, 1);
+    await outage;
+    await sleep(60_000);
+    assert.equal((await alertsSoFar(world)).map(({ rule }) => rule).join(), 'node-down');
+    const out = await statusWithin(world, 25);
+    assert.match(out, /^critical .*failed over[^]*robonet volume get app1/m);
+    assert.doesNotMatch(out, /restore/i);
+    const [kept] = /\S+-unreplicated/.exec(await world.must('volume snapshots app1'));
+    assert.match(await world.must(`volume restore app1 --snapshot ${kept} --dry-run`), /set aside.*since the failover/);
+    const retire = `node retire ${holder.name} --dry-run`;
+    await assert.rejects(world.must(retire, world.terminal(holder)), /unreplicated changes of app1/);
+    await world.must('volume dismiss app1');
+    await world.must(retire, world.terminal(holder));
+  },
+
+  async 'after an outage too short for an alert, lost changes send their own'(world) {
+    await Owner.setUp(world, 3, 1);
+    await inject(world, 'unplug', world.apps[0].holder, 35_000);
+    await sleep(50_000);
+    assert.equal((await alertsSoFar(world)).map(({ rule }) => rule).join(), 'volume-changes-lost');
+  },
+
+  async 'after an outage of a disk, its one alert has named the loss, which an idle app withdraws'(world) {
+    await Owner.setUp(world, 3, 2);
+    const [{ holder }, idle] = world.apps;
+    await world.must(`volume move app2 --to ${holder.name}`);
+    idle.intervalMs = Infinity;
+    await sleep(15_000);
+    await inject(world, 'disk-hung', holder, 95_000);
+    await sleep(50_000);
+    assert.doesNotMatch(await statusWithin(world, 25), /app2.* failed over/);
+    const alerts = await alertsSoFar(world);
+    assert.equal(alerts.map(({ rule }) => rule).join(), 'volume-unavailable');
+    assert.match(alerts[0].summary, /app1.*: failed over/);
+  },
+
+  async 'after an outage, a standby that catches up is a notice until it is overdue'(world) {
+    await Owner.setUp(world, 3, 1);
+    const standby = world.members.findLast((each) => each !== world.apps[0].holder);
+    await inject(world, 'unplug', standby, 70_000);
+    standby.callFaults.add((name) => (/\.(receive|writeLog)$/.test(name) ? sleep(600_000) : undefined));
+    await sleep(30_000);
+    assert.match(await statusWithin(world, 25), /^notice .*app1.* is catching up/m);
+    await sleep(300_000);
+    assert.match(await statusWithin(world, 25), /^critical .*app1.* is behind/m);
   },
 
   async 'an app does not survive its node while only that node connects the others'(world) {

@@ -14,7 +14,7 @@ export function withCauses(problems: readonly Located[]): readonly Located[] {
     const explaining = (facts: readonly string[]): Located[] => facts.flatMap((fact) => explanations.get(fact) ?? []);
     const better = isVague(problem) ? explaining(explains).filter((other) => !isVague(other.problem)) : [];
     const causes = explaining(dependsOn).filter((other) => isVague(problem) || !isVague(other.problem));
-    return better[0] ?? causes[0];
+    return better[0] ?? causes[0] ?? explaining(failoverFactsOf(problem, problems))[0];
   };
   const chainOf = (start: Located): readonly Located[] => {
     const chain: Located[] = [];
@@ -29,6 +29,15 @@ export function withCauses(problems: readonly Located[]): readonly Located[] {
     .map((each) => ({ ...each, causes: chainOf(each) }))
     .filter(({ problem, causes }) => causes.length === 0 || !isVague(problem) || problem.severity === 'critical')
     .map(withoutEarlyStep);
+}
+
+/** A service that is starting after a failover, and is not overdue, shares the cause of that failover. */
+function failoverFactsOf({ code, service }: Located['problem'], problems: readonly Located[]): readonly string[] {
+  if (code !== 'OBLIGATION_PENDING') return [];
+  const losses = problems.filter(
+    ({ problem }) => problem.code === 'VOLUME_CHANGES_LOST' && problem.service === service,
+  );
+  return losses.flatMap(({ problem }) => problem.dependsOn ?? []);
 }
 
 /** Leaves out a step that would fail while the cause lasts, such as a dismissal that waits for its service's health. */

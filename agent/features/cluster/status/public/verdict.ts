@@ -99,7 +99,8 @@ export function unconfirmed(obligations: readonly ListedObligation[] = []): read
 /** "not confirmed yet: wiki (serving)"; null if there is none. */
 export function unconfirmedText(obligations?: readonly ListedObligation[]): string | null {
   const groups = [...Map.groupBy(unconfirmed(obligations), ({ kind }) => kind)].map(
-    ([kind, group]) => `${namesOf([...new Set(group.map(({ subject }) => subject))])} (${OBLIGATION_WORDS[kind]})`,
+    ([kind, group]) =>
+      `${namesOf([...new Set(group.map(({ subject }) => subject))].sort())} (${OBLIGATION_WORDS[kind]})`,
   );
   return groups.length === 0 ? null : `not confirmed yet: ${groups.join('; ')}`;
 }
