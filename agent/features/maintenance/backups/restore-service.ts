@@ -42,8 +42,8 @@ export function restoreHandlers(parts: Parts): Handlers {
   /** Other nodes accept only a token that was signed for this one. */
   const adminOf = (by: Principal, session: string | undefined): Principal => {
     const own = authority.ofPeer(members.self().aid, session);
-    const proof = own.key !== undefined && own.key === by.key ? own.proof : by.proof;
-    return { ...requireAdmin(by), role: 'admin', proof };
+    requireAdmin(by);
+    return { ...(own.key !== undefined && own.key === by.key ? own : by), role: 'admin' };
   };
   return {
     api: {
@@ -72,7 +72,9 @@ export function restoreHandlers(parts: Parts): Handlers {
           (request.app === undefined ? request.as : request.volume) !== undefined
         )
           throw new Fault('RN-CLI-001', 'a folder must be absolute, `as` needs `app`, and `app` excludes `volume`');
-        return asLines(runner.plan(request, key, verifies, adminOf(principal, session), signal));
+        // The node that the request came through decides whether its credentials count.
+        const by = { ...adminOf(principal, session), node: principal.node };
+        return asLines(runner.plan(request, key, verifies, by, signal));
       },
       'backups.follow-here': ({ id, session }, { principal, signal }) =>
         asLines(runner.follow(id, adminOf(principal, session), signal)),
