@@ -10,6 +10,7 @@ import { backups } from './features/maintenance/backups/feature.ts';
 import { catalog } from './features/deploy/catalog/feature.ts';
 import { config } from './features/cluster/config/feature.ts';
 import { discovery } from './features/cluster/discovery/feature.ts';
+import { disks } from './features/maintenance/disks/feature.ts';
 import { drills } from './features/security/drills/feature.ts';
 import { federation } from './features/work/federation/feature.ts';
 import { files } from './features/work/files/feature.ts';
@@ -61,6 +62,7 @@ export const features: readonly Feature[] = [
   objects,
   s3,
   volumes,
+  disks,
   images,
   tasks,
   metrics,

@@ -20,6 +20,7 @@ export const FREQUENT_COMMANDS = new Map<string, readonly Declarations[]>([
     [
       () => import('./features/storage/objects/commands.ts'),
       () => import('./features/storage/s3/commands.ts'),
+      () => import('./features/maintenance/disks/commands.ts'),
       async () => {
         const { commandsFor } = await import('./features/maintenance/backups/commands.ts');
         return { commands: commandsFor(async () => (await import('./features.ts')).features) };

@@ -27,6 +27,7 @@ declare module '#core/node/command-line/invocation.ts' {
     drill: true;
     dryRun: true;
     env: true;
+    erase: true;
     escrowed: true;
     everywhere: true;
     explain: true;

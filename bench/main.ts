@@ -21,6 +21,8 @@ const { values, positionals } = parseArgs({
     'idle-seconds': { type: 'string' },
     photos: { type: 'string' },
     apps: { type: 'string' },
+    moves: { type: 'string' },
+    megabytes: { type: 'string' },
     parts: { type: 'string' },
     minutes: { type: 'string' },
   },
@@ -54,6 +56,8 @@ const options: SuiteOptions = {
   minutes: values.minutes === undefined ? undefined : Number(values.minutes),
   photos: values.photos === undefined ? undefined : Number(values.photos),
   apps: values.apps === undefined ? undefined : Number(values.apps),
+  moves: values.moves === undefined ? undefined : Number(values.moves),
+  megabytes: values.megabytes === undefined ? undefined : Number(values.megabytes),
   parts: values.parts?.split(','),
   say,
 };

@@ -14,6 +14,8 @@ export interface SuiteOptions {
   readonly minutes: number | undefined;
   readonly photos: number | undefined;
   readonly apps: number | undefined;
+  readonly moves: number | undefined;
+  readonly megabytes: number | undefined;
   readonly parts: readonly string[] | undefined;
   /** Reports progress. */
   readonly say: (line: string) => void;

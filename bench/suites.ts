@@ -98,6 +98,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   joins: async ({ joiners, say }) => tabulate(await runJoins(joiners, say), (rows) => rows.map(joinLine).join('\n')),
   kv: async (options) => (await import('./decisions/run.ts')).runWrites(options),
   decisions: async (options) => (await import('./decisions/run.ts')).runFailover(options),
+  disks: async (options) => (await import('./disks/run.ts')).run(options),
   household: async (options) => (await import('./household/run.ts')).run(options),
   'idle-app': async (options) => (await import('./idle-app/run.ts')).run(options),
   pressure: async (options) => (await import('./pressure/run.ts')).run(options),

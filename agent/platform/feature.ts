@@ -22,7 +22,7 @@ import type {
   StreamHandlers,
 } from './contract/contract.ts';
 import type { StartLoop } from './control/loops.ts';
-import type { DataDisk } from './state/data-disk.ts';
+import type { DataDisk, DataMover } from './state/data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health/health.ts';
 import type { Obligation } from './health/obligation.ts';
 import type { Advice } from './health/remedy.ts';
@@ -105,6 +105,8 @@ export interface Feature {
   readonly failoverSecrets?: (platform: Platform) => readonly string[];
   /** Whether an admin has approved that this node regularly exports the mesh's data, which is then no anomaly. */
   readonly approvesExports?: (platform: Platform, node: string) => boolean;
+  /** Moves all of a node's data, for the method `objects.move` of an earlier feature. */
+  readonly dataMover?: (platform: Platform) => Promise<DataMover>;
   readonly undoable?: readonly UndoableKeys[];
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;

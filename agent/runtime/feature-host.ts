@@ -104,6 +104,7 @@ export class FeatureHost {
     this.#operations = new Operations(node, (name) => this.#route('operations', name), this.#stopping.signal);
     this.#workloads = new WorkloadRegistry({
       ...environment,
+      dataDisk: this.#dataDisk,
       isSelf: (aid) => aid === this.#members.self().aid,
       hooks: async (aid) =>
         (await Promise.all([...this.#running.values()].map(async (service) => service.drain?.(aid) ?? []))).flat(),

@@ -16,10 +16,9 @@ export async function allowAgentWrites(folder: string, restarts: boolean, note: 
   const mountPoint = mountPointOf(realpathSync(folder));
   if (/[\p{Cc}"\\]/u.test(mountPoint))
     throw new Fault('RN-CLI-001', 'the path of the disk has a quote, a backslash or a control character');
-  const path = join(`${UNIT_PATH}.d`, `disk-${createHash('sha256').update(mountPoint).digest('hex').slice(0, 8)}.conf`);
+  const { path, text } = dropInFor(mountPoint);
   if (!existsSync(path)) {
     requireRoot();
-    const text = `# Written by robonet for a data disk. The agent also starts without the disk.\n[Service]\nReadWritePaths="-${mountPoint.replaceAll('%', '%%')}"\n`;
     await perform(
       [{ kind: 'make-directory', path: dirname(path) }, { kind: 'write-unit', path, text }, systemctl('daemon-reload')],
       () => undefined,
@@ -28,6 +27,13 @@ export async function allowAgentWrites(folder: string, restarts: boolean, note: 
   if (!restarts) return;
   note(`restarting the agent, so that it may write to ${mountPoint}`);
   await restartService();
+}
+
+export function dropInFor(mountPoint: string): { readonly path: string; readonly text: string } {
+  return {
+    path: join(`${UNIT_PATH}.d`, `disk-${createHash('sha256').update(mountPoint).digest('hex').slice(0, 8)}.conf`),
+    text: `# Written by robonet for a data disk. The agent also starts without the disk.\n[Service]\nReadWritePaths="-${mountPoint.replaceAll('%', '%%')}"\n`,
+  };
 }
 
 /** Naming a folder below it would add a mount, which would keep the disk in use after it is unmounted. */

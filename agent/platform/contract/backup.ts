@@ -83,6 +83,8 @@ export interface StateKindOn<Host, Value> {
   hostPath?(platform: Host, id: string): Promise<string>;
   /** Whether the mesh's item is of no use with only these nodes. It then returns with an app that was lost. */
   isLost?(value: Value, nodes: Restore['nodes']): boolean;
+  /** Whether the mesh has the item's record without its content, as after a dead disk. It is then restored again. */
+  lacksContent?(name: string, api: ApiCaller): Promise<boolean>;
   /** For an item that the mesh lacks. It changes nothing. */
   plan(item: StateItem<Value>, restore: Restore): Promise<ItemPlan> | ItemPlan;
 }

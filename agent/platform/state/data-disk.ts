@@ -1,16 +1,62 @@
 /**
  * `platform.dataDisk`: the disk that holds this node's bulk data. The choice is recorded in the state folder and a marker on the disk
- * itself, so an empty mount point is never mistaken for an empty disk.
+ * itself, so neither an empty mount point nor another disk in its place is mistaken for it (docs/internals/disks.md).
  */
-import { existsSync, statSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import type { FeatureState } from './state.ts';
 import type { StateFile } from './state-file.ts';
 
 const MARKER = 'data-disk';
+/** The ID is the name of an empty folder beside the marker, so that checking it reads no file. */
+const ID_PREFIX = 'id-';
+/** Begins the ID that is added to a marker without one, which thus still matches a choice without one. */
+const ADDED_ID = 'added';
 
-type Choice = { readonly path: string; readonly root: string } | null;
+export interface ChosenDisk {
+  readonly path: string;
+  /** This node's folder on it. */
+  readonly root: string;
+  /** Also on the disk. A disk that was chosen up to release 0.3 has none, and the volumes may then be elsewhere. */
+  readonly id?: string | undefined;
+  /** Set if the agent mounts it: the file system's UUID, and the disk's model and size. */
+  readonly device?: { readonly uuid: string; readonly name: string } | undefined;
+  readonly hasImages?: boolean | undefined;
+}
+
+/** Null is the system disk. */
+export type Choice = ChosenDisk | null;
+
+export interface DiskMove {
+  readonly id: string;
+  /** Undefined if the record of the choice was lost. */
+  readonly from?: Choice | undefined;
+  readonly to: Choice;
+  /** `replace` and `adopt` go on without the former disk; with `adopt`, `to` is that disk at another path. */
+  readonly kind: 'copy' | 'replace' | 'adopt';
+  /** The missing folder of volumes that the owner has given up. */
+  readonly abandoned?: string | undefined;
+  readonly bytes: number;
+  /** On the new disk, at the start. */
+  readonly freeBytes: number;
+  /** Why it has stopped. The former disk is still in use. */
+  readonly failure?: string | undefined;
+  /** The folders to delete. The write that sets this is the switch: from then on, `to` is the data disk. */
+  readonly vacated?: readonly string[] | undefined;
+}
+
+export interface MoveRequest {
+  /** Null for the system disk. */
+  readonly path: string | null;
+  readonly replace: boolean;
+}
+
+export interface DataMover {
+  /** Reports until the move has ended. `signal` ends only the reports. */
+  move(request: MoveRequest, signal: AbortSignal): AsyncIterable<{ readonly copiedBytes: number }>;
+}
 
 export type DataDiskStatus =
   /** Bulk data is in the state folder. */
@@ -22,22 +68,57 @@ export type DataDiskStatus =
 export class DataDisk {
   readonly #stateDirectory: string;
   readonly #file: StateFile;
+  readonly #moveFile: StateFile;
   readonly #nodeId: () => string;
   /** Undefined until it has been read, and while it is lost. */
   #choice: Choice | undefined;
+  /** Undefined until it has been read. */
+  #move: DiskMove | null | undefined;
 
   constructor(stateDirectory: string, state: FeatureState, nodeId: () => string) {
     this.#stateDirectory = stateDirectory;
     this.#file = state.file({ name: 'data-disk.json', path: join(stateDirectory, 'data-disk.json'), isRebuilt: true });
+    this.#moveFile = state.file({
+      name: 'disk-move.json',
+      path: join(stateDirectory, 'disk-move.json'),
+      isCache: true,
+    });
     this.#nodeId = nodeId;
+  }
+
+  /** Undefined while the record is lost. */
+  get choice(): Choice | undefined {
+    if (this.move?.vacated !== undefined) return this.move.to;
+    if (this.#choice !== undefined) return this.#choice;
+    const { condition, value } = this.#file.readJson(parseChoice);
+    if (value !== undefined) this.#file.recovered();
+    this.#choice = condition === 'new' ? null : value;
+    return this.#choice;
+  }
+
+  get move(): DiskMove | null {
+    if (this.#move === undefined) this.#move = this.#moveFile.readJson(parseMove).value ?? null;
+    return this.#move;
+  }
+
+  /** The volumes are on the data disk, whatever their own record says. */
+  get hasVolumes(): boolean {
+    return this.choice?.id !== undefined || this.move?.vacated !== undefined;
   }
 
   /** Looks at the disk now. */
   status(): DataDiskStatus {
-    const choice = this.#read();
+    const { choice } = this;
     if (choice === undefined) return { kind: 'unknown' };
     if (choice === null) return { kind: 'system' };
-    return { kind: existsSync(join(choice.root, MARKER)) ? 'present' : 'missing', path: choice.path };
+    return { kind: this.isPresent(choice) ? 'present' : 'missing', path: choice.path };
+  }
+
+  isPresent(disk: Choice): boolean {
+    if (disk === null) return true;
+    if (disk.id !== undefined) return existsSync(join(disk.root, ID_PREFIX + disk.id));
+    const marker = readMarker(disk.root);
+    return marker !== undefined && matches(marker, disk);
   }
 
   /** A feature's folder on the data disk, or its folder in the state folder if none is chosen. Undefined while the disk is missing. */
@@ -52,9 +133,11 @@ export class DataDisk {
     return join(path === null ? join(this.#stateDirectory, 'features') : this.#rootOn(path), feature);
   }
 
-  /** Whether this node has put its marker on the disk before. */
-  isPrepared(path: string): boolean {
-    return existsSync(join(this.#rootOn(path), MARKER));
+  /** Whether the disk at this path is the chosen one. While the record is lost, any that this node has used counts. */
+  isChosenAt(path: string): boolean {
+    const { choice } = this;
+    const marker = readMarker(this.#rootOn(path));
+    return marker !== undefined && choice !== null && (choice === undefined || matches(marker, choice));
   }
 
   /** Whether the folder, or its nearest parent that exists, is on the same file system as the state folder. */
@@ -64,31 +147,59 @@ export class DataDisk {
   }
 
   /** Creates this node's folder on the disk. Throws if the agent cannot write there. */
-  prepare(path: string): void {
-    ensureDirectory(this.#rootOn(path));
-    replaceFile(join(this.#rootOn(path), MARKER), Buffer.from('roboNet keeps the data of one node in this folder.\n'));
+  prepare(path: string): ChosenDisk {
+    const root = this.#rootOn(path);
+    const marker = readMarker(root);
+    const id = marker?.id ?? (marker === undefined ? '' : ADDED_ID) + randomBytes(8).toString('hex');
+    ensureDirectory(join(root, ID_PREFIX + id));
+    replaceFile(join(root, MARKER), Buffer.from('roboNet keeps the data of one node in this folder.\n'));
+    return { path, root, id };
   }
 
-  /** Takes effect atomically. The caller has prepared the disk and copied the data. */
-  choose(path: string | null): void {
-    const choice = path === null ? null : { path, root: this.#rootOn(path) };
+  /** Atomic and durable. */
+  saveMove(move: DiskMove): void {
+    // A write that fails may have taken effect.
+    this.#move = undefined;
+    this.#moveFile.writeJson(move);
+    if (move.vacated !== undefined) this.#choose(move.to);
+  }
+
+  endMove(): void {
+    if (this.move?.vacated !== undefined) this.#choose(this.move.to);
+    this.#moveFile.remove();
+    this.#move = null;
+  }
+
+  #choose(choice: Choice): void {
     this.#file.writeJson(choice);
     this.#file.recovered();
     this.#choice = choice;
   }
 
-  /** Several nodes may share a network disk. A node keeps its folder when it gets a new identity. */
+  /** Several nodes may share a disk. A node keeps its folder when it gets a new identity. */
   #rootOn(path: string): string {
-    const choice = this.#read();
-    return choice?.path === path ? choice.root : join(path, 'robonet', this.#nodeId().slice(-12));
+    const known = [this.choice, this.move?.to].find((disk) => disk?.path === path);
+    return known?.root ?? join(path, 'robonet', this.#nodeId().slice(-12));
   }
+}
 
-  #read(): Choice | undefined {
-    if (this.#choice !== undefined) return this.#choice;
-    const { condition, value } = this.#file.readJson(parseChoice);
-    if (value !== undefined) this.#file.recovered();
-    this.#choice = condition === 'new' ? null : value;
-    return this.#choice;
+/** Such as "the data disk Samsung T7 (932 GiB)" or "the data disk at /mnt/usb". */
+export function describeDisk(disk: Choice | undefined): string {
+  if (disk === null) return 'the system disk';
+  return disk === undefined ? 'the data disk' : `the data disk ${disk.device?.name ?? `at ${disk.path}`}`;
+}
+
+function matches(marker: Pick<ChosenDisk, 'id'>, { id }: ChosenDisk): boolean {
+  return marker.id === id || (id === undefined && marker.id?.startsWith(ADDED_ID) === true);
+}
+
+function readMarker(root: string): Pick<ChosenDisk, 'id'> | undefined {
+  try {
+    const names = readdirSync(root);
+    const id = names.find((name) => name.startsWith(ID_PREFIX))?.slice(ID_PREFIX.length);
+    return id !== undefined || names.includes(MARKER) ? { id } : undefined;
+  } catch {
+    return undefined;
   }
 }
 
@@ -97,4 +208,9 @@ function parseChoice(json: unknown): Choice {
   if (choice !== null && (typeof choice.path !== 'string' || typeof choice.root !== 'string'))
     throw new TypeError('not a path');
   return choice;
+}
+
+function parseMove(json: unknown): DiskMove {
+  const move = json as DiskMove;
+  return { ...move, to: parseChoice(move.to) };
 }

@@ -1,5 +1,6 @@
 /** Podman's images, its installation, and commands that run once in a container. The agent has no capabilities, so units run them. */
 import { hash, randomBytes } from 'node:crypto';
+import { stat } from 'node:fs/promises';
 import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { type ExecOptions, IMAGE_REPOSITORY, localImage } from './containers.ts';
@@ -12,7 +13,7 @@ import { systemdHasController } from '../sandbox/this-machine.ts';
 import { systemClock } from '../time/clock.ts';
 import { RUN_OPTIONS } from './container-arguments.ts';
 import { inTerminal } from './terminal.ts';
-import { IMAGES_SCRIPT } from './shell/scripts.ts';
+import { IMAGES_SCRIPT, STORAGE_SCRIPT } from './shell/scripts.ts';
 import { runInTurn } from './container-shell.ts';
 
 /** Its warnings would mix with the command's own errors. */
@@ -84,6 +85,17 @@ export async function loadImage(layout: string, digest: string): Promise<void> {
 
 export async function unloadImage(digest: string): Promise<void> {
   await runAsRoot('removal of an image', ['/bin/sh', '-c', IMAGES_SCRIPT, 'sh', 'unload', localImage(digest)]);
+  imageList = undefined;
+}
+
+export async function bindStorage(storage: string, folder: string | null): Promise<void> {
+  const identify = (path: string): Promise<string> =>
+    stat(path).then(
+      ({ dev, ino }) => `${String(dev)}:${String(ino)}`,
+      () => path,
+    );
+  if (folder !== null && (await identify(folder)) === (await identify(storage))) return;
+  await runAsRoot("mounting of Podman's storage", ['/bin/sh', '-euc', STORAGE_SCRIPT, 'sh', storage, folder ?? '']);
   imageList = undefined;
 }
 

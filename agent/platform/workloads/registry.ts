@@ -8,8 +8,11 @@ import { holdingsOf } from './holdings.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { ContainerEngine } from './containers.ts';
 import { SERVICE_MANAGER, type ServiceManager } from './service-manager.ts';
+import type { DataDisk } from '../state/data-disk.ts';
+import { ImageStorage } from './image-storage.ts';
 
 interface Host {
+  readonly dataDisk: DataDisk;
   readonly machine: Machine;
   readonly runDirectory: string;
   readonly settings: { readonly tasks: boolean };
@@ -20,6 +23,7 @@ interface Host {
 
 export class WorkloadRegistry implements Workloads {
   readonly containers: ContainerEngine;
+  readonly imageStorage: ImageStorage;
   readonly #host: Host;
   readonly #manager: ServiceManager;
   readonly #tracked = new Set<WorkloadIdentity>();
@@ -31,7 +35,11 @@ export class WorkloadRegistry implements Workloads {
 
   readonly services: Workloads['services'] = {
     start: async (spec) => {
-      await this.#manager.start(spec);
+      const start = (): Promise<void> => this.#manager.start(spec);
+      if (spec.group === undefined) await start();
+      else if (spec.volumes === undefined) await this.imageStorage.use(start);
+      // It must not wait for the end of a move, which changes the paths of its volumes.
+      else await this.imageStorage.attach().then(start);
       this.#supervised.add(spec.name);
       this.#principals.set(spec.name, spec.principal);
     },
@@ -70,7 +78,14 @@ export class WorkloadRegistry implements Workloads {
   constructor(host: Host) {
     this.#host = host;
     this.#manager = host.machine.use(SERVICE_MANAGER);
-    this.containers = this.#manager;
+    this.imageStorage = new ImageStorage(this.#manager, host.dataDisk);
+    this.containers = {
+      ...this.#manager,
+      images: () => this.imageStorage.use(() => this.#manager.images()),
+      load: (layout, digest) => this.imageStorage.use(() => this.#manager.load(layout, digest)),
+      unload: (digest) => this.imageStorage.use(() => this.#manager.unload(digest)),
+      removeLeftovers: (services) => this.imageStorage.use(() => this.#manager.removeLeftovers(services)),
+    };
   }
 
   refusal(): string | null {

@@ -1,8 +1,11 @@
 /** Shell scripts that need root's capabilities. */
 import type { Writable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { releaseIfHandedOver } from '#core/node/block-pool.ts';
 import { rootShells } from './root-shell.ts';
 import { startRootUnit } from './root-unit.ts';
+
+const COMPLETE = 'complete';
 
 export interface RootScript {
   /** Runs with `sh -eu`. Its last lines on standard error become the message of a failure. */
@@ -48,6 +51,28 @@ async function* streamInOwnUnit(
 
 export async function runAsRoot(script: RootScript): Promise<string> {
   return Buffer.concat(await Array.fromAsync(streamAsRoot(script))).toString();
+}
+
+/** For long copies. The script's mounts are private and end with it, and its unwritten data is bounded. */
+export async function runWithOwnMounts(
+  script: string,
+  words: readonly string[],
+  signal?: AbortSignal,
+): Promise<string> {
+  const whole = `(\n${script}\n)\nprintf ${COMPLETE}`;
+  const command = ['unshare', '--mount', '--propagation=slave', '/bin/sh', '-euc', whole, 'sh', ...words];
+  const { child, ended } = await startRootUnit(command, undefined, ['IOWeight=10', 'MemoryHigh=256M']);
+  const stop = (): void => child.stop();
+  signal?.addEventListener('abort', stop);
+  if (signal?.aborted === true) stop();
+  child.stdin?.end();
+  const [output, error] = await Promise.all([text(child.stdout), ended]);
+  signal?.removeEventListener('abort', stop);
+  signal?.throwIfAborted();
+  if (error !== undefined) throw error;
+  // systemd counts an end by SIGTERM as a success.
+  if (!output.endsWith(COMPLETE)) throw new Error('a script was interrupted');
+  return output.slice(0, -COMPLETE.length);
 }
 
 async function feed(stdin: Writable | null, input: RootScript['input']): Promise<void> {

@@ -1,7 +1,7 @@
 /** The port to systemd and Podman. Features reach it through `platform.workloads`. Its drivers load on first use. */
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
 import type { MachineFolders, Port } from '../machine/machine.ts';
 import { type Confinement, confinementHere } from '../sandbox/this-machine.ts';
@@ -13,7 +13,7 @@ import { KeyedLock } from '../control/concurrency.ts';
 import type { MonitorHost } from './container-checks.ts';
 
 const SYSTEMD_HOMES = '/var/lib/robonet-services';
-const PODMAN_STORAGE = '/var/lib/containers';
+export const PODMAN_STORAGE = '/var/lib/containers/storage';
 /** One file of each line must exist. Netavark came with Podman 4. */
 const PODMAN_FILES = [
   ['/usr/bin/podman', '/usr/local/bin/podman'],
@@ -26,6 +26,8 @@ const CHANGE_MS = 15 * MINUTE;
 export interface ServiceManager extends Services, ContainerEngine {
   /** Why this machine cannot confine a process, or null. */
   missingSandbox(): string | null;
+  /** Podman keeps its images in this folder until the next boot; with null, in its own. Cheap if it does already. */
+  useStorage(folder: string | null): Promise<void>;
 }
 
 export const SERVICE_MANAGER: Port<ServiceManager> = {
@@ -50,6 +52,7 @@ export const SERVICE_MANAGER: Port<ServiceManager> = {
     load: 61 * MINUTE,
     images: QUERY_MS,
     unload: QUERY_MS,
+    useStorage: QUERY_MS,
     freeBytes: MINUTE,
     takenPorts: QUERY_MS,
     attach: MINUTE,
@@ -107,8 +110,10 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
     images: async () => (await podman()).loadedImages(),
     load: async (layout, digest) => (await podman()).loadImage(layout, digest),
     unload: async (digest) => (await podman()).unloadImage(digest),
+    useStorage: (folder) =>
+      changes.run(PODMAN_STORAGE, async () => (await podman()).bindStorage(PODMAN_STORAGE, folder)),
     freeBytes: async () => {
-      const { bavail, bsize } = await statfs(existsSync(PODMAN_STORAGE) ? PODMAN_STORAGE : '/var/lib');
+      const { bavail, bsize } = await statfs([PODMAN_STORAGE, dirname(PODMAN_STORAGE)].find(existsSync) ?? '/var/lib');
       return bavail * bsize;
     },
     takenPorts: async (...query) => (await drivers.containers()).takenPorts(...query),

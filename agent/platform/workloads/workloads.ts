@@ -4,6 +4,7 @@ import type { Principal } from '../contract/principal.ts';
 import type { Spawned } from '../sandbox/execution.ts';
 import type { SandboxCommand } from '../sandbox/sandbox.ts';
 import type { StrictCommand } from '../sandbox/strict/strict-sandbox.ts';
+import type { ImageStorage } from './image-storage.ts';
 import type { Exit } from './exit.ts';
 
 export const WORKLOAD_KINDS = ['task', 'worker', 'service', 'plugin', 'voice', 'action', 'backup'] as const;
@@ -171,6 +172,7 @@ export interface Workloads {
   strictLauncher(directory: string): Promise<StrictLaunch>;
   readonly services: Services;
   readonly containers: ContainerEngine;
+  readonly imageStorage: ImageStorage;
   /** Lists work that is not one process, such as a pool worker between jobs, until `work` settles. */
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result>;
   list(): readonly WorkloadIdentity[];

@@ -101,6 +101,10 @@ export const ACTIONS = {
     if (world.members.length === 1) await owner.run(`node take-over ${machine.name} --yes`);
     if (await owner.run(`node forget ${machine.name}`)) await owner.addNode();
   },
+  async 'change-disk'({ world, owner, machine, afterwards }) {
+    if (await owner.changeDisk(machine)) return;
+    afterwards.push(() => world.robonet(`store disk --resume --on ${machine.name} --yes`));
+  },
   async 'replace-disk'({ world, machine, durationMs }) {
     if (world.faults.hasDestroyed) return;
     const end = world.faults.begin([machine]);

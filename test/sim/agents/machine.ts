@@ -2,6 +2,8 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { features } from '#agent/features.ts';
+import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
+import { DISKS } from '#agent/features/maintenance/disks/port.ts';
 import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
 import { BACKUP_DISK } from '#agent/features/maintenance/backups/backup-disk.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
@@ -14,6 +16,7 @@ import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
 import { RESTIC } from '#agent/features/maintenance/backups/restic/port.ts';
 import { fakeRestic } from './fakes/restic.ts';
 import { fakeBackupDisk } from './fakes/backup-disk.ts';
+import { FakeDisks } from './fakes/disks.ts';
 import type { FakeHost, VolumeFiles } from './fakes/host.ts';
 import { simulateOwnCommands } from './fakes/own-commands.ts';
 import { FakeVolumeDisk } from './fakes/volume-disk.ts';
@@ -42,6 +45,7 @@ export class SimMachine implements NetworkHost, FakeHost {
   readonly address: string;
   readonly root: string;
   readonly disk = new FakeVolumeDisk(this);
+  readonly drives = new FakeDisks(this, this.disk);
   readonly workloads: FakeWorkloads<AppProgram>;
   readonly callFaults = new Set<CallFault>();
   isOn = false;
@@ -114,7 +118,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     this.isOn = true;
     this.bootedAt = now();
     this.#kernel = this.spawn();
-    for (const folder of ['/run', '/tmp']) rmSync(join(this.root, folder), { recursive: true, force: true });
+    for (const folder of ['/run', '/tmp', '/mnt']) rmSync(join(this.root, folder), { recursive: true, force: true });
     for (const folder of [FOLDERS.runDirectory, '/tmp']) mkdirSync(join(this.root, folder), { recursive: true });
     stageFacts(this.root, { '/proc/sys/kernel/random/boot_id': `boot-${this.#processCount}\n` });
     this.startAgent();
@@ -232,6 +236,8 @@ export class SimMachine implements NetworkHost, FakeHost {
   }
 
   #open<Calls extends object>(port: Port<Calls>): Calls {
+    if (port === DISKS) return this.drives.connect();
+    if (port === POOL_COPY) return this.drives.poolCopy();
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);
     if (port === RESTIC) return fakeRestic(this, this.workloads.hostFolders);

@@ -83,6 +83,11 @@ export class Owner {
     return withData ? this.rewind(app, `${line} --with-data`) : this.run(line);
   }
 
+  /** Plugs in a blank disk, and moves the node's data to it. */
+  changeDisk(machine: SimMachine): Promise<boolean> {
+    return this.run(`store disk ${machine.drives.plugIn()} --erase --on ${machine.name} --yes`);
+  }
+
   async backUp(): Promise<boolean> {
     const startedAt = now();
     const heads = this.#world.apps.flatMap((app) => (app.head === undefined ? [] : [[app, app.head.at] as const]));

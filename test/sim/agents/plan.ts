@@ -17,6 +17,8 @@ const LOSS_SHARE = 0.1;
 const LONE_FAULT_SHARE = 0.25;
 /** Of the runs: an app fills its disk after the faults, as one more step. */
 const RUNAWAY_SHARE = 0.06;
+/** Of the owner's steps. It is drawn apart from the others, so that most seeds with known results keep their plan. */
+const DISK_CHANGE_SHARE = 0.06;
 const NODE_COUNTS = [1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4];
 /** Of the steps. A run without faults shows that every command works. */
 const FAULT_SHARES = [0, 0.4, 0.5, 0.5, 0.5, 0.5, 0.6, 0.6, 0.6, 0.7, 1, 1];
@@ -28,7 +30,13 @@ const WEIGHTED_FAULTS: FaultKind[] = [
   'calls-fail',
   'power-cut-after-call',
 ];
-const WEIGHTED_ACTIONS = [...Object.keys(ACTIONS), 'bad-update', 'bad-update', 'move', 'move'];
+const WEIGHTED_ACTIONS = [
+  ...Object.keys(ACTIONS).filter((kind) => kind !== 'change-disk'),
+  'bad-update',
+  'bad-update',
+  'move',
+  'move',
+];
 
 const pick = <Item>(rng: Rng, items: readonly Item[]): Item => items[Math.floor(rng.next() * items.length)]!;
 
@@ -54,10 +62,12 @@ export function planOf(seedRng: Rng): { readonly nodes: number; readonly steps: 
     const isFault = rng.next() < faultShare;
     // A fault after a command comes while that runs. One after a fault comes during the failover, or after it.
     const waitMsMax = isFault && steps.at(-1)?.isFault === true ? 30_000 : 5_000;
+    const kind = pick(rng, isFault ? faultKinds : WEIGHTED_ACTIONS);
+    const changesDisk = !isFault && seedRng.fork(`disk ${number}`).next() < DISK_CHANGE_SHARE;
     steps.push({
       number,
       isFault,
-      kind: pick(rng, isFault ? faultKinds : WEIGHTED_ACTIONS),
+      kind: changesDisk ? 'change-disk' : kind,
       waitMs: rng.next() ** 2 * waitMsMax,
       durationMs: Math.round(1_000 + rng.next() * (rng.next() < 0.1 ? 100_000 : 25_000)),
       isOnHolder: rng.next() < 0.5,

@@ -43,6 +43,10 @@ const images: StateKind<z.infer<typeof saved>> = {
     const library = new Library(platform);
     yield* library.content(await library.objects(), digest, Infinity);
   },
+  lacksContent: async (digest, api) => {
+    const isKnown = (await api.call('images.list', {})).some((image) => image.digest === digest);
+    return isKnown && (await api.call('images.missing', { digests: [digest] })).length > 0;
+  },
   plan: async ({ name: digest, value: { name, tags, architectures, isPushed }, blobs = [] }, { api, nodes, read }) => {
     const pinned = `${name.replace(/@.*/, '')}@${digest}`;
     const present = [...new Set(nodes.map(({ architecture }) => architecture))];

@@ -143,7 +143,7 @@ export class Library {
     nonAdmin: string | undefined,
   ): AsyncGenerator<PullProgress, void, void> {
     const known = this.find(image);
-    if (known !== undefined && isEnough(known.value, freshness)) {
+    if (known !== undefined && isEnough(known.value, freshness) && !(await this.#lacksContent(known))) {
       // A task can use a stored image without a quorum.
       if (this.#platform.clock.now().wall - known.value.usedAt > DAY)
         this.#platform.health.loop('noting the use of an image').runUntilDone(async () => {
@@ -226,6 +226,15 @@ export class Library {
 
   async document(objects: ObjectStore, digest: string, bytesMax: number = LIMITS.documentBytesMax): Promise<Buffer> {
     return readAll(this.content(objects, digest, bytesMax), bytesMax);
+  }
+
+  /** Of an image that its registry can provide again. False while the store cannot tell. */
+  async #lacksContent({ key, value }: { readonly key: string; readonly value: ImageRecord }): Promise<boolean> {
+    if (value.isPushed) return false;
+    return this.objects().then(
+      (objects) => !objects.has(objectOf(key)),
+      () => false,
+    );
   }
 
   /** For the nodes that run containers; before there are any, for all. */

@@ -1,11 +1,10 @@
 /** The places in which a replica can fill a disk. Its output goes to the journal, which limits its own size. */
+import { PODMAN_STORAGE } from '#agent/platform/workloads/service-manager.ts';
 import { join } from 'node:path';
 import { CONTAINER_DATA } from '#agent/platform/workloads/systemd-driver.ts';
 import { writtenPathsOf } from './obligations.ts';
 import type { Parts } from './parts.ts';
 import type { Assignment } from './records.ts';
-
-const PODMAN_STORAGE = '/var/lib/containers/storage';
 
 export interface AppFolder {
   readonly service: string;

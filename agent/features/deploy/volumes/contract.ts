@@ -290,7 +290,24 @@ export interface LocalSpace {
   pruningAdvice(service: string): Advice;
 }
 
+/** For a move to another data disk. */
+export interface VolumeRelocation {
+  /** Undefined if this node has never kept a volume. Throws while the disk is missing. */
+  folder(): string | undefined;
+  /** The folder that has this node's volumes, if it is missing. */
+  missingFolder(): string | undefined;
+  /** One pass. The final one runs within `whileStopped`. */
+  copyPool(folder: string, isFinal: boolean, signal: AbortSignal): Promise<void>;
+  /** Resolves when no import, restore, update or transfer is under way. */
+  untilIdle(signal: AbortSignal): Promise<void>;
+  /** Stops every writer, runs `copy`, unmounts the pool, and runs `commit`, which changes the data disk. */
+  whileStopped(copy: () => Promise<void>, commit: () => void): Promise<void>;
+  /** Opens the pool on the present disk, and frees what the passes have kept in it. */
+  end(): Promise<void>;
+}
+
 export interface Volumes {
+  relocation(): VolumeRelocation;
   readonly space: LocalSpace;
   /** For a plan: the window of the service's volumes on these nodes, unless it demands one. Undefined without standbys. */
   windowOn(service: string, nodes: readonly string[]): Promise<number | undefined>;

@@ -242,9 +242,17 @@ export class Holder {
 
   /** A replicated volume is read from a new snapshot. */
   async *pack(name: string): AsyncGenerator<Uint8Array> {
-    if (this.#set.record.volumes[name] === 'local')
-      yield* packFolder(this.#set.parts.pool.disk, pathOf(this.#set, name, 'local'));
-    else yield* this.packSnapshot(name, await this.checkpoint());
+    if (this.#set.record.volumes[name] !== 'local') {
+      yield* this.packSnapshot(name, await this.checkpoint());
+      return;
+    }
+    const { pool } = this.#set.parts;
+    const release = pool.beginRead();
+    try {
+      yield* packFolder(pool.disk, pathOf(this.#set, name, 'local'));
+    } finally {
+      release();
+    }
   }
 
   /** A snapshot of the present contents, which is not thinned for a while. */
@@ -259,7 +267,8 @@ export class Holder {
   holdFolder(name: string, snapshot: string | undefined): HeldFolder {
     const { record, copy, service } = this.#set;
     const kind = record.volumes[name];
-    if (kind === 'local' && snapshot === undefined) return { path: pathOf(this.#set, name, kind) };
+    if (kind === 'local' && snapshot === undefined)
+      return { path: pathOf(this.#set, name, kind), release: this.#set.parts.pool.beginRead() };
     if (kind !== 'replicated' || snapshot === undefined || !copy.snapshots.includes(snapshot))
       throw refused(`the holder of ${service} has no such volume or snapshot`, 'Try again.');
     return { path: `${copy.snapshotPath(snapshot)}/${name}`, release: this.replicator.hold(snapshot) };

@@ -117,6 +117,7 @@ export class LocalVolumes {
   /** Makes this node the holder, unless the service has one. */
   async create(service: string): Promise<void> {
     const { sets, platform } = this.#parts;
+    if (this.#parts.pool.isMoving) throw refused('the volumes are moving to another disk', 'Try again.');
     const holder = platform.members.self().aid;
     const isTaken = (entry?: Versioned): boolean =>
       entry !== undefined && (entry.value.holder === holder || !isEmpty(entry.value));

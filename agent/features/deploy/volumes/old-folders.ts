@@ -19,6 +19,8 @@ export async function findOldFolders(platform: Platform): Promise<readonly strin
   const chosen = platform.dataDisk.status();
   const onDataDisk =
     'path' in chosen ? globSync('robonet/*', { cwd: chosen.path }).map((root) => join(chosen.path, root)) : [];
+  // Both disks of a move have a folder that is not in use.
+  if (platform.dataDisk.move !== null) return [];
   const roots = [...onDataDisk.sort(), ...mounts.roots];
   if (roots.length === 0) return [];
   // A folder can be visible under several mounts.
@@ -27,7 +29,8 @@ export async function findOldFolders(platform: Platform): Promise<readonly strin
   for (const folder of roots.map((root) => join(root, 'volumes', 'data'))) {
     const identity = identityOf(folder);
     const hasData = ['pool.img', 'pool', 'local'].some((name) => existsSync(join(folder, name)));
-    if (identity !== undefined && hasData && !seen.has(identity)) found.push(folder);
+    const isPartialCopy = existsSync(join(folder, 'incomplete'));
+    if (identity !== undefined && hasData && !isPartialCopy && !seen.has(identity)) found.push(folder);
     seen.add(identity);
   }
   return found;
@@ -36,7 +39,7 @@ export async function findOldFolders(platform: Platform): Promise<readonly strin
 /** A folder that this node has written may be newer than the one in use, as when a replaced disk returns. */
 export function describeOldFolder({ dataDisk }: Platform, folder: string): string {
   const disk = resolve(folder, '../../../..');
-  return dataDisk.folderOn(disk, 'volumes') === dirname(folder)
+  return folder.startsWith(dirname(dataDisk.folderOn(disk, 'volumes')))
     ? `${folder} has volumes of this node that are not in use, and may have newer data`
     : `${folder} has volumes of an earlier installation`;
 }
@@ -44,7 +47,7 @@ export function describeOldFolder({ dataDisk }: Platform, folder: string): strin
 /** As `Pool.folder` chooses it: the recorded folder, or the data disk's while that one is missing. */
 function folderInUse({ dataDisk, state }: Platform): string | undefined {
   const recorded = state.file({ name: 'location.json', isCache: true }).readJson(String).value;
-  if (recorded !== undefined && existsSync(recorded)) return recorded;
+  if (recorded !== undefined && !dataDisk.hasVolumes && existsSync(recorded)) return recorded;
   const chosen = dataDisk.folder('volumes');
   return chosen === undefined ? undefined : join(chosen, 'data');
 }

@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { describeDisk } from '#agent/platform/state/data-disk.ts';
+import { SECOND } from '#core/time/time.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { unavailable } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -14,6 +16,7 @@ import { WriteBudget } from './write-budget.ts';
 
 /** ext4 allows no file of 16 TiB. */
 const IMAGE_BYTES_MAX = 15 * 2 ** 40;
+const UNMOUNT_ATTEMPTS = 10;
 
 export interface Space {
   readonly freeBytes: number;
@@ -29,6 +32,10 @@ export interface Space {
 export class Pool {
   /** Counts the mounts. What was read from an earlier one may be wrong. */
   mounts = 0;
+  /** The last changes are being copied to another disk. */
+  isMoving = false;
+  /** Of local volumes. After a move, the former folder stays until they end, or a backup would lack files. */
+  readonly #reads = new Set<Promise<void>>();
   readonly disk: VolumeDisk;
   readonly budget: WriteBudget;
   space: Space | undefined;
@@ -86,18 +93,66 @@ export class Pool {
     this.#stall = isWaiting ? { completed, since, lastAt: now } : undefined;
   }
 
-  /** Volumes stay where they were first put, also when the node gets another data disk. */
+  /** Up to release 0.3, volumes stayed where they were first put when the node got another data disk. */
   folder(): string {
-    this.#folder ??= this.#location.readJson((json) => z.string().parse(json)).value;
-    const known = this.#folder;
-    if (known !== undefined && this.disk.hasFolder(known)) return known;
-    const chosen = this.#platform.dataDisk.folder('volumes');
-    if (chosen === undefined) throw unavailable('the data disk is missing', 'Connect and mount it.');
+    const { dataDisk } = this.#platform;
+    const known = this.#recorded();
+    if (known !== undefined && !dataDisk.hasVolumes && this.disk.hasFolder(known)) return known;
+    const chosen = dataDisk.folder('volumes');
+    if (chosen === undefined) throw unavailable(`${describeDisk(dataDisk.choice)} is missing`, 'Connect and mount it.');
     const folder = join(chosen, 'data');
-    this.disk.makeFolder(folder);
-    // The earlier folder may be on a disk that comes back.
-    if (known === undefined) this.#record(folder);
+    if (!dataDisk.hasVolumes && this.disk.hasFolder(join(folder, 'incomplete')))
+      throw unavailable('the disk that holds volumes is missing', 'Connect and mount it.');
+    if (!this.disk.hasFolder(folder)) this.disk.makeFolder(folder);
+    // Otherwise the earlier folder may be on a disk that comes back.
+    if (known === undefined || (dataDisk.hasVolumes && known !== folder)) this.#record(folder);
     return folder;
+  }
+
+  missingFolder(): string | undefined {
+    const { dataDisk } = this.#platform;
+    const known = this.#recorded();
+    if (known !== undefined && !dataDisk.hasVolumes) return this.disk.hasFolder(known) ? undefined : known;
+    return dataDisk.folder('volumes') === undefined ? (known ?? describeDisk(dataDisk.choice)) : undefined;
+  }
+
+  /** Returns its end. */
+  beginRead(): () => void {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#reads.add(promise);
+    return () => {
+      this.#reads.delete(promise);
+      resolve();
+    };
+  }
+
+  async untilRead(): Promise<void> {
+    await Promise.all(this.#reads);
+  }
+
+  /** The size of a new image in this folder. */
+  async sizeIn(folder: string): Promise<number> {
+    return withLimits(await this.disk.measure(folder)).backedBytes;
+  }
+
+  /** Unmounts the pool, and runs `change` before anything can mount it again. No service may run. */
+  changeFolder(change: () => void): Promise<void> {
+    return this.#queue.run(async () => {
+      this.#opened = undefined;
+      this.mounts = this.mounts + 1;
+      for (let attempt = 0; this.isUsed && this.disk.mountState() !== undefined; attempt += 1) {
+        if (attempt === UNMOUNT_ATTEMPTS)
+          throw new Error('a backup, a transfer or another program is using the volumes');
+        if (attempt > 0) await this.#platform.clock.sleep(SECOND);
+        await this.disk.unmount().catch((error: unknown) => this.#platform.log('info', messageOf(error)));
+      }
+      change();
+    });
+  }
+
+  #recorded(): string | undefined {
+    this.#folder ??= this.#location.readJson((json) => z.string().parse(json)).value;
+    return this.#folder;
   }
 
   /** Call before a service continues on volumes of this kind. A disk that comes back then has older data, and stays unused. */

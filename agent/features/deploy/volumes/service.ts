@@ -21,6 +21,7 @@ import { Pool } from './pool.ts';
 import { holdingsOn, Problems } from './problems.ts';
 import { swapFor } from './record-writes.ts';
 import { isEmpty, KEYS, volumeSet, volumesOfKind } from './records.ts';
+import { relocationOf } from './relocation.ts';
 import { Removals } from './removals.ts';
 import { Requests } from './requests.ts';
 import { checkRights, protectImport } from './rights.ts';
@@ -238,6 +239,7 @@ export function start(platform: Platform): Service<'volumes'> {
     },
     provides: {
       space: localSpace(parts, local, sizes),
+      relocation: () => relocationOf(parts, local),
       windowOn: (service, nodes) => windowOn(parts, service, nodes),
       keepUndoPoint: (service, by) => keepUndoPoint(parts, service, by, 'data'),
       planUndo: (span, caller) => planUndo(parts, span, caller),
@@ -264,6 +266,7 @@ export function start(platform: Platform): Service<'volumes'> {
       holdFolder: (service, name, snapshot) => local.holder(service).holdFolder(name, snapshot),
       folderOf: async (service, name) => local.holder(service).folderOf(name),
       attach: async (service, volumes) => {
+        if (pool.isMoving) return new Wait('busy', 'its volumes are moving to another disk');
         await local.create(service).catch(ignoreLostQuorum);
         const sides = local.find(service);
         if (sides === undefined) return new Wait('quorum', 'waiting for a quorum to create its volumes');

@@ -23,6 +23,7 @@ export const ui: Feature = {
     'status',
     'tasks',
     'volumes',
+    'disks',
     'voters',
     'workflows',
   ],

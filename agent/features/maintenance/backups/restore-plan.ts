@@ -105,9 +105,11 @@ export async function planRestore(
       (await restore.api.call('services.list', { name }))[0]?.spec.replicas === 0;
     const isLost =
       current !== undefined && (kind === SERVICE || state?.isLost?.(current.value, restore.nodes) === true);
-    const isReplaced = isHalfRestored || (loss !== undefined && isLost);
+    // While the store cannot tell, the listing decides.
+    const lacksContent = (await state?.lacksContent?.(name, restore.api).catch(() => false)) === true;
+    const isReplaced = lacksContent || isHalfRestored || (loss !== undefined && isLost);
     // The app keeps its present version, which does not need what the mesh has dropped since.
-    if (loss === 'volumes' && current === undefined) continue;
+    if (loss === 'volumes' && current === undefined && !lacksContent) continue;
     if (current !== undefined && !isReplaced) {
       if (attempt !== undefined && kind === SERVICE)
         plan.steps.push({ item, step: { ...NO_STEP, verify }, isLast: false });
@@ -118,7 +120,8 @@ export async function planRestore(
     try {
       if (state === undefined) throw new Error('a newer version wrote it; upgrade with `robonet update`');
       const unlisted = listing.unlisted.find((each) => each.kind === kind);
-      if (unlisted !== undefined) throw new Error(`the mesh cannot tell whether it exists: ${unlisted.error}`);
+      if (unlisted !== undefined && !lacksContent)
+        throw new Error(`the mesh cannot tell whether it exists: ${unlisted.error}`);
       requireNeeds(item, lost);
       if (kind === SERVICE && loss === 'volumes') {
         const [present] = await restore.api.call('services.list', { name });

@@ -146,11 +146,11 @@ export const retentionPolicy = z.strictObject({
   freedAt: count.optional().describe('when versions in any folder were last freed before their time; 0 if never'),
 });
 
-const moveRequest = z.strictObject({
+export const moveRequest = z.strictObject({
   path: z.string().startsWith('/').nullable().describe('null for the system disk'),
   replace: flag,
 });
-const movePlan = z.strictObject({
+export const movePlan = z.strictObject({
   from: z.string().nullable().describe('null if that disk is missing'),
   to: z.string(),
   bytes: count,
@@ -384,11 +384,11 @@ export const contract = {
       output: movePlan,
     },
     'objects.move': {
-      summary: "Make a disk this node's data disk and move the store there, with progress.",
+      summary: "Make a disk this node's data disk and move its files, volumes and images there, with progress.",
       role: 'local',
       risk: 'write',
       safeguard: 'own-node',
-      timeline: 'move the store to {path}',
+      timeline: 'move the data to {path}',
       input: moveRequest,
       output: z.strictObject({ copiedBytes: count }),
       streams: 'items',

@@ -2,7 +2,6 @@
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 import {
-  diskStatus,
   listing,
   location,
   purgedVersion,
@@ -65,7 +64,6 @@ export const documents = {
   'store-purged': documentOf('store-purged', { versions: z.array(purgedVersion) }).describe('`store purged`'),
   'store-prune': documentOf('store-prune', { versions: z.int(), bytes: z.int() }).describe('`store prune`'),
   'store-retention': documentOf('store-retention', retentionPolicy.shape).describe('`store retention`'),
-  'store-disk': documentOf('store-disk', diskStatus.shape).describe('`store disk`'),
   'store-rebuild': documentOf('store-rebuild', rebuildStatus.shape).describe('`store rebuild`'),
   'store-key': documentOf('store-key', {
     key: z.string(),

@@ -32,7 +32,7 @@ import {
 import { holdingsOn } from './only-copies.ts';
 import { isExposed, KeyRotation } from './key-rotation.ts';
 import { Lifecycle } from './lifecycle.ts';
-import { Mover } from './move.ts';
+import { beginMove, type StoreMove } from './move.ts';
 import { ObjectStore } from './object-store.ts';
 import { scrubMesh, scrubNode } from './scrub.ts';
 import { DATA_KEYS } from './store-keys.ts';
@@ -60,6 +60,10 @@ export interface Objects {
   activeKey(): Promise<string>;
   /** Whether a node that has been removed had the key. The default is the store's first key. */
   isExposed(key?: string): boolean;
+  /** `path` is the new data disk, or null for the system disk. */
+  beginMove(path: string | null): StoreMove;
+  /** Starts the store on the new disk, and then empties its former folder. */
+  endMove(): Promise<unknown>;
   soleHoldings(): Promise<ReturnType<StorageNode['soleHoldings']> | undefined>;
 }
 
@@ -82,7 +86,6 @@ export function start(platform: Platform): Service<'objects'> {
     });
   });
   const freeing = new Freeing(platform, lifecycle);
-  const mover = new Mover(platform, lifecycle);
   const rotation = new KeyRotation(platform);
   const forWriting = async (principal?: Principal): Promise<ObjectStore> =>
     new ObjectStore(await lifecycle.openForWriting(), principal && authorOf(principal));
@@ -106,7 +109,10 @@ export function start(platform: Platform): Service<'objects'> {
       health.clear('start');
     } catch (error) {
       if (!platform.signal.aborted)
-        health.raise('start', { ...startProblem(error), explains: [fact('disk', platform.members.self().aid)] });
+        health.raise('start', {
+          ...{ ...startProblem(error), dependsOn: [fact('disk', members.self().aid)] },
+          explains: [fact('disk', platform.members.self().aid)],
+        });
     }
   };
   const fetchKeys = async (): Promise<void> => {
@@ -130,6 +136,8 @@ export function start(platform: Platform): Service<'objects'> {
 
   return {
     provides: {
+      beginMove: (path) => beginMove(lifecycle, path),
+      endMove: () => lifecycle.maintain().then(maintain),
       open: async (author) => {
         const node = await lifecycle.openForWriting();
         // The agent's own reads go on, so that a quarantined node can restart its apps from their images.
@@ -241,8 +249,13 @@ export function start(platform: Platform): Service<'objects'> {
           return { path, problem: messageOf(error) };
         }
       },
-      'objects.plan-move': (request) => mover.plan(request),
-      'objects.move': (request, { signal }) => mover.move(request, signal),
+      'objects.plan-move': ({ path, replace }) => lifecycle.location.plan(lifecycle.storeId, path, replace),
+      async *'objects.move'(request, { signal }) {
+        for (const feature of platform.features) {
+          const mover = await feature.dataMover?.(platform.platformOf(feature));
+          if (mover !== undefined) yield* mover.move(request, signal);
+        }
+      },
       'objects.rebuild': async ({ acceptLoss }) => {
         const node = (await lifecycle.start())?.node;
         if (node === undefined) return { complete: true, objects: 0, waitingFor: [] };

@@ -1,4 +1,4 @@
-/** The commands for disks and space. */
+/** The commands for space. */
 import { agentSilent, notApproved, operationOptions, reasonOption } from '#agent/cli/options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -53,33 +53,12 @@ export const spaceVerbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./space-command.ts')).retention(invocation, context),
   },
   {
-    name: 'disk',
-    summary: "show or change the disk that holds this node's part of the store",
-    description:
-      'The store keeps running while its data moves. If the command is interrupted, the old disk stays in use; run it again to resume.',
-    arguments: [{ form: '[folder]', text: 'where the disk is mounted' }],
-    options: [
-      { flags: '--system', text: 'move back to the system disk' },
-      { flags: '--replace', text: 'the present disk is missing for good; refill from the other nodes' },
-      dryRunOption,
-    ],
-    examples: [
-      ['robonet store disk', 'show the disk in use'],
-      ['sudo robonet store disk /mnt/usb', 'move the data to a USB disk'],
-    ],
-    exits: [
-      [EXIT.failed, 'the disk cannot be used'],
-      [EXIT.unavailable, 'the data disk is missing, or the agent is not running'],
-    ],
-    run: async (invocation, context) => (await import('./disk-command.ts')).disk(invocation, context),
-  },
-  {
     name: 'rebuild',
     summary: "show whether this node's index is complete, or end a rebuild that cannot finish",
     description: 'A node rebuilds a lost index by itself, from its journal and from the other nodes.',
     options: [{ flags: '--accept-loss', text: 'continue with the objects found so far' }, dryRunOption],
     examples: [['robonet store rebuild', 'say what a rebuild is waiting for']],
     exits: [[EXIT.tryAgain, 'the index is incomplete'], agentSilent],
-    run: async (invocation, context) => (await import('./disk-command.ts')).rebuild(invocation, context),
+    run: async (invocation, context) => (await import('./rebuild-command.ts')).rebuild(invocation, context),
   },
 ];

@@ -8,6 +8,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { MovePlan } from './contract.ts';
 import { errors } from './public/errors.ts';
+import { isSameFolder } from './public/same-folder.ts';
 import { networkMountOnTheWay } from './network-mount.ts';
 import { removeStoreFiles, sizeOfStore } from './store-files.ts';
 
@@ -66,14 +67,18 @@ export class StoreLocation {
     }
   }
 
+  folderOn(path: string | null, id: string | undefined): string {
+    return join(this.#platform.dataDisk.folderOn(path, 'objects'), id ?? '');
+  }
+
   /** Changes nothing. `path` is null for the system disk, and `id` is undefined before the mesh's first write. */
   async plan(id: string | undefined, path: string | null, replace: boolean): Promise<MovePlan> {
     const { dataDisk, stateDirectory } = this.#platform;
     if (path !== null) await this.#checkDisk(path);
     const from = this.folderIfPresent(id ?? '') ?? null;
-    const to = join(dataDisk.folderOn(path, 'objects'), id ?? '');
-    if (from === null && !replace && (path === null || !dataDisk.isPrepared(path))) this.folder(id ?? '');
-    const isCopied = id !== undefined && from !== null && from !== to;
+    const to = this.folderOn(path, id);
+    if (from === null && !replace && (path === null || !dataDisk.isChosenAt(path))) this.folder(id ?? '');
+    const isCopied = id !== undefined && from !== null && !isSameFolder(from, to);
     const bytes = isCopied ? await sizeOfStore(from) : 0;
     const { bavail, bsize } = statfsSync(path ?? stateDirectory);
     const needed = isCopied ? bytes - (await sizeOfStore(to)) : 0;
@@ -85,10 +90,10 @@ export class StoreLocation {
     return { from, to, bytes, isWritable: path === null || isWritable(join(path, 'robonet')) || isWritable(path) };
   }
 
-  /** Call it once the data is durable on the new disk. */
-  switchTo(path: string | null, vacated: string | undefined): void {
+  /** Call it once the data is durable on the new disk. `change` changes the data disk. */
+  async leave(vacated: string | undefined, change: () => Promise<void>): Promise<void> {
     if (vacated !== undefined) this.#save({ ...this.#record, vacated });
-    this.#platform.dataDisk.choose(path);
+    await change();
     if (this.#record.mounted !== undefined) this.#save({ ...this.#record, mounted: undefined });
   }
 
@@ -116,7 +121,7 @@ export class StoreLocation {
     if (this.#platform.dataDisk.isOnSystemDisk(path))
       throw refusal(
         `${path} is on the system disk; no other disk is mounted there`,
-        `Mount the disk, add it to /etc/fstab with the option nofail, and try again.`,
+        'Mount the disk there, or name its device from the list of `robonet store disk`.',
       );
   }
 
@@ -124,12 +129,6 @@ export class StoreLocation {
     this.#file.writeJson(record);
     this.#record = record;
   }
-}
-
-/** Two paths may lead to one folder, through a link or a bind mount. */
-export function isSameFolder(one: string, other: string): boolean {
-  const [first, second] = [one, other].map((path) => statSync(path, { throwIfNoEntry: false, bigint: true }));
-  return one === other || (first !== undefined && first.dev === second?.dev && first.ino === second.ino);
 }
 
 function isWritable(path: string): boolean {

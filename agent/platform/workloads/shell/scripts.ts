@@ -15,3 +15,4 @@ export const OWNER_SCRIPT = shellScript(import.meta.url, 'volume-owner.sh');
 export const GUARD_FUNCTIONS = shellScript(import.meta.url, 'memory-guard.sh');
 export const GUARD_LOOP = shellScript(import.meta.url, 'memory-guard-loop.sh');
 export const FENCE = shellScript(import.meta.url, 'fence.sh');
+export const STORAGE_SCRIPT = shellScript(import.meta.url, 'storage.sh');

@@ -93,6 +93,10 @@ export class FakeServiceManager<Running extends Program> {
         call('install', this.isInstalled ? 1_000 : 30_000, () => {
           this.isInstalled = true;
         }),
+      useStorage: async (folder) => {
+        if (folder === null && this.processes().some(({ program }) => program !== undefined))
+          throw new Error('a container still uses the storage');
+      },
       freeBytes: () => call('freeBytes', 1, () => this.freeBytes),
       images: () => call('images', 50, () => [...this.images]),
       load: (_layout, digest) => call('load', 1_000, () => void this.images.add(digest)),

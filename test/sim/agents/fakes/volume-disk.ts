@@ -59,6 +59,11 @@ export class FakeVolumeDisk {
     this.#medium = new Medium(host);
   }
 
+  /** For the fake of the other disks. */
+  get medium(): Medium {
+    return this.#medium;
+  }
+
   /** The port for one run of the agent. */
   connect(): VolumeDisk {
     return inOrder({ ...this.#poolCalls(), ...this.#copyCalls(), ...this.#folderCalls(), ...this.#logCalls() });

@@ -126,6 +126,8 @@ const stat =
     const found = call(...input);
     if (found === undefined) return found;
     const at = modifiedAt.get(Number(found.ino)) ?? 0;
+    const isOnOtherDisk = /\/mnt\/[^/]/.test(String(input[0]));
+    if (isOnOtherDisk) found.dev += typeof found.dev === 'bigint' ? 1n : 1;
     return Object.assign(found, { mtimeMs: at, ctimeMs: at, atimeMs: at, birthtimeMs: at });
   };
 

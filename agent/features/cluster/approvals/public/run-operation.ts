@@ -17,13 +17,15 @@ interface Run<Name extends Extract<keyof Operations, string>> extends OperationR
   readonly input: InputOf<Operations[Name]>;
   /** Completes "Would ...", for example "install the plugin thermo on pi-attic". */
   readonly what: string;
+  /** Replaces the usual question, also with `--yes`. */
+  readonly ask?: () => Promise<void>;
 }
 
 /** The command declares `operationOptions`. Returns the finished request, or null after a dry run; throws if it was denied or failed. */
 export async function runOperation<Name extends Extract<keyof Operations, string>>(
   invocation: Invocation,
   context: VerbContext,
-  { what, ...run }: Run<Name>,
+  { what, ask, ...run }: Run<Name>,
 ): Promise<CommandView | null> {
   const client = clientFor(invocation);
   const operation: OperationRequest = { reason: invocation.text('reason'), ...run };
@@ -34,7 +36,8 @@ export async function runOperation<Name extends Extract<keyof Operations, string
   context.output.note(
     printable(`About to ${what}. ${await outlook(client, { kind: 'operation', operation }, context)}`),
   );
-  if (!invocation.flag('yes')) await confirm(context.signal);
+  if (ask !== undefined) await ask();
+  else if (!invocation.flag('yes')) await confirm(context.signal);
   const { request } = await client.call('approvals.request', operation);
   await approved(client, { request, value: null }, context);
   return client.call('request', { request });

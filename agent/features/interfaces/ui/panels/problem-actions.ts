@@ -1,4 +1,5 @@
 /** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
+import { diskActionFor } from '#agent/features/maintenance/disks/public/actions.ts';
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
@@ -176,7 +177,7 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   },
   'approvals.request': (_, input, api) => {
     const { data } = preparation.safeParse(input);
-    return data && prepareAction(api, data.input.name);
+    return data === undefined ? diskActionFor(api, input) : prepareAction(api, data.input.name);
   },
   forget: ({ node = '' }, _, api) => forgetAction(api, node),
   'autoupdate.schedule-nodes': () => ({

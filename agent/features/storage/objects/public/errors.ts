@@ -81,9 +81,9 @@ export const errors = defineErrors({
     exit: EXIT.unavailable,
   },
   'RN-OBJECT-011': {
-    title: 'the store cannot move to this disk',
+    title: 'the node cannot move its data to this disk',
     why: 'A data disk must be mounted, writable for the agent, and have room for what this node holds.',
-    effect: 'The store stays where it was.',
+    effect: '`robonet store disk` shows where the data is.',
     next: 'Check the disk with `df -h FOLDER`, then run the command again; it resumes.',
     retry: 'never',
     exit: EXIT.failed,

@@ -16,6 +16,8 @@ export const TRIM = script('copy-functions.sh', 'trim.sh');
 export const REMOVE_COPY = script('copy-functions.sh', 'remove-copy.sh');
 
 export const MOUNT = script('image-functions.sh', 'mount.sh');
+export const COPY_POOL = script('image-functions.sh', 'copy-functions.sh', 'mount.sh', 'copy-pool.sh');
+export const END_COPY_POOL = script('copy-functions.sh', 'end-copy-pool.sh');
 export const CONVERT = script('image-functions.sh', 'convert.sh');
 export const MOUNT_EARLIER = script('image-functions.sh', 'mount-earlier.sh');
 

@@ -1,0 +1,52 @@
+/** What the disks feature offers to clients and other features. */
+import * as z from 'zod';
+import { movePlan, moveRequest } from '#agent/features/storage/objects/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { controlRequest, nodeDisks, useRequest } from './public/schemas.ts';
+
+export const contract = {
+  events: {
+    DATA_DISK_MISSING: "the disk with this node's volumes, files and images is not connected",
+    DATA_DISK_MOVING: 'this node is moving its data to another disk, or that move has stopped',
+    DATA_DISK_CHANGED: 'this node keeps its data on another disk now',
+    DISK_UNUSED: 'a disk is plugged in and not mounted, and the node has no data disk or a smaller one',
+  },
+  operations: {
+    'disks.use': {
+      summary: "Mount or format a disk, and move the node's data to it.",
+      risk: 'policy',
+      input: useRequest,
+    },
+    'disks.control': {
+      summary: 'Resume or cancel a move to another disk.',
+      risk: 'policy',
+      input: controlRequest,
+    },
+  },
+  rpc: {
+    'disks.report': { summary: 'The disks of this node.', access: 'read', input: z.object({}), output: nodeDisks },
+  },
+  api: {
+    'disks.list': {
+      summary: "A node's data disk, its move, and the disks that are plugged in.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference.optional() }),
+      output: nodeDisks,
+    },
+    'disks.plan': {
+      summary: "Check a move of this node's data to a mounted disk. `objects.move` carries it out.",
+      role: 'local',
+      risk: 'read',
+      input: moveRequest,
+      output: movePlan,
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract/contract.ts' {
+  interface Contracts {
+    disks: typeof contract;
+  }
+}

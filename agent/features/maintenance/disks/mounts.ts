@@ -1,0 +1,74 @@
+/** The disks that are plugged in. The agent mounts its own by their UUID, so the boot depends on none. */
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Choice, ChosenDisk } from '#agent/platform/state/data-disk.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
+import { attachedDisks } from './attached.ts';
+import type { Device } from './public/schemas.ts';
+import { DISKS, type Disks } from './port.ts';
+
+const RETRY_MS = 20 * SECOND;
+
+export class Mounts {
+  devices: readonly Device[] = [];
+  /** Why a disk that is needed and plugged in could not be mounted. */
+  failure: string | undefined;
+  readonly #platform: Platform;
+  readonly #port: Disks;
+  readonly #queue = new Semaphore(1);
+  #last: { readonly state: string; readonly at: number } | undefined;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#port = platform.machine.use(DISKS);
+  }
+
+  /** Reading a disk starts processes and wakes it, so that happens only after a change, or after `ageMsMax`. */
+  refresh(ageMsMax = Infinity): Promise<void> {
+    const { clock, dataDisk, stateDirectory } = this.#platform;
+    return this.#queue.run(async () => {
+      const attached = attachedDisks(stateDirectory);
+      const wanted = this.#wanted();
+      const presence = wanted.map((disk) => dataDisk.isPresent(disk));
+      const state = JSON.stringify([...attached, presence]);
+      const validMs = Math.min(ageMsMax, this.failure === undefined ? Infinity : RETRY_MS);
+      if (state === this.#last?.state && clock.mono() - this.#last.at < validMs) return;
+      this.devices = await this.#port.describe([...attached.keys()]);
+      this.failure = undefined;
+      // A disk that cannot be mounted must not keep its replacement from being mounted.
+      for (const disk of wanted)
+        await this.#mount(disk, [...attached.keys()]).catch((error: unknown) => {
+          this.failure = messageOf(error);
+        });
+      this.#last = { state, at: clock.mono() };
+    });
+  }
+
+  withUuid(uuid: string): Device['contents'] {
+    return this.devices.flatMap(({ contents }) => contents).filter((content) => content.uuid === uuid);
+  }
+
+  /** Unmounts a disk that the agent has mounted, unless it is needed. */
+  async release(disk: Pick<ChosenDisk, 'path' | 'device'> | null | undefined): Promise<void> {
+    if (disk?.device === undefined || this.#wanted().some((each) => each?.path === disk.path)) return;
+    await this.#port.mount(disk.path, null);
+    await this.refresh(0);
+  }
+
+  #wanted(): readonly Choice[] {
+    const { choice, move } = this.#platform.dataDisk;
+    return [choice, move?.from, move?.to].filter((disk) => disk !== undefined);
+  }
+
+  async #mount(disk: Choice, attached: readonly string[]): Promise<void> {
+    if (disk?.device === undefined) return;
+    const { uuid, name } = disk.device;
+    const found = this.withUuid(uuid);
+    const isPresent = this.#platform.dataDisk.isPresent(disk);
+    if (isPresent && found.some(({ mountedAt }) => mountedAt !== null)) return;
+    if (found.length > 1) throw new Error(`the disk ${name} and a clone of it are both plugged in; unplug one`);
+    await this.#port.mount(disk.path, found[0]?.device ?? null);
+    this.devices = await this.#port.describe(attached);
+  }
+}

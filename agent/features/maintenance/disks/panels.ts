@@ -1,0 +1,56 @@
+/** Disks on the web page. */
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Block, Panel, Row } from '#agent/platform/contract/panel.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { NodeDisks } from './public/schemas.ts';
+import { describeMove, roleOf } from './describe.ts';
+import { controlMoveAction, useDiskAction } from './public/actions.ts';
+import { describeContents, requestFor, usableOn } from './public/use-disk.ts';
+
+export const panels: readonly Panel[] = [
+  {
+    id: 'disks',
+    title: 'Disks',
+    async load({ api }) {
+      const load = (node: string): Promise<readonly Block[]> =>
+        api.call('disks.list', { node }).then(
+          (report) => blocksOf(api, report),
+          (error: unknown) => [{ kind: 'details', title: node, entries: [['Unknown', messageOf(error)]] }],
+        );
+      const { nodes } = await api.call('status', {});
+      return (await Promise.all(nodes.map(({ name }) => load(name)))).flat();
+    },
+  },
+];
+
+function blocksOf(api: ApiCaller, report: NodeDisks): readonly Block[] {
+  const { node, move, problem } = report;
+  const rows = report.disks.map((disk): Row => {
+    const role = roleOf(report, disk);
+    const canBeUsed = role === 'unused' || (role === 'mounted' && usableOn(disk) !== undefined);
+    const isOffered = canBeUsed && move?.failure !== null;
+    return {
+      cells: [disk.device, disk.name, describeContents(disk), role],
+      actions: isOffered ? [useDiskAction(api, node, requestFor(disk, problem !== null))] : [],
+    };
+  });
+  const controls = move?.failure === null ? (['cancel'] as const) : (['resume', 'cancel'] as const);
+  return [
+    {
+      kind: 'details',
+      title: node,
+      entries: [
+        ['Data', problem === null ? `on ${report.place}` : { text: problem, tone: 'critical' }],
+        ['Move', move && { text: describeMove(move), tone: move.failure === null ? 'active' : 'warning' }],
+      ],
+      actions: move === null || move.step === 'cleaning' ? [] : controls.map((each) => controlMoveAction(node, each)),
+    },
+    {
+      kind: 'table',
+      title: `Disks of ${node}`,
+      columns: ['Device', 'Disk', 'Contents', 'Use'],
+      rows,
+      empty: 'A disk that you plug in appears here.',
+    },
+  ];
+}

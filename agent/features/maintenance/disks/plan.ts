@@ -1,0 +1,83 @@
+/** What a move copies, and whether it may begin. */
+import { statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { VolumeRelocation } from '#agent/features/deploy/volumes/contract.ts';
+import type { MovePlan } from '#agent/features/storage/objects/contract.ts';
+import { isSameFolder } from '#agent/features/storage/objects/public/same-folder.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { DiskMove, MoveRequest } from '#agent/platform/state/data-disk.ts';
+import { IMAGES_FOLDER } from '#agent/platform/workloads/image-storage.ts';
+import { PODMAN_STORAGE } from '#agent/platform/workloads/service-manager.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { DISKS, type FolderCopy } from './port.ts';
+import { refusal } from './public/use-disk.ts';
+
+/** From statfs(2): ext4, XFS and btrfs. */
+const TYPES_FOR_IMAGES = [0xef53, 0x58465342, 0x9123683e];
+/** FAT, exFAT, NTFS and FUSE. */
+const TYPES_WITHOUT_OWNERS = [0x4d44, 0x2011bab0, 0x5346544e, 0x7366746e, 0x65735546];
+/** For the file systems' own data, and what apps write meanwhile. */
+const SPACE_FACTOR = 1.1;
+
+export interface Plan extends MovePlan {
+  readonly kind: DiskMove['kind'];
+  readonly hasImages: boolean;
+}
+
+export const volumesOf = async (platform: Platform): Promise<VolumeRelocation> =>
+  (await platform.use('volumes')).relocation();
+
+export const volumesFolderOn = ({ dataDisk }: Platform, path: string | null): string =>
+  join(dataDisk.folderOn(path, 'volumes'), 'data');
+
+export function freeBytesOn({ stateDirectory }: Platform, path: string | null): number {
+  const { bavail, bsize } = statfsSync(path ?? stateDirectory);
+  return bavail * bsize;
+}
+
+/** The folders that exist, and are not in their new place yet. */
+export async function copiesFor(platform: Platform, path: string | null, hasImages: boolean): Promise<FolderCopy[]> {
+  const { dataDisk } = platform;
+  const volumes = await volumesOf(platform);
+  const copies: FolderCopy[] = [];
+  const add = (kind: FolderCopy['kind'], from: string | undefined, to: string): void => {
+    const isSame =
+      from === to || (from !== undefined && ![from, to].includes(PODMAN_STORAGE) && isSameFolder(from, to));
+    if (from !== undefined && !isSame) copies.push({ kind, from, to });
+  };
+  const images = dataDisk.choice?.hasImages === true ? dataDisk.folder(IMAGES_FOLDER) : PODMAN_STORAGE;
+  add('images', images, hasImages ? dataDisk.folderOn(path, IMAGES_FOLDER) : PODMAN_STORAGE);
+  const hasNoVolumes = volumes.missingFolder() !== undefined && dataDisk.folder('volumes') === undefined;
+  add('volumes', hasNoVolumes ? undefined : volumes.folder(), volumesFolderOn(platform, path));
+  return copies;
+}
+
+/** Changes nothing. */
+export async function planMove(platform: Platform, { path, replace }: MoveRequest): Promise<Plan> {
+  const { api, dataDisk, machine, stateDirectory } = platform;
+  const port = machine.use(DISKS);
+  const store = await api.call('objects.plan-move', { path, replace });
+  const withoutSource = path !== null && dataDisk.isChosenAt(path) ? 'adopt' : 'replace';
+  const kind = store.from === null ? withoutSource : 'copy';
+  const missing = (await volumesOf(platform)).missingFolder();
+  if (missing !== undefined && kind === 'copy' && !replace)
+    throw refusal(`the volumes in ${missing} are missing`, 'Mount their disk. If it is gone for good, add --replace.');
+
+  const { type } = statfsSync(path ?? stateDirectory);
+  const suitsImages = path !== null && TYPES_FOR_IMAGES.includes(type);
+  const hasImages = suitsImages && (dataDisk.choice?.hasImages === true || (await port.mayMoveImages()));
+  const copies = await copiesFor(platform, path, hasImages);
+  const place = path ?? 'the system disk';
+  if (TYPES_WITHOUT_OWNERS.includes(type) && copies.some((copy) => copy.kind === 'volumes'))
+    throw refusal(`the file system of ${place} cannot hold volumes`, 'Use a disk with ext4, XFS or btrfs.');
+
+  const bytes = store.bytes + (await port.size(copies.map(({ from }) => from)));
+  const isResumed = dataDisk.move !== null && (dataDisk.move.to?.path ?? null) === path;
+  const freeBytes = freeBytesOn(platform, path);
+  if (!isResumed && bytes * SPACE_FACTOR > freeBytes)
+    throw refusal(
+      `${place} has ${formatBytes(freeBytes)} free, and this node's data needs ${formatBytes(bytes * SPACE_FACTOR)}`,
+      'Free space on it, or choose a larger disk.',
+    );
+  return { ...store, bytes, kind, hasImages };
+}

@@ -1,0 +1,79 @@
+/** The port to the machine's disks, and to the folders that a move copies. */
+import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
+import type { Port } from '#agent/platform/machine/machine.ts';
+import { runAsRoot, runWithOwnMounts } from '#agent/platform/workloads/root-script.ts';
+import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
+import { dropInFor } from '#agent/service/writable-path.ts';
+import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
+import type { Device } from './public/schemas.ts';
+import { parseDevices } from './devices.ts';
+import { FOLDERS, FORMAT, LIST, MOUNT } from './shell/scripts.ts';
+
+export interface FolderCopy {
+  readonly kind: 'volumes' | 'images';
+  readonly from: string;
+  readonly to: string;
+}
+
+export interface Disks {
+  describe(devices: readonly string[]): Promise<readonly Device[]>;
+  /** Erases the disk, and makes one ext4 on it. Throws if it is in use. */
+  format(device: string): Promise<void>;
+  /** Until the next boot. Null unmounts. */
+  mount(path: string, device: string | null): Promise<void>;
+  /** False if the owner also uses Podman. */
+  mayMoveImages(): Promise<boolean>;
+  size(folders: readonly string[]): Promise<number>;
+  /** Makes an empty folder for volumes, marked as this move's, unless it has one. Other contents are set aside. */
+  claim(folder: string, move: string): Promise<void>;
+  /** Removes that mark. */
+  completeClaim(folder: string): Promise<void>;
+  /** Empties the folder only if it has this move's mark. */
+  discard(folder: string, move: string): Promise<void>;
+  /** One pass, which is durable when it returns. It leaves out the pool. Nothing may write during a final one. */
+  copy(folders: FolderCopy, isFinal: boolean, signal: AbortSignal): Promise<void>;
+  /** Empties the folder. */
+  remove(folder: string): Promise<void>;
+}
+
+async function run(script: string, ...words: readonly string[]): Promise<void> {
+  await runAsRoot({ script, words });
+}
+
+async function onFolders(words: readonly string[], signal?: AbortSignal): Promise<void> {
+  await runWithOwnMounts(FOLDERS, words, signal);
+}
+
+export const DISKS: Port<Disks> = {
+  name: 'a disk',
+  deadlines: {
+    describe: MINUTE,
+    format: HOUR,
+    mount: HOUR,
+    mayMoveImages: HOUR,
+    size: HOUR,
+    claim: HOUR,
+    completeClaim: HOUR,
+    discard: DAY,
+    copy: 14 * DAY,
+    remove: DAY,
+  },
+  linux: ({ stateDirectory }) => ({
+    describe: async (words) => (words.length === 0 ? [] : parseDevices(await runAsRoot({ script: LIST, words }))),
+    format: (device) => run(FORMAT, device),
+    mount: (path, device) => {
+      const dropIn = dropInFor(path);
+      return run(MOUNT, path, device ?? '', dropIn.path, dropIn.text);
+    },
+    mayMoveImages: async () => {
+      const isInstalled = stateDirectory === STATE_DIRECTORY && hasSystemd();
+      return isInstalled && (await runWithOwnMounts(FOLDERS, ['is_podman_shared'])) === '';
+    },
+    size: async (folders) => (folders.length === 0 ? 0 : Number(await runWithOwnMounts(FOLDERS, ['size', ...folders]))),
+    claim: (folder, move) => onFolders(['claim', folder, move]),
+    completeClaim: (folder) => onFolders(['complete_claim', folder]),
+    discard: (folder, move) => onFolders(['discard', folder, move]),
+    copy: ({ kind, from, to }, isFinal, signal) => onFolders([`copy_${kind}`, from, to, String(isFinal)], signal),
+    remove: (folder) => onFolders(['remove', folder]),
+  }),
+};

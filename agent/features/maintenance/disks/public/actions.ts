@@ -1,0 +1,42 @@
+/** The page's buttons for disks. */
+import * as z from 'zod';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action } from '#agent/platform/contract/panel.ts';
+import { controlRequest, type UseRequest, useRequest } from './schemas.ts';
+import { describeUse } from './use-disk.ts';
+
+const nodes = z.tuple([z.string()]);
+const operation = z.discriminatedUnion('name', [
+  z.object({ name: z.literal('disks.use'), input: useRequest, nodes }),
+  z.object({ name: z.literal('disks.control'), input: controlRequest, nodes }),
+]);
+
+/** For a remedy that requests one of this feature's operations. */
+export function diskActionFor(api: ApiCaller, request: unknown): Action | undefined {
+  const { data } = operation.safeParse(request);
+  if (data === undefined) return undefined;
+  const [node] = data.nodes;
+  return data.name === 'disks.use' ? useDiskAction(api, node, data.input) : controlMoveAction(node, data.input.action);
+}
+
+export function useDiskAction(api: ApiCaller, node: string, input: UseRequest): Action {
+  const place = input.disk === 'system' ? 'the system disk' : input.disk;
+  return {
+    label: `${input.erase === undefined ? 'Use' : 'Erase and use'} ${place}`,
+    method: 'approvals.request',
+    input: { name: 'disks.use', input, nodes: [node] },
+    danger: input.erase !== undefined || input.replace,
+    preview: async () => ({ steps: [`This will ${describeUse(await api.call('disks.list', { node }), input)}.`] }),
+    done: 'The move has begun. Its progress is under Disks.',
+  };
+}
+
+export function controlMoveAction(node: string, action: 'resume' | 'cancel'): Action {
+  const label = action === 'resume' ? 'Resume the move' : 'Cancel the move';
+  return {
+    label,
+    method: 'approvals.request',
+    input: { name: 'disks.control', input: { action }, nodes: [node] },
+    confirm: `${label} of ${node}'s data?`,
+  };
+}

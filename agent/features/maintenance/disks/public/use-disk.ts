@@ -1,0 +1,63 @@
+/** What using a disk means. The command and the page ask with it, and the node checks with it again. */
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { Device, NodeDisks, UseRequest } from './schemas.ts';
+
+type Content = Device['contents'][number];
+
+export const refusal = (text: string, next: string): Fault => new Fault(errors['RN-OBJECT-011'], text, { next });
+
+export const isMounted = ({ contents }: Device): boolean => contents.some(({ mountedAt }) => mountedAt !== null);
+
+export const isSystemDisk = ({ contents }: Device): boolean =>
+  contents.some(({ mountedAt }) => /^\/(?:boot\b.*)?$/.test(mountedAt ?? ''));
+
+/** The largest file system that keeps owners, links and sparse files. */
+export function usableOn({ contents }: Device): Content | undefined {
+  const isUsable = ({ type, uuid }: Content): boolean =>
+    ['ext4', 'xfs', 'btrfs'].includes(type ?? '') && /^[\da-f-]{36}$/.test(uuid ?? '');
+  return contents.filter(isUsable).sort((a, b) => b.bytes - a.bytes)[0];
+}
+
+export function describeContents({ contents }: Device): string {
+  const describe = ({ type, label, bytes }: Content): string =>
+    `${type ?? 'a partition'}${label === null ? '' : ` "${label}"`} of ${formatBytes(bytes)}`;
+  return contents.map(describe).join(', ') || 'no known file system';
+}
+
+/** The request for the usual case, which erases only a disk that cannot be used as it is. */
+export function requestFor(disk: Device, replace: boolean): UseRequest {
+  return { disk: disk.device, replace, ...(usableOn(disk) === undefined && { erase: disk.id }) };
+}
+
+export function findDisk({ node, disks }: NodeDisks, device: string): Device {
+  const disk = disks.find((each) => each.device === device);
+  if (disk !== undefined) return disk;
+  throw refusal(`${node} has no disk ${device}`, `Name a whole disk from \`robonet store disk --on ${node}\`.`);
+}
+
+/** Completes "Would …". Throws if the node would refuse. */
+export function describeUse(report: NodeDisks, { disk: device, erase, replace }: UseRequest): string {
+  const { node, problem, move } = report;
+  if (move?.failure === null)
+    throw refusal(`${node} is already moving its data`, `Wait, or run \`robonet store disk --cancel --on ${node}\`.`);
+  // A disk that keeps its contents may be the missing one.
+  if (problem !== null && !replace && (erase !== undefined || device === 'system'))
+    throw refusal(problem, 'Connect it. If it is gone for good, add --replace.');
+  const effectOn = (place: string): string =>
+    problem !== null && replace
+      ? `let ${node} continue on ${place}, without the data of its missing disk`
+      : `move the data of ${node} to ${place}, which restarts its apps once`;
+  if (device === 'system') return effectOn('its system disk');
+  const disk = findDisk(report, device);
+  const title = `the disk ${disk.name} at ${device}`;
+  if (isSystemDisk(disk)) throw refusal(`${title} holds the system`, 'Choose another disk, or use --system.');
+  if (erase === undefined) {
+    if (usableOn(disk) !== undefined) return `keep the files on ${title}, and ${effectOn('it')}`;
+    throw refusal(`${title} has ${describeContents(disk)}, and needs ext4, XFS or btrfs`, 'To format it, add --erase.');
+  }
+  if (isMounted(disk)) throw refusal(`${title} is mounted, so it is not erased`, 'Unmount it, or choose another disk.');
+  if (erase !== disk.id) throw refusal(`${title} is not what was confirmed`, 'Look at the disk, and confirm again.');
+  return `erase everything on ${title}, which has ${describeContents(disk)}, and ${effectOn('it')}`;
+}

@@ -1,0 +1,108 @@
+/** The disks feature inside the running agent. */
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { type DataMover, describeDisk } from '#agent/platform/state/data-disk.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NodeDisks, UseRequest } from './public/schemas.ts';
+import { describeMove } from './describe.ts';
+import { Mounts } from './mounts.ts';
+import { Mover } from './mover.ts';
+import { planMove } from './plan.ts';
+import { DISKS } from './port.ts';
+import { problemsOf } from './problems.ts';
+import { describeUse, findDisk, refusal, usableOn } from './public/use-disk.ts';
+
+const WATCH_MS = 5 * SECOND;
+const LIST_VALID_MS = 30 * SECOND;
+const PROGRESS_MS = 200;
+
+declare module '#agent/platform/contract/contract.ts' {
+  interface Provided {
+    disks: DataMover;
+  }
+}
+
+export function start(platform: Platform): Service<'disks'> {
+  const { api, dataDisk, machine, members, rpc, workloads } = platform;
+  const mounts = new Mounts(platform);
+  const mover = new Mover(platform, mounts);
+  let hasLooked = false;
+  platform.loop('mounting the data disk', { every: WATCH_MS, startNow: true }, async () => {
+    await mounts.refresh().finally(() => {
+      hasLooked = true;
+    });
+    if (mounts.failure !== undefined) throw new Error(mounts.failure);
+    // Tasks and the owner also use Podman.
+    if (dataDisk.move === null && dataDisk.status().kind === 'present')
+      await workloads.imageStorage.use(() => Promise.resolve());
+  });
+
+  const report = async (ageMsMax: number): Promise<NodeDisks> => {
+    await mounts.refresh(ageMsMax);
+    const status = await api.call('objects.disk', {});
+    const { choice } = dataDisk;
+    return {
+      ...status,
+      node: members.self().name,
+      place: describeDisk(choice),
+      uuid: choice?.device?.uuid ?? null,
+      hasImages: choice === null || choice?.hasImages === true,
+      move: mover.progress(),
+      disks: mounts.devices,
+    };
+  };
+  const use = async (request: UseRequest): Promise<void> => {
+    const { disk: device, erase, replace } = request;
+    describeUse(await report(0), request);
+    if (device === 'system') return mover.begin({ path: null, replace });
+    if (erase !== undefined) await machine.use(DISKS).format(device);
+    const disk = findDisk(await report(0), device);
+    const usable = usableOn(disk);
+    if (usable?.uuid == null) throw refusal(`${device} did not keep its new file system`, 'Use another disk.');
+    const { uuid } = usable;
+    if (mounts.withUuid(uuid).length > 1)
+      throw refusal(`${device} is a clone of another disk that is plugged in`, 'Unplug that one, or add --erase.');
+    const target = { path: `/mnt/robonet-${uuid.slice(0, 8)}`, device: { uuid, name: disk.name } };
+    await machine.use(DISKS).mount(target.path, usable.device);
+    try {
+      await mover.begin({ path: target.path, replace }, target.device);
+    } catch (error) {
+      await mounts.release(target);
+      throw error;
+    }
+  };
+
+  return {
+    api: {
+      'disks.list': ({ node }, { signal }) =>
+        node === undefined ? report(LIST_VALID_MS) : rpc.call(node, 'disks.report', {}, { signal }),
+      'disks.plan': async (request) => {
+        const { from, to, bytes, isWritable } = await planMove(platform, request);
+        return { from, to, bytes, isWritable };
+      },
+    },
+    rpc: { 'disks.report': () => report(LIST_VALID_MS) },
+    operations: {
+      'disks.use': (request) => use(request).then(() => 'the move has begun'),
+      'disks.control': async ({ action }) => {
+        if (action === 'resume') mover.resume();
+        else await mover.cancel();
+        return action === 'resume' ? 'resumed' : 'cancelled';
+      },
+    },
+    provides: {
+      async *move(request, signal) {
+        await mover.begin(request);
+        const { bytes = 0, to } = dataDisk.move ?? {};
+        for (let move = mover.progress(); move !== null; move = mover.progress()) {
+          if (move.failure !== null) throw refusal(describeMove(move), 'Remove the cause, and run the command again.');
+          yield { copiedBytes: move.copiedBytes };
+          await systemClock.sleep(PROGRESS_MS, { signal });
+        }
+        if (dataDisk.choice?.id !== to?.id) throw refusal('the move was cancelled', 'Run the command again.');
+        yield { copiedBytes: bytes };
+      },
+    },
+    problems: () => (hasLooked ? problemsOf(platform, mounts.devices, mover.progress()) : []),
+  };
+}

@@ -1,0 +1,32 @@
+# shellcheck shell=sh
+# Precedes every script. They all run as root, with `sh -eu`.
+STORAGE=/var/lib/containers/storage
+
+fail() {
+  echo "$1" >&2
+  exit 1
+}
+
+# require PROGRAM PACKAGE
+require() {
+  command -v "$1" >/dev/null && return
+  export DEBIAN_FRONTEND=noninteractive
+  apt-get -q update >/dev/null 2>&1 </dev/null || true
+  apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends --no-remove "$2" >/dev/null 2>&1 </dev/null ||
+    fail "the package $2 is missing, and apt could not install it"
+}
+
+# Only in a private namespace. Podman's path then leads to the system disk, without the containers' mounts.
+uncover_storage() {
+  for point in $(findmnt -rno TARGET | grep -E "^$STORAGE(/|\$)" | sort -r); do umount --lazy "$point" 2>/dev/null || true; done
+  ! mountpoint -q "$STORAGE" || fail "$STORAGE cannot be unmounted"
+}
+
+# A pool on a btrfs disk has read-only subvolumes.
+empty_folder() {
+  if [ "$(stat -f -c %T "$1")" = btrfs ] && [ -d "$1/pool" ]; then
+    find "$1/pool" -maxdepth 3 -depth -type d -inum 256 -exec btrfs subvolume delete {} + >/dev/null
+  fi
+  find "$1" -mindepth 1 -maxdepth 1 ! -name incomplete -exec rm -rf --one-file-system {} +
+  rm -f "$1/incomplete"
+}

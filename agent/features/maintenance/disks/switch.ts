@@ -1,0 +1,121 @@
+/** The steps of a stored move. The former disk stays whole until one write switches, so each can be repeated. */
+import { dirname } from 'node:path';
+import type { Platform } from '#agent/platform/feature.ts';
+import { describeDisk, type DiskMove } from '#agent/platform/state/data-disk.ts';
+import { SECOND } from '#core/time/time.ts';
+import { copiesFor, volumesFolderOn, volumesOf } from './plan.ts';
+import { DISKS, type FolderCopy } from './port.ts';
+
+/** The last pass before the pause follows one as short as this, or one that took over half as long as the one before. */
+const SHORT_PASS_MS = 10 * SECOND;
+const PASSES_MAX = 4;
+
+export async function copyAndSwitch(
+  platform: Platform,
+  move: DiskMove,
+  signal: AbortSignal,
+  onSwitching: () => void,
+): Promise<void> {
+  const { clock, dataDisk, machine, workloads } = platform;
+  const port = machine.use(DISKS);
+  const path = move.to?.path ?? null;
+  const hasImages = move.to?.hasImages === true;
+  const changesImages = hasImages || move.from?.hasImages === true;
+  const volumes = await volumesOf(platform);
+  const store = (await platform.use('objects')).beginMove(path);
+  const hadSource = move.kind === 'copy' || dataDisk.folder('volumes') !== undefined;
+  // An empty mount point would be copied as an empty disk, or be filled instead of the disk.
+  const check = (): void => {
+    signal.throwIfAborted();
+    if (!dataDisk.isPresent(move.to)) throw new Error('the new disk was unmounted');
+    const hasSource = dataDisk.folder('volumes') !== undefined;
+    if (hasSource !== hadSource) throw new Error(`the old disk ${hasSource ? 'has returned' : 'was unmounted'}`);
+    if (volumes.missingFolder() !== move.abandoned && move.kind === 'copy')
+      throw new Error('the disk of the volumes was unmounted');
+  };
+  const pass = async (isFinal: boolean): Promise<readonly FolderCopy[]> => {
+    check();
+    const copies = await copiesFor(platform, path, hasImages);
+    for (const copy of copies) {
+      if (copy.kind === 'volumes') await port.claim(copy.to, move.id);
+      await port.copy(copy, isFinal, signal);
+      if (copy.kind === 'volumes') await volumes.copyPool(copy.to, isFinal, signal);
+      check();
+    }
+    return copies;
+  };
+
+  check();
+  // Volumes that an earlier use has left on the new disk are outdated.
+  if (move.kind === 'replace' && volumes.missingFolder() !== undefined)
+    await port.claim(volumesFolderOn(platform, path), move.id);
+  let previousMs = Infinity;
+  for (let count = 0; count < PASSES_MAX; count += 1) {
+    const startedAt = clock.mono();
+    await store.copy(signal);
+    await pass(false);
+    await volumes.untilIdle(signal);
+    const tookMs = clock.mono() - startedAt;
+    if (tookMs < SHORT_PASS_MS || tookMs > previousMs / 2) break;
+    previousMs = tookMs;
+  }
+
+  let vacated: readonly string[] = [];
+  const copyRest = async (): Promise<void> => {
+    if (changesImages) await stopContainers(platform);
+    vacated = (await pass(true)).map(({ from }) => from);
+    if (changesImages) await workloads.imageStorage.detach();
+  };
+  const commit = (): void => {
+    check();
+    dataDisk.saveMove({ ...move, vacated });
+  };
+  await workloads.imageStorage.hold(async () => {
+    await pass(false);
+    onSwitching();
+    await store.finish(() => volumes.whileStopped(copyRest, commit));
+  });
+}
+
+async function stopContainers({ workloads: { services } }: Platform): Promise<void> {
+  const stop = async (name: string): Promise<void> => {
+    // It throws for containers that could not start, as without their disk.
+    const hasContainers = await services.inspect(name).then(
+      (state) => state?.containers !== undefined,
+      () => true,
+    );
+    if (hasContainers) await services.stop(name);
+  };
+  await Promise.all((await services.adopt()).map(stop));
+}
+
+/** Deletes the former folders once the new ones have opened. A former disk that is gone keeps them. */
+export async function cleanUp(platform: Platform, { from, to, vacated = [] }: DiskMove): Promise<void> {
+  const { dataDisk, machine, members, node } = platform;
+  const port = machine.use(DISKS);
+  const volumes = await volumesOf(platform);
+  const folder = volumes.folder();
+  if (folder !== undefined) await port.completeClaim(folder);
+  await volumes.end();
+  await (await platform.use('objects')).endMove();
+  const absentRoot = from === undefined || dataDisk.isPresent(from) ? undefined : from?.root;
+  for (const each of vacated) {
+    if (!dataDisk.isPresent(to)) throw new Error('the new disk was unmounted');
+    const isAbsent = absentRoot !== undefined && [dirname(each), dirname(dirname(each))].includes(absentRoot);
+    if (!isAbsent) await port.remove(each);
+  }
+  dataDisk.endMove();
+  const text = `${members.self().name} now keeps its data on ${describeDisk(to)}`;
+  node.record({ code: 'DATA_DISK_CHANGED', severity: 'info', text });
+}
+
+/** Gives up a move that has not switched. Its partial copy stays if the original is missing. */
+export async function abandon(platform: Platform, { id, to }: DiskMove): Promise<void> {
+  const { dataDisk, machine } = platform;
+  const volumes = await volumesOf(platform);
+  if (volumes.missingFolder() === undefined && volumes.folder() !== undefined) {
+    if (dataDisk.isPresent(to)) await machine.use(DISKS).discard(volumesFolderOn(platform, to?.path ?? null), id);
+    await volumes.end();
+  }
+  dataDisk.endMove();
+}

@@ -1,0 +1,63 @@
+/**
+ * A disk for a full host: a loop device of its own, with the link that udev would make. The agent lists only disks with
+ * such a link, and a host has no others, so no test can select a disk of this machine.
+ */
+import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import type { Host } from '../lab/host/host.ts';
+
+/** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, and only on a folder of that device. */
+const FAIL = `for (glob '/mnt/robonet-*') {
+  open my $folder, '<', $_ or next;
+  next unless (stat $folder)[0] == (stat $ARGV[0])[6];
+  ioctl $folder, 0x8004587d, my $flags = pack 'L', 2 or die $!;
+}`;
+
+export class UsbDisk {
+  readonly device: string;
+  readonly #host: Host;
+  readonly #name: string;
+  /** Keeps the device through the host's power cuts. The kernel frees it when this process ends. */
+  readonly #descriptor: number;
+
+  private constructor(host: Host, name: string, device: string) {
+    this.#host = host;
+    this.#name = name;
+    this.device = device;
+    this.#descriptor = openSync(device, 'r');
+  }
+
+  /** Blank, and plugged in. */
+  static async make(host: Host, name: string, megabytes: number): Promise<UsbDisk> {
+    const script = `truncate -s ${megabytes}M /var/${name}.img; losetup --find --show /var/${name}.img`;
+    const disk = new UsbDisk(host, name, (await host.check(['sh', '-ec', script])).trim());
+    await host.check(['losetup', '--detach', disk.device]);
+    await disk.plugIn();
+    return disk;
+  }
+
+  async plugIn(): Promise<void> {
+    mkdirSync(this.#host.path('/etc/tmpfiles.d'), { recursive: true });
+    writeFileSync(this.#host.path(this.#rule), `L /dev/disk/by-id/usb-${this.#name} - - - - ${this.device}\n`);
+    await this.#host.check(['systemd-tmpfiles', '--create', this.#rule]);
+  }
+
+  /** Its file system loses what was not synced, and fails until it is mounted again. */
+  async losePower(): Promise<void> {
+    await this.#host.check(['perl', '-e', FAIL, this.device]);
+  }
+
+  async unplug(): Promise<void> {
+    rmSync(this.#host.path(this.#rule));
+    await this.losePower();
+    await this.#host.check(['rm', `/dev/disk/by-id/usb-${this.#name}`]);
+  }
+
+  /** Call it once the host is off for good. */
+  close(): void {
+    closeSync(this.#descriptor);
+  }
+
+  get #rule(): string {
+    return `/etc/tmpfiles.d/usb-${this.#name}.conf`;
+  }
+}

@@ -1,0 +1,139 @@
+/** The `DISKS` and `POOL_COPY` ports. A file system is a folder of the machine, and a mount is a link to it. */
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
+import type { PoolCopy } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
+import type { Device } from '#agent/features/maintenance/disks/public/schemas.ts';
+import type { Disks } from '#agent/features/maintenance/disks/port.ts';
+import type { FakeHost } from './host.ts';
+import type { FakeVolumeDisk } from './volume-disk.ts';
+
+const BYTES = 2 ** 40;
+
+interface FileSystem {
+  readonly type: string;
+  readonly uuid: string;
+  readonly label: string;
+  mountPoint?: string;
+}
+
+export class FakeDisks {
+  /** By device. Null is a blank disk. */
+  readonly contents = new Map<string, FileSystem | null>();
+  readonly #claims = new Map<string, string>();
+  readonly #host: FakeHost & { readonly root: string };
+  readonly #volumes: FakeVolumeDisk;
+  #formats = 0;
+
+  constructor(host: FakeHost & { readonly root: string }, volumes: FakeVolumeDisk) {
+    this.#host = host;
+    this.#volumes = volumes;
+  }
+
+  /** By default a new, blank one. */
+  plugIn(device = `/dev/sd${String.fromCharCode(97 + this.contents.size)}`): string {
+    if (!this.contents.has(device)) this.contents.set(device, null);
+    mkdirSync(this.#real('/dev/disk/by-id'), { recursive: true });
+    symlinkSync(`../../${basename(device)}`, this.#link(device));
+    return device;
+  }
+
+  /** While the machine is off. */
+  unplug(device: string): void {
+    rmSync(this.#link(device));
+  }
+
+  connect(): Disks {
+    const { medium, logs } = this.#volumes;
+    const call = (name, typicalMs, effect) => this.#host.call(`disks.${name}`, typicalMs, effect);
+    const empty = (folder: string): void => {
+      this.#mirror('/nothing', folder);
+      medium.folders.delete(`${folder}/pool`);
+      for (const path of logs.keys()) if (path.startsWith(`${folder}/`)) logs.delete(path);
+      this.#claims.delete(folder);
+    };
+    return {
+      describe: (devices) => call('describe', 50, () => devices.map((device) => this.#describe(device))),
+      format: (device) =>
+        call('format', 500, () => {
+          if (this.#describe(device).contents[0]?.mountedAt != null) throw new Error('Device or resource busy');
+          this.#formats += 1;
+          const uuid = `${String(this.#formats).padStart(8, '0')}-0000-4000-8000-000000000000`;
+          this.contents.set(device, { type: 'ext4', uuid, label: 'robonet' });
+        }),
+      mount: (path, device) =>
+        call('mount', 100, () => {
+          rmSync(this.#real(path), { force: true, recursive: true });
+          if (device === null) return;
+          const found = this.contents.get(device)!;
+          for (const folder of ['/mnt', `/var/disks/${found.uuid}/robonet`])
+            mkdirSync(this.#real(folder), { recursive: true });
+          symlinkSync(`../var/disks/${found.uuid}`, this.#real(path));
+          found.mountPoint = path;
+        }),
+      mayMoveImages: () => call('mayMoveImages', 100, () => true),
+      size: (folders) => call('size', 100, () => folders.length * 1e6),
+      claim: (folder, move) =>
+        call('claim', 50, () => {
+          if (this.#claims.get(folder) === move) return;
+          this.#mirror(folder, `/earlier-${move}`);
+          empty(folder);
+          medium.folders.add(folder);
+          this.#claims.set(folder, move);
+        }),
+      completeClaim: (folder) => call('completeClaim', 20, () => void this.#claims.delete(folder)),
+      discard: (folder, move) => call('discard', 100, () => void (this.#claims.get(folder) === move && empty(folder))),
+      copy: ({ from, to }) =>
+        call('copy', 300, () => {
+          medium.requirePresent();
+          this.#mirror(`${from}/local`, `${to}/local`);
+          for (const path of logs.keys()) if (path.startsWith(`${to}/`)) logs.delete(path);
+          for (const [path, bytes] of logs)
+            if (path.startsWith(`${from}/`)) logs.set(join(to, basename(path)), Buffer.from(bytes));
+        }),
+      remove: (folder) => call('remove', 100, () => empty(folder)),
+    };
+  }
+
+  poolCopy(): PoolCopy {
+    const { medium } = this.#volumes;
+    return {
+      copy: (folder, _bytes, isFinal) =>
+        medium.read('copyPool', 700, () => {
+          medium.requireWritable(POOL);
+          medium.folders.add(`${folder}/pool`);
+          this.#mirror(POOL, `${folder}/pool`, (path) => isFinal || path.includes('/snapshots/'));
+        }),
+      end: () => medium.read('endCopyPool', 50, () => undefined),
+    };
+  }
+
+  #mirror(from: string, to: string, isWanted = (_path: string) => true): void {
+    const { medium } = this.#volumes;
+    for (const path of medium.below(to).keys()) medium.set(`${to}/${path}`, undefined);
+    for (const [path, tree] of medium.below(from)) if (isWanted(path)) medium.set(`${to}/${path}`, tree);
+    medium.sync();
+  }
+
+  #describe(device: string): Device {
+    const found = this.contents.get(device);
+    const disk = {
+      device,
+      id: found?.uuid.slice(0, 8) ?? 'blank',
+      name: `Drive ${device.at(-1)} (1 TiB)`,
+      bytes: BYTES,
+    };
+    if (!found) return { ...disk, contents: [] };
+    const { mountPoint, ...rest } = found;
+    const isMounted = mountPoint !== undefined && existsSync(this.#real(mountPoint));
+    return { ...disk, contents: [{ device, bytes: BYTES, ...rest, mountedAt: isMounted ? mountPoint : null }] };
+  }
+
+  #link(device: string): string {
+    return this.#real(`/dev/disk/by-id/usb-${basename(device)}`);
+  }
+
+  #real(path: string): string {
+    return join(this.#host.root, path);
+  }
+}
