@@ -93,6 +93,7 @@ declare module '#core/node/command-line/invocation.ts' {
     system: true;
     systemDisk: true;
     tls: true;
+    trial: true;
     tty: true;
     unattended: true;
     undo: true;

@@ -160,6 +160,9 @@ const ROUTES = {
     ['backups.start-restore', { node: 'b', id: 'id' }, 'refused'],
     ['backups.follow-restore', { node: 'b', id: 'id' }, 'refused'],
     ['backups.cancel-restore', { id: 'id' }, 'refused'],
+    ...[volume, `other/../${volume}`, '/srv/vault', 'removed/data'].flatMap((path) =>
+      ['backups.files', 'backups.fetch', 'backups.may-browse'].map((method) => [method, { path }, 'refused']),
+    ),
     ['backups.credentials', { path: scheduled }, 'refused'],
     ['backups.restore-app', { name }, 'refused'],
     ['services.drill', { name, bytes: 0 }, 'refused'],

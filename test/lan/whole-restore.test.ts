@@ -186,7 +186,10 @@ test(
   async () => {
     const restore = 'robonet store restore --from s3://bucket/home --key-file recovery.key --yes --app feeds';
     expect(await laptop(`! ${restore}`)).toContain('feeds exists');
-    await laptop(`${restore} --as copy`);
+    await laptop('robonet backup get feeds/database/index.html got.html; robonet backup get /srv/media');
+    expect(await laptop('cat got.html media/film')).toBe('Before the fire\nfilm');
+    expect(await laptop('robonet backup restore feeds --yes')).not.toContain('from this computer');
+    expect(await laptop(`${restore} --as copy`)).not.toContain('from this computer');
     expect(await page('copy')).toBe('Before the fire');
   },
   TIMEOUT_MS,

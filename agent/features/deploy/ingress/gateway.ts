@@ -332,9 +332,8 @@ export class Gateway {
       const isGoodEnough = ['healthy', 'pending'].includes(stateOn(self)) || stateOn(chosen) !== 'healthy';
       const stays =
         floating.isHeld && isGoodEnough && candidates.some(({ node, isDraining }) => node === self && !isDraining);
-      void floating.want(
-        stays || chosen === self ? this.networks.lans.find((lan) => lan.contains(address))?.device : undefined,
-      );
+      const isWanted = (stays || chosen === self) && !this.names.isReplaced(`${publication.name}.local`);
+      void floating.want(isWanted ? this.networks.lans.find((lan) => lan.contains(address))?.device : undefined);
     }
   }
 }

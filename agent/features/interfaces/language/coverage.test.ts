@@ -16,7 +16,6 @@ const EXEMPT = {
   'it takes a command line or a definition':
     'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add, volume limit',
   'it decides where apps come from': 'app catalog add, app catalog remove',
-  'it takes a path inside a volume, which nobody says': 'backup ls',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
     'task, trace, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',

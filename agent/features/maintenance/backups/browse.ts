@@ -26,6 +26,7 @@ interface Root {
   readonly entries: readonly Entry[];
   /** When it was copied. */
   readonly time: number;
+  readonly previous: Root | undefined;
 }
 
 const READS_AT_ONCE = 4;
@@ -98,7 +99,7 @@ async function rootsOf(
       const made = entries[0] && snapshotOf(entries[0])?.time;
       const time = made === undefined ? (generation.time ?? 0) : Date.parse(made);
       times.add(time);
-      if (time <= asOf) roots.set(root, { path: root, folder, entries, time });
+      if (time <= asOf) roots.set(root, { path: root, folder, entries, time, previous: roots.get(root) });
     }
   };
   const addAll = async (folder: BackupFolder, pathOf: Parameters<typeof add>[2]): Promise<void> => {
@@ -116,19 +117,26 @@ async function rootsOf(
   };
 }
 
-async function findNode({ path: top, folder, entries: [entry] }: Root, path: string): Promise<TreeNode> {
-  const snapshot = entry && snapshotOf(entry);
-  if (snapshot === undefined)
+/** The error for a deleted file names the last date that has it. */
+async function findNode(root: Root, path: string): Promise<TreeNode> {
+  if (!root.entries.some(snapshotOf))
     throw notFound(
-      `that copy of ${top} is one archive, because it was made without restic`,
+      `that copy of ${root.path} is one archive, because it was made without restic`,
       'Choose a later date, or restore the app beside the original with --as COPY.',
     );
-  let node = await folder.repository.root(snapshot.tree);
-  for (const name of path.slice(top.length).split('/').slice(1)) {
-    const child = node.subtree === undefined ? undefined : await findChild(folder, node.subtree, name);
-    if (child === undefined) throw notFound(`the backup has no ${path} from that time`);
-    node = child;
-  }
+  const node = await nodeIn(root, path);
+  if (node !== undefined) return node;
+  let earlier = root.previous;
+  while (earlier !== undefined && (await nodeIn(earlier, path)) === undefined) earlier = earlier.previous;
+  const next = earlier && `An earlier backup has it; add --as-of ${new Date(earlier.time).toISOString()}`;
+  throw notFound(`the backup has no ${path} from that time`, next);
+}
+
+async function nodeIn({ path: top, folder, entries: [entry] }: Root, path: string): Promise<TreeNode | undefined> {
+  const snapshot = entry && snapshotOf(entry);
+  let node: TreeNode | undefined = snapshot && (await folder.repository.root(snapshot.tree));
+  for (const name of path.slice(top.length).split('/').slice(1))
+    node = node?.subtree === undefined ? undefined : await findChild(folder, node.subtree, name);
   return node;
 }
 

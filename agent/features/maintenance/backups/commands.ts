@@ -216,6 +216,7 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
     { ...asOf, conflicts: [] },
     ...restoreOptions,
     { flags: '--files <name>', text: 'only this stored file or folder' },
+    { flags: '--trial', text: 'the mesh that made the backup stays in use, and keeps its backups and names' },
     {
       flags: '--resume',
       text: 'follow a restore that is running, or continue one that has stopped',
@@ -235,6 +236,7 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
     const named = typed.argument(0);
     if (named !== undefined && ((typed.text('app') ?? typed.text('volume')) !== undefined || typed.flag('missing')))
       throw new Fault('RN-CLI-001', 'the name of an app excludes --app, --volume and --missing');
+    if (typed.text('files') === '') throw new Fault('RN-CLI-001', '--files needs the name of a file or folder');
     const invocation = typed.with([typed.text('files')], { app: named ?? typed.text('app') });
     if (invocation.flag('dismiss') || invocation.flag('cancel'))
       return (await import('./restore-record.ts')).dismiss(invocation, context);

@@ -51,6 +51,7 @@ export const good = z.object({
   apps: z.array(z.string()).readonly().optional().describe('the apps and services that can be restored from it'),
   partialApps: z.array(z.string()).readonly().optional().describe('those with a part in `omitted`'),
   omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
+  sample: z.string().max(32).optional().describe('the version of one of its objects'),
   lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
   lostVersions: count
@@ -174,6 +175,7 @@ export const contract = {
     BACKUP_INCOMPLETE: 'A backup holds no secrets, because the mesh has no recovery key.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
+    RESTORE_NEEDED: 'The store is empty, and has no record of the files that a backup holds.',
     RESTORE_RUNNING: 'A node is restoring a backup.',
     RESTORE_STOPPED: 'A restore has failed, needs a signature, or waits for the node that runs it.',
     RESTORE_INCOMPLETE: 'The restore of a whole backup has not finished, or has left out apps, data or settings.',

@@ -109,6 +109,17 @@ export function drillProblem(name: string, drill: Drill | undefined): Problem[] 
   ];
 }
 
+export function lostFilesProblem({ path }: Destination): Problem {
+  const restore = remedy('repairs', `backup restore --from ${shellWord(path)} --missing`, null, { role: 'admin-key' });
+  return {
+    code: 'RESTORE_NEEDED',
+    severity: 'critical',
+    scope: 'mesh',
+    text: `the store has lost its files, which the backup in ${path} holds`,
+    ...advise`Run ${restore}. To do without them, back up with --allow-shrink.`,
+  };
+}
+
 /** A service that was deployed since is no longer missing. */
 export function restoreProblem(
   { from, isFinished, missing, more }: LastRestore,

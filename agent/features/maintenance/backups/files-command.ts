@@ -1,5 +1,5 @@
 /** `backup ls` and `backup get`. With --from and --key-file they need no mesh. */
-import { createWriteStream, lstatSync, statSync } from 'node:fs';
+import { createWriteStream, existsSync, lstatSync, statSync } from 'node:fs';
 import { mkdtemp, realpath, rename, rm, utimes } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -75,9 +75,9 @@ export function getBackedUp(invocation: Invocation, context: VerbContext): Promi
     throw new Fault('RN-CLI-001', 'standard output takes the file, so --json needs a target');
   return withFiles(invocation, context, async (path, listing, fetch) => {
     const name = posix.basename(path);
-    const target = statSync(given, { throwIfNoEntry: false })?.isDirectory() === true ? join(given, name) : given;
-    if (target !== '-' && lstatSync(target, { throwIfNoEntry: false }) !== undefined)
-      throw new Fault('RN-CLI-001', printable(`${target} exists`), { next: 'Name a new file or folder.' });
+    const target =
+      given !== '-' && statSync(given, { throwIfNoEntry: false })?.isDirectory() === true ? join(given, name) : given;
+    if (target !== '-') requireFree(target);
     const what = printable(`${path} to ${target} from ${describeTime(listing)}`);
     if (invocation.flag('dryRun')) {
       // The first piece shows that it can be read.
@@ -98,6 +98,14 @@ export function getBackedUp(invocation: Invocation, context: VerbContext): Promi
   }).catch(rethrowLocal);
 }
 
+function requireFree(target: string): void {
+  if (lstatSync(target, { throwIfNoEntry: false }) !== undefined)
+    throw new Fault('RN-CLI-001', printable(`${target} exists`), { next: 'Name a new file or folder.' });
+  const folder = target.endsWith('/') ? target : dirname(target);
+  if (!existsSync(folder))
+    throw new Fault('RN-CLI-001', printable(`there is no folder ${folder}`), { next: 'Create it.' });
+}
+
 /** The target appears only when it is complete. */
 async function save(
   content: AsyncIterable<Uint8Array>,
@@ -107,11 +115,13 @@ async function save(
 ): Promise<void> {
   const staging = await realpath(await mkdtemp(join(dirname(target), '.robonet-')));
   try {
-    if (type !== 'file') return await rename(await extractEntry(content, staging, name), target);
-    const file = join(staging, 'file');
-    const modified = new Date(entries[0]?.modifiedAt ?? time);
-    await pipeline(content, createWriteStream(file, { flush: true }));
-    await utimes(file, modified, modified);
+    const file = join(staging, name);
+    if (type === 'file') {
+      const modified = new Date(entries[0]?.modifiedAt ?? time);
+      await pipeline(content, createWriteStream(file, { flush: true }));
+      await utimes(file, modified, modified);
+    } else await extractEntry(content, staging, name);
+    requireFree(target);
     await rename(file, target);
   } finally {
     await rm(staging, { recursive: true, force: true });

@@ -26,6 +26,9 @@ import type { SavedState } from './saved-state.ts';
 import { keyOf, type SavedItem, titleOf } from './state/manifest.ts';
 import { VolumeRestore } from './volume-restore.ts';
 
+/** Among the applied items. */
+const STORED_FILES = 'stored files';
+
 interface Setup {
   readonly backup: OpenBackup;
   readonly request: RestoreRequest;
@@ -99,7 +102,7 @@ async function planState(job: Restoration): Promise<RestorePlan> {
     const sources = { ...job, secretsKeys: backup.keys.secretsKeys, replaces: request.replace };
     const plan = saved === undefined ? job.plan : await planRestore({ ...sources, saved }, invocation, context);
     const keys =
-      isWhole(job) && saved !== undefined
+      isWhole(job) && saved !== undefined && !request.trial
         ? await planInheritance(clientFor(invocation), backup, job.recoveryKey, job.approve)
         : undefined;
     if (typeof keys === 'string') plan.notes.push(keys);
@@ -136,6 +139,7 @@ export async function pin(job: Restoration): Promise<PinnedPlan> {
       ...skipped.map(({ number, why }) => ({ name: `generation ${number}`, error: why })),
     ],
     notes: plan.notes,
+    needsKey: plan.needsKey,
     operators: plan.steps.flatMap(({ item }) =>
       item.kind === 'operator' ? [{ ...(item.value as { role: string; key: string }), name: item.name }] : [],
     ),
@@ -219,12 +223,21 @@ export async function apply(
   const record = async (isFinished: boolean, missing: string[]): Promise<void> => {
     // Otherwise a script returns this mesh's own files, and what else the backup has was removed on purpose.
     if (!isWhole(job) || (!isConfirmed && invocation.text('keyFile') === undefined)) return;
-    const result = { from: backup.folder.path, isSuccessor: isConfirmed && backup.isForeign, isFinished, missing };
+    const result = {
+      from: backup.folder.path,
+      isSuccessor: isConfirmed && backup.isForeign && !request.trial,
+      isFinished,
+      missing,
+    };
     await recordRestore(clientFor(invocation), result, context);
   };
 
   await record(false, []);
-  const report = await restoreData(job);
+  // A second pass would undo what was stored since, while the volumes of a large mesh were being copied.
+  const hasFiles = job.attempt?.applied.includes(STORED_FILES) === true;
+  if (hasFiles) context.output.note('the stored files were restored before the interruption');
+  const report = hasFiles ? emptyReport() : await restoreData(job);
+  if (isWhole(job) && !hasFiles && report.failed.length === 0) onApplied?.(STORED_FILES);
   const beforeLast = async (): Promise<void> => {
     if ((request.app ?? request.volume) === undefined) await volumes.restoreAbsent();
   };

@@ -17,7 +17,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { collect, type Follower, runRestore } from './follow-restore.ts';
+import { collect, type Collected, type Follower, runRestore } from './follow-restore.ts';
 import { keysOf, withBackup } from './open-backup.ts';
 import { keepInherited } from './recovery-key.ts';
 import { apply, isOfFiles, pin, prepare, titlesOf, verify } from './restoration.ts';
@@ -57,9 +57,9 @@ export async function restoreBackup(
     throw new Fault('RN-CLI-001', '--as needs --app NAME');
   const from =
     invocation.text('from') ?? (await clientFor(invocation).call('backups.locate', { app }, patient(context))).from;
-  const options = (['app', 'as', 'volume', 'on', 'asOf', 'generation', 'bandwidth', 'acceptRisk'] as const).map(
-    (name) => [name, invocation.value(name)],
-  );
+  const options = (
+    ['app', 'as', 'volume', 'on', 'asOf', 'generation', 'bandwidth', 'acceptRisk', 'trial'] as const
+  ).map((name) => [name, invocation.value(name)]);
   const request = validate(restoreRequest, {
     ...Object.fromEntries(options),
     from,
@@ -140,12 +140,20 @@ async function restoreInMesh(command: Command): Promise<number | undefined> {
 
   context.output.note(printable(`reading ${request.from} on ${runner.node.name}`));
   const follower = followerFor(node, command);
-  const secretsKeys = request.volume === undefined ? keys.secretsKeys : [];
-  const key = recoveryLines({ ...keys, secretsKeys, targets: runner.targets ?? {} }).join('\n');
-  const input = { node, request, key, verifies, session: await follower.session() };
-  const found = await collect(client.stream('backups.plan-restore', input, patient(context)), follower.show).catch(
-    giveUp,
-  );
+  const plan = async (secretsKeys: readonly string[], readsAll: boolean): Promise<Collected | undefined> => {
+    const key = recoveryLines({ ...keys, secretsKeys, targets: runner.targets ?? {} }).join('\n');
+    const input = { node, request, key, verifies: readsAll, session: await follower.session() };
+    return collect(client.stream('backups.plan-restore', input, patient(context)), follower.show).catch(giveUp);
+  };
+  // The secrets key leaves this computer only if secrets return, or to be inherited.
+  const inherits =
+    subjectOf(request) === undefined &&
+    invocation.text('keyFile') !== undefined &&
+    (await client.call('backups.recovery-key', {})).key === null;
+  let found = await plan(inherits ? keys.secretsKeys : [], false);
+  const needsKey = !inherits && found?.plan?.summary.needsKey === true;
+  if (found?.end === null && (needsKey || verifies))
+    found = await plan(inherits || needsKey ? keys.secretsKeys : [], verifies);
   if (found === undefined) return undefined;
   if (found.end !== null || found.plan === undefined)
     return giveUp(found.end ?? new Fault(errors['RN-BACKUP-011'], 'its process ended without a result'));

@@ -78,7 +78,9 @@ export class RestoreJob {
     }
     // After this read, the local copy of the store shows every import.
     await store.get('');
-    const isImported = (await this.lastImport()) !== stored.lastImport;
+    const lastImport = await this.lastImport();
+    // Undefined if the volumes were removed meanwhile.
+    const isImported = lastImport !== undefined && lastImport !== stored.lastImport;
     stored.attempts += 1;
     save();
 

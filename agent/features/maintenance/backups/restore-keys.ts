@@ -34,7 +34,9 @@ export async function planInheritance(
   };
   if (isHeir && input.recoveryKey === null) return undefined;
   const step = {
-    notes: ['it also opens the backups of this mesh, which replaces the one that made the backup'],
+    notes: [
+      'this mesh TAKES OVER the backup, and the mesh that made it can no longer write to it (--trial avoids that)',
+    ],
     apply: () => client.call('backups.inherit', input).then(({ request }) => approve(request)),
   };
   return { item: RECOVERY_ITEM, step, isLast: false };

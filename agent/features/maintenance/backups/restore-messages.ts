@@ -13,6 +13,7 @@ export const restoreRequest = z.object({
   app: name.optional(),
   as: name.optional().describe('the name of a copy of the app'),
   replace: z.boolean().default(false).describe('also if the app has its data'),
+  trial: z.boolean().default(false).describe('leave the recovery key and the schedules of backups to their mesh'),
   volume: name.optional().describe('only the data of SERVICE or SERVICE/VOLUME'),
   on: nodeReference.optional().describe('the node that gets new volumes and apps'),
   asOf: time.optional(),
@@ -28,6 +29,7 @@ const restoreSummary = z.object({
   steps: z.array(z.string()),
   failed: failures.describe('what cannot return'),
   notes: z.array(z.string()),
+  needsKey: z.boolean().describe('a step needs the secrets key'),
   operators: z.array(z.object({ name: z.string(), role: z.string(), key: z.string() })).describe('those that it adds'),
 });
 export type RestoreSummary = z.infer<typeof restoreSummary>;

@@ -22,7 +22,7 @@ import { errors, isTargetFault } from './storage/errors.ts';
 import type { VolumeRestore } from './volume-restore.ts';
 import { kindsOf } from './state/kinds.ts';
 import type { Attempt } from './restore-messages.ts';
-import { blobName, keyOf, type SavedItem, SERVICE, titleOf, withNeeds } from './state/manifest.ts';
+import { BACKUP_SCHEDULE, blobName, keyOf, type SavedItem, SERVICE, titleOf, withNeeds } from './state/manifest.ts';
 import type { SavedState } from './saved-state.ts';
 import { omissionsOf, stateOfMesh } from './state-backup.ts';
 
@@ -42,9 +42,17 @@ export interface RestorePlan {
   readonly notes: string[];
   readonly loss: Attempt['loss'];
   readonly opened: Record<string, string>;
+  needsKey: boolean;
 }
 
-export const emptyPlan = (): RestorePlan => ({ steps: [], failed: [], notes: [], loss: undefined, opened: {} });
+export const emptyPlan = (): RestorePlan => ({
+  steps: [],
+  failed: [],
+  notes: [],
+  loss: undefined,
+  opened: {},
+  needsKey: false,
+});
 
 /** Has the request signed, and waits until it is done. */
 export type Approve = (request: string | null) => Promise<void>;
@@ -76,7 +84,9 @@ export async function planRestore(
   const existing = new Map(listing.items.map((item) => [keyOf(item), item]));
   const app = invocation.text('app');
   const needed = new Set(manifest.items.flatMap(({ needs }) => needs));
-  const wanted = manifest.items.filter((item) => item.isOnDemand !== true || needed.has(keyOf(item)));
+  const wanted = manifest.items
+    .filter((item) => item.isOnDemand !== true || needed.has(keyOf(item)))
+    .filter(({ kind }) => kind !== BACKUP_SCHEDULE || !invocation.flag('trial'));
   const items = app === undefined ? wanted : withNeeds(findApp(app, manifest.items), manifest.items);
   const restore = await restoreContext(sources, invocation, context);
   const loss = app === undefined ? undefined : await lossOf(app, sources, restore);
@@ -159,14 +169,15 @@ export async function planRestore(
 
 async function readPrivate(
   { saved, secretsKeys, attempt }: Sources,
-  { opened }: RestorePlan,
+  plan: RestorePlan,
   kind: string,
   id: string,
 ): Promise<string> {
+  plan.needsKey = true;
   const text =
     attempt === undefined ? await saved.readPrivate(kind, id, secretsKeys) : attempt.opened[blobName(kind, id)];
   if (text === undefined) throw new Fault(errors['RN-BACKUP-009'], 'the recovery key did not open it');
-  opened[blobName(kind, id)] = text;
+  plan.opened[blobName(kind, id)] = text;
   return text;
 }
 

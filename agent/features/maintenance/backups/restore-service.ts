@@ -177,13 +177,13 @@ export function restoreProblems({ platform, registry }: Parts): Problem[] {
         code: 'RESTORE_RUNNING',
         severity: 'notice',
         text: `${what} is running on ${name}`,
-        next: `Follow it with \`${resume.command}\`.`,
+        next: `Follow it, and sign what it waits for, with \`${resume.command}\`.`,
       };
     if (failure !== null)
       return {
         ...common,
         text: `${what} has stopped: ${failure}`,
-        ...advise`Remove the cause and run ${resume}, or end it with ${end}.`,
+        ...advise`Continue it with ${resume}, or end it with ${end}.`,
       };
     return {
       ...common,

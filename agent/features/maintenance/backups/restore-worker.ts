@@ -101,8 +101,8 @@ function approver(client: AgentClient, emit: Emit, signal: AbortSignal): Approve
       if (view.phase === 'done') return;
       if (view.phase === 'expired') isUnattended = true;
       else if (!isPending(view)) throw failureOf(view);
-      await systemClock.sleep(POLL_MS, { signal });
+      await systemClock.sleep(polls < QUIET_POLLS ? POLL_MS : 10 * POLL_MS, { signal });
     }
-    throw new Error("it needs an admin's signature");
+    throw new Error("it needs an admin's signature, which --resume gives");
   };
 }

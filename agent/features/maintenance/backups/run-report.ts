@@ -56,6 +56,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
     lacksSecrets: state?.lacksSecrets,
     generation: generation.number,
     objects: generation.entries.length,
+    sample: generation.entries[0]?.version,
     bytes,
     keep: generation.keep,
   };

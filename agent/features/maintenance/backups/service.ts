@@ -6,7 +6,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import { authorOf } from '#agent/features/storage/objects/public/author.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import { type AppBackup, fileListing, lastRestore, type Place } from './contract.ts';
+import { type AppBackup, type Destination, fileListing, lastRestore, type Place } from './contract.ts';
 import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
@@ -20,7 +20,14 @@ import { subjectOf } from './restore-messages.ts';
 import { RestoreRunner } from './restore-runner.ts';
 import { restoreHandlers, restoreProblems, restoreScheduled } from './restore-service.ts';
 import { Scheduler } from './scheduler.ts';
-import { appBackupOf, coverageOf, drillProblem, restoreAdviceFor, restoreProblem } from './coverage.ts';
+import {
+  appBackupOf,
+  coverageOf,
+  drillProblem,
+  lostFilesProblem,
+  restoreAdviceFor,
+  restoreProblem,
+} from './coverage.ts';
 import { BACKUP_MISSING, backupObligations, FILES, type Holdings, missingProblem } from './obligations.ts';
 import { acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
@@ -36,6 +43,15 @@ async function hasFiles({ api, node, members }: Platform): Promise<boolean> {
   if (!isStoreInUse(node) || members.self().access?.rights.work === false) return false;
   const listing = await api.call('objects.list', { limit: 1 });
   return listing.objects.length > 0;
+}
+
+/** The newest backup whose files the store has lost. It keeps a record of those that were deleted. */
+async function findLostFiles(platform: Platform, backups: readonly Destination[]): Promise<Destination | undefined> {
+  const [newest] = backups.toSorted((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0));
+  const sample = newest?.lastGood?.sample;
+  if (sample === undefined || platform.members.self().access?.rights.work === false) return undefined;
+  const unknown = await platform.api.call('backups.unknown-versions', { versions: [sample] });
+  return unknown.length > 0 ? newest : undefined;
 }
 
 export async function start(platform: Platform): Promise<Service<'backups'>> {
@@ -70,11 +86,13 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     });
   };
   let subjects: readonly string[] = [];
+  let lostFiles: Destination | undefined;
   const findData = async (): Promise<void> => {
     const names = (await apps()).filter(({ hasData }) => hasData).map(({ name }) => name);
     // If the listing fails, the apps still count, and so do files that were seen before.
     subjects = subjects.includes(FILES) ? [...names, FILES] : names;
     subjects = (await hasFiles(platform)) ? [...names, FILES] : names;
+    lostFiles = subjects.includes(FILES) ? undefined : await findLostFiles(platform, registry.list());
   };
   const holdings = (): Holdings => ({
     subjects,
@@ -281,6 +299,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         if (problem === undefined || host === undefined) return problem ?? [];
         return [{ ...problem, dependsOn: [fact('online', host.aid), ...(problem.dependsOn ?? [])] }];
       }),
+      ...(lostFiles === undefined ? [] : [lostFilesProblem(lostFiles)]),
       ...missingProblem(holdings(), clock.wall()),
       ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],

@@ -392,6 +392,16 @@ export const vocabulary: Vocabulary = {
       slots: { app, folder },
       command: ({ app, folder }) => ['backup', 'restore', '--from', folder, '--app', app],
     }),
+    commandFrame({
+      method: 'backups.files',
+      commands: ['backup ls'],
+      examples: ['browse the backup [of {app}]'],
+      verbs: 'browse, look inside',
+      nouns: ['backup'],
+      also: 'file, folder, last, latest, newest',
+      slots: { app: { type: APP, isSingle: true } },
+      command: ({ app }) => ['backup', 'ls', ...(app === undefined ? [] : [app])],
+    }),
     frame({
       method: 'backups.restore-app',
       commands: ['backup restore'],

@@ -92,6 +92,9 @@ export const scenarios: Record<string, Scenario> = {
       assert.equal(await imports(), switched);
     }
     assert.match((await a.api('backups.restores'))[0].failure, /more than a day/);
+    await sleep(1_000);
+    assert(await owner.rewind(app, 'backup restore app1 --resume --yes'));
+    assert.notEqual(await imports(), switched);
   },
 
   async 'a stored restore of a whole mesh resumes by itself, and the printed key opens the later backups'(world) {
@@ -118,6 +121,48 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => world.serves(app)));
     assert.match(await world.must('kv get later'), /yes/);
     await world.must(`backup key --key-file ${KEY}`);
+  },
+
+  async 'a stored restore on trial leaves the backup to its mesh'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    await world.must(`${BACK_UP} --on a --every 1d`);
+    await sleep(5_000);
+    await printKey(world);
+    const spare = await replaceMesh(world, owner);
+    await world.must(`${RESTORE_ALL} --trial`);
+    assert.deepEqual(await spare.api('backups.list'), []);
+    assert.match((await world.robonet(BACK_UP)).err, /another store/);
+  },
+
+  async 'a stored restore that resumes keeps the files that were stored meanwhile'(world) {
+    const { owner, app } = await backedUp(world, 1);
+    await printKey(world);
+    await world.must('store put image.tar file');
+    assert(await owner.backUp());
+    const second = await replaceMesh(world, owner);
+    void owner.rewind(app, RESTORE_ALL, owner.backups.get(app));
+    await cutAt(world, second, second);
+    second.powerOn();
+    assert(await world.until(async () => (await world.robonet(`store put ${KEY} file`)).code === 0));
+    assert(await hasEnded(world));
+    await world.must('store get file copy');
+    assert.equal(readFileSync('copy', 'utf8'), readFileSync(KEY, 'utf8'));
+  },
+
+  async 'a stored restore imports the volumes that were removed while it waited'(world) {
+    const { owner, app } = await backedUp(world, 3, 'x-robonet: {on: [c]}\n');
+    const [, b, c] = world.machines;
+    const line = `backup restore --volume app1 --from ${BACKUP} --yes`;
+    assert(await owner.rewind(app, line));
+    void owner.rewind(app, line, undefined, b);
+    await cutAt(world, c, b);
+    await sleep(20_000);
+    await owner.stop(app, 'down');
+    await sleep(5_000);
+    await world.must('volume remove app1 --yes');
+    b.powerOn();
+    assert(await hasEnded(world));
+    assert.equal((await c.api('volumes.inventory')).volumes.length, 2);
   },
 
   async 'a node that returns after a stored restore gets neither the name nor the backup'(world) {

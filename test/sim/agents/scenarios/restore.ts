@@ -1,5 +1,6 @@
 /** Restores from a backup. The world checks all the time that no app serves empty volumes, or ones from two times. */
 import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { volumes } from '#agent/features/deploy/volumes/feature.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
@@ -65,6 +66,37 @@ export const scenarios: Record<string, Scenario> = {
   async 'a backup without objects counts its volumes'(world) {
     await backedUp(world, 1);
     assert.match(await world.must(`store backup ${BACKUP} --system-disk`), /^backed up 2 volumes to /m);
+  },
+
+  async 'a backup gives one file, overwrites none, and names the date that has a deleted one'(world) {
+    await Owner.setUp(world, 1, 0);
+    for (const name of ['deleted', 'kept']) {
+      const body = [await archiveOf(new Map([[name, name]]))];
+      await world.machines[0].inAgent(({ host }) =>
+        host.platformFor(volumes).api.call('volumes.import', { volume: 'db/data' }, { body: Readable.from(body) }),
+      );
+      await sleep(3_000);
+      await world.must(`backup run ${BACKUP} --system-disk`);
+    }
+    assert.match(await world.must('backup ls db/data'), /kept/);
+    const [asOf] = /--as-of \S+/.exec((await world.robonet('backup get db/data/deleted')).err);
+    await world.must(`backup get db/data/deleted ${asOf}`);
+    assert.match((await world.robonet('backup get db/data/kept deleted')).err, /deleted exists/);
+    assert.equal(readFileSync('deleted', 'utf8'), 'deleted');
+    for (const path of ['..', 'db/data/../../..', 'db/data/../../../etc/passwd', '/etc/passwd'])
+      assert.match((await world.robonet(`backup get ${path}`)).err, /the backup has no/);
+  },
+
+  async 'a backup that fails at once is retried within four minutes'(world) {
+    await Owner.setUp(world, 1, 0);
+    mkdirSync(BACKUP, { recursive: true });
+    writeFileSync(`${BACKUP}/other`, '');
+    await world.robonet(`backup run ${BACKUP} --system-disk --on a --every 1d`);
+    const isGood = async () => (await world.machines[0].api('backups.list'))[0].lastGood !== null;
+    await sleep(8 * 60_000);
+    assert(!(await isGood()));
+    rmSync(`${BACKUP}/other`);
+    assert(await world.until(isGood, 4 * 60_000, 5_000));
   },
 
   'a restore survives a power cut after each step': (world) => breakEachStep(world, true),
