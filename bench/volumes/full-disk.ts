@@ -6,7 +6,6 @@ import { DISK, say, Stage } from './stage.ts';
 
 const others = ['b', 'c'].slice(0, Number(process.argv[2]) - 1);
 const IMAGE = 'localhost/tiny:1';
-const STORAGE = '/var/lib/containers';
 const FREE_MEGABYTES = 1_300;
 const AFTERMATH_MS = 15_000;
 const FILES = { volume: '/data/app.log', 'host path': '/host/app.log', container: '/app.log' };
@@ -24,7 +23,7 @@ await Stage.run(['a', ...others], 'counted', async (stage) => {
   const leastFreeBytes = async (): Promise<number> => Math.min(...(await Promise.all(['a', ...others].map(freeBytes))));
   for (const host of stage.lab.hosts)
     await host.check(['fallocate', '-l', String((await freeBytes(host.name)) - FREE_MEGABYTES * 1e6), `${DISK}/other`]);
-  await sh(`mkdir -p ${DISK}/host ${DISK}/containers ${STORAGE} /root/hog; mount --bind ${DISK}/containers ${STORAGE}`);
+  await sh(`mkdir -p ${DISK}/host /root/hog`);
   const image = await tinyImage({ name: IMAGE, text: 'tiny' });
   await stage.until('the image is stored', () => sh('robonet image push -', image), 2_000);
   // A host path would keep the app on one node.
@@ -36,6 +35,7 @@ await Stage.run(['a', ...others], 'counted', async (stage) => {
   await sh('cat >/root/hog/compose.yaml; robonet app up /root/hog --yes', JSON.stringify(compose));
   await sh(`robonet service run writer --volume data -- sh -c '${WRITER}'`);
   const holder = await stage.holderOf('hog');
+  await stage.replicated('writer');
   await stage.move('writer', holder.name);
   await stage.replicated('hog');
 

@@ -2,11 +2,12 @@
 import { join } from 'node:path';
 import { growthOf, steadyGrowthOf, Trends } from '#agent/features/deploy/volumes/public/trends.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { IMAGES_FOLDER } from '#agent/platform/workloads/image-storage.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 import { type AppFolder, describeFolder, foldersOf } from './disk-folders.ts';
-import { floorOf, grownBytes, type Growth, isFilling, stepOf } from './disk-rules.ts';
+import { floorOf, grownBytes, type Growth, isCurrent, isFilling, QUICK_MS, stepOf } from './disk-rules.ts';
 import { DISK_USE, type DiskUse, type FolderUse, type FreeSpace } from './disk-use.ts';
 import type { LocalReplicas } from './local-replicas.ts';
 import type { Parts } from './parts.ts';
@@ -16,10 +17,10 @@ const POOL = 'pool';
 /** The free space is read often enough for a writer of this speed. */
 const FASTEST_BYTES_PER_MS = 500_000;
 const LOOK_MS_MAX = 30 * SECOND;
+/** A disk that loses less between two looks is not being filled. */
+const IDLE_BYTES = 2 ** 20;
 const LOCATED_MS = 5 * MINUTE;
 const RETRY_MS = 10 * SECOND;
-/** Measurements that end within this time are judged together. Those that take longer have a queue of their own. */
-const QUICK_MS = 5 * SECOND;
 
 interface Watched {
   folder: AppFolder;
@@ -51,6 +52,8 @@ export class DiskGuard {
   readonly #trends: Trends;
   #watched = new Map<string, Watched>();
   readonly #disks = new Map<string, FreeSpace & { readonly nextLookAt: number }>();
+  /** The mount point of the disk that holds the pool and stored files. */
+  #dataDisk: string | null = null;
   /** The activities that are running, or have just failed. */
   readonly #busy = new Set<string>();
   readonly #quickQueue = new Semaphore(3);
@@ -95,9 +98,14 @@ export class DiskGuard {
   }
 
   forecasts(): readonly DiskForecast[] {
+    // The pool and the disk beneath it share one forecast.
+    const hasPool = this.#foldersOn(POOL).length > 0;
+    const folders = Map.groupBy(this.#watched.values(), ({ disk }) =>
+      hasPool && disk === this.#dataDisk ? POOL : disk,
+    );
     return [...this.#disks].flatMap(([disk, space]) => {
       const bytesPerDay = steadyGrowthOf(this.#trends.of(disk));
-      const [most] = this.#foldersOn(disk)
+      const [most] = (folders.get(disk) ?? [])
         .map(({ folder }) => ({ service: folder.service, growth: growthOf(this.#trends.of(keyOf(folder))) ?? 0 }))
         .sort((a, b) => b.growth - a.growth);
       if (most === undefined) return [];
@@ -113,7 +121,9 @@ export class DiskGuard {
     this.#watched = new Map();
     for (const folder of folders) {
       const key = `${folder.service} ${folder.path}`;
-      const watched = earlier.get(key) ?? { folder, locatedAt: -Infinity, triedAt: -Infinity, peakFreeBytes: 0 };
+      const isUsuallySmall = folder.kind === 'layers' || folder.kind === 'home';
+      const triedAt = isUsuallySmall ? this.#parts.platform.clock.mono() : -Infinity;
+      const watched = earlier.get(key) ?? { folder, locatedAt: -Infinity, triedAt, peakFreeBytes: 0 };
       watched.folder = folder;
       this.#watched.set(key, watched);
     }
@@ -121,11 +131,14 @@ export class DiskGuard {
   }
 
   async #locate(folders: readonly Watched[]): Promise<void> {
+    const { clock, dataDisk } = this.#parts.platform;
     for (const watched of folders) {
       const { kind, path } = watched.folder;
-      watched.locatedAt = this.#parts.platform.clock.mono();
-      watched.disk = kind === 'replicated' ? POOL : await this.#port.diskOf(path);
+      const moved = kind === 'layers' && dataDisk.choice?.hasImages === true ? dataDisk.folder(IMAGES_FOLDER) : path;
+      watched.locatedAt = clock.mono();
+      watched.disk = kind === 'replicated' ? POOL : await this.#port.diskOf(moved ?? path);
     }
+    this.#dataDisk = await this.#port.diskOf(dataDisk.folder('volumes') ?? '/');
   }
 
   #foldersOn(disk: string): readonly Watched[] {
@@ -140,11 +153,13 @@ export class DiskGuard {
   async #watch(disk: string): Promise<void> {
     const space = await this.#spaceOn(disk);
     this.#trends.note(disk, space.totalBytes - space.freeBytes);
+    const isLosing = (this.#disks.get(disk)?.freeBytes ?? 0) - space.freeBytes > IDLE_BYTES;
     let pauseMs = LOOK_MS_MAX;
     for (const watched of this.#foldersOn(disk)) {
       const stepBytes = stepOf(space, watched.last?.use.bytes ?? 0, watched.folder.limitBytes ?? null);
       watched.peakFreeBytes = Math.max(watched.peakFreeBytes, space.freeBytes);
       if (watched.peakFreeBytes - space.freeBytes >= stepBytes) this.#startMeasuring(watched);
+      if (isLosing) this.#stopIfFilling(watched, disk, space);
       pauseMs = Math.min(pauseMs, stepBytes / FASTEST_BYTES_PER_MS);
     }
     this.#disks.set(disk, { ...space, nextLookAt: this.#parts.platform.clock.mono() + pauseMs });
@@ -177,27 +192,34 @@ export class DiskGuard {
     this.#trends.note(keyOf(folder), use.bytes);
     if (volume !== undefined) volumes.space?.noteSize(service, volume, use.bytes);
 
-    const own = this.#foldersOn(disk).filter((each) => each.folder.service === service);
-    if (growth.bytes <= 0 || !own.includes(watched)) return;
-    const growths = own.flatMap((each) => (each.last && at - each.last.at < QUICK_MS ? [each.last.growth] : []));
-    const isMainFolder = growths.every(({ bytes }) => bytes <= growth.bytes);
-    const where = describeFolder(folder);
-    if (limitBytes != null && use.bytes > limitBytes)
-      this.#stop(watched, disk, `${where} grew beyond the limit of ${formatBytes(limitBytes)}`);
-    else if (isMainFolder && isFilling(space, growths) && (await this.#isNeededByOthers(disk, service)))
-      this.#stop(watched, disk, `it was filling a disk of ${platform.members.self().name} through ${where}`);
+    if (limitBytes != null && use.bytes > limitBytes && growth.bytes > 0)
+      this.#stop(watched, disk, `${describeFolder(folder)} grew beyond the limit of ${formatBytes(limitBytes)}`);
+    this.#stopIfFilling(watched, disk, space);
+  }
+
+  #stopIfFilling(watched: Watched, disk: string, space: FreeSpace): void {
+    const { clock, members } = this.#parts.platform;
+    const { folder } = watched;
+    const growths = this.#foldersOn(disk)
+      .filter((each) => each.folder.service === folder.service)
+      .flatMap(({ last }) => (last && isCurrent(last.growth, clock.mono() - last.at) ? [last.growth] : []))
+      .sort((a, b) => b.bytes - a.bytes);
+    const isMainFolder = growths[0] === watched.last?.growth;
+    if (isMainFolder && isFilling(space, growths) && this.#isNeededByOthers(disk, folder.service))
+      this.#stop(watched, disk, `it was filling a disk of ${members.self().name} through ${describeFolder(folder)}`);
   }
 
   /** An app may fill a disk of its own, as a video recorder does. */
-  async #isNeededByOthers(disk: string, service: string): Promise<boolean> {
-    if (this.#foldersOn(disk).some(({ folder }) => folder.service !== service || folder.kind !== 'host')) return true;
-    return disk === (await this.#port.diskOf(this.#parts.platform.dataDisk.folder('volumes') ?? '/'));
+  #isNeededByOthers(disk: string, service: string): boolean {
+    const isOther = ({ folder }: Watched): boolean => folder.service !== service || folder.kind !== 'host';
+    return disk === this.#dataDisk || this.#foldersOn(disk).some(isOther);
   }
 
-  #stop({ folder, last }: Watched, disk: string, cause: string): void {
+  #stop(watched: Watched, disk: string, cause: string): void {
+    const { folder, last } = watched;
     const { platform, diskStops } = this.#parts;
     const { service, kind, volume } = folder;
-    if (diskStops.of(service) !== undefined || last === undefined) return;
+    if (diskStops.of(service) !== undefined || last === undefined || !this.#foldersOn(disk).includes(watched)) return;
     const { use, growth } = last;
     const grown = kind !== 'layers' && (use.file?.bytes ?? 0) >= growth.bytes / 2 ? use.file : undefined;
     const file =

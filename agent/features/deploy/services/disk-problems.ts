@@ -38,9 +38,10 @@ export function diskStopProblem(
   const stop = diskStops.of(name);
   if (stop === undefined) return undefined;
   const isApp = records.definitions.local.get(name)?.value.spec.containers !== undefined;
-  const start = isApp
-    ? remedy('repairs', `app start ${name}`, ['services.deploy', { name, target: { kind: 'start' } }], { role })
-    : remedy('repairs', `service update ${name} --restart`, ['services.restart', { name }], { role });
+  const start =
+    isApp && diskStops.isShared(name)
+      ? remedy('repairs', `app start ${name}`, ['services.deploy', { name, target: { kind: 'start' } }], { role })
+      : remedy('repairs', `service update ${name} --restart`, ['services.restart', { name }], { role });
   const pruning = volumes.space?.pruningAdvice(name) ?? '';
   return {
     code: 'SERVICE_FILLS_DISK',

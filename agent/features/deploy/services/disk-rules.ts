@@ -7,6 +7,8 @@ const MIB = 2 ** 20;
 const SHARE_MIN = 0.3;
 /** From a measurement until the app has stopped. */
 const REACTION_MS = 15 * SECOND;
+/** Measurements that end within this time are judged together. Those that take longer have a queue of their own. */
+export const QUICK_MS: number = 5 * SECOND;
 
 /** Of a folder, between its last two measurements. */
 export interface Growth {
@@ -35,15 +37,19 @@ export function grownBytes(before: FolderUse, after: FolderUse, isShared: boolea
   return isShared ? Math.min(grown, Math.max(0, after.writtenBytes - before.writtenBytes)) : grown;
 }
 
-/** `growths` are of one app's folders on the disk, and were just measured. */
+/** A slow measurement counts until the next can have ended, so its app need not be stopped early. */
+export const isCurrent = ({ tookMs }: Growth, ageMs: number): boolean => ageMs < QUICK_MS + 2 * tookMs;
+
+/** `growths` are the current ones of one app's folders on the disk. */
 export function isFilling(space: FreeSpace, growths: readonly Growth[]): boolean {
-  const sum = (valueOf: (growth: Growth) => number): number => growths.reduce((all, each) => all + valueOf(each), 0);
-  const share = sum(({ bytes, lostBytes }) => bytes / Math.max(lostBytes, smallestStepOf(space)));
+  // A folder also grows by files that were moved or linked into it, or whose disk has returned.
+  const takenPer = (unitOf: (growth: Growth) => number): number =>
+    growths.reduce((sum, each) => sum + Math.min(each.bytes, each.lostBytes) / unitOf(each), 0);
+  const share = takenPer(({ lostBytes }) => Math.max(lostBytes, smallestStepOf(space)));
   if (share < SHARE_MIN) return false;
   const floor = floorOf(space);
-  const bytesPerMs = sum(({ bytes, periodMs }) => bytes / periodMs);
-  const blindMs = REACTION_MS + 2 * Math.max(...growths.map(({ tookMs }) => tookMs));
+  const bytesPerMs = takenPer(({ periodMs }) => periodMs);
   const isFast = bytesPerMs * HOUR > space.freeBytes;
-  const threshold = isFast ? Math.min(floor + bytesPerMs * blindMs, space.totalBytes / 3) : floor / 4;
+  const threshold = isFast ? Math.min(floor + bytesPerMs * REACTION_MS, space.totalBytes / 3) : floor / 4;
   return space.freeBytes < threshold;
 }

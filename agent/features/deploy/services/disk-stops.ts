@@ -48,6 +48,11 @@ export class DiskStops {
     return stops.find((stop) => stop !== undefined && stop.revision === this.#revisionOf(name));
   }
 
+  /** Otherwise `app start` on another node finds nothing to start. */
+  isShared(name: string): boolean {
+    return this.#shared.local.get(name)?.value.revision === this.#revisionOf(name);
+  }
+
   set(name: string, stop: Omit<DiskStop, 'revision'>): void {
     const { health, node } = this.#platform;
     this.#own.set(name, { ...stop, revision: this.#revisionOf(name) });

@@ -9,7 +9,7 @@ export function fakeDiskUse(host: FakeHost, disk: FakeVolumeDisk, kill: (service
     diskOf: async () => '/',
     spaceOn: async () => disk.space(),
     measure: (service, folder) =>
-      host.call('diskUse.measure', 50, () => {
+      host.call('diskUse.measure', folder !== null && disk.volumeAt(folder) ? disk.walkMs : 50, () => {
         const volume = folder === null ? undefined : disk.volumeAt(folder);
         const files = volume?.list().map((path) => ({ path, bytes: sizeOf(volume.read(path)) })) ?? [];
         return {

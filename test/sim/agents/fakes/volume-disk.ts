@@ -48,6 +48,8 @@ export class FakeVolumeDisk {
   readonly otherFiles = new Map<string, number>();
   /** By service. */
   readonly writtenBytes = new Map<string, number>();
+  /** How long it takes to measure a volume. */
+  walkMs = 50;
   /** A power cut brings these back. */
   readonly #deletedLogs = new Map<string, Buffer>();
   readonly #host: FakeHost;

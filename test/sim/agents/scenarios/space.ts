@@ -48,6 +48,17 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => world.serves(app), 5_000));
   },
 
+  async 'a runaway app whose volume is slow to measure is stopped neither early nor late'(world) {
+    await Owner.setUp(world, 1, 1);
+    const [app] = world.apps;
+    const { disk } = app.holder;
+    await sleep(10_000);
+    disk.walkMs = 50_000;
+    leaveFree(app.holder, 4e9);
+    await runAway(world, app);
+    assert(disk.space().freeBytes < 1.2e9);
+  },
+
   async 'of two apps that share a host path, only the runaway writer stops'(world) {
     const owner = await Owner.setUp(world, 1, 0);
     for (const app of [world.addApp(), world.addApp()]) {
@@ -77,7 +88,9 @@ export const scenarios: Record<string, Scenario> = {
       volumeOf(app).write('photos', largeFile(day * 4 * 2 ** 30));
       await sleep(32_000);
     }
-    assert.match((await world.robonet('status')).out, /will be full in about 5 days.*app1 grows most/);
+    const { out } = await world.robonet('status');
+    assert.match(out, /will be full in about 5 days.*app1 grows most/);
+    assert.equal(out.match(/will be full/g).length, 1);
     assert.match(await world.must('volume list'), /12 GiB +\+4 GiB\/day/);
   },
 
