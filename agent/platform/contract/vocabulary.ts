@@ -181,6 +181,8 @@ interface FrameWords {
 type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, FrameSlot>>> = FrameWords & {
   readonly method: Method;
   readonly slots?: Slots;
+  /** What the change would lose. It is shown with the plan, before the confirmation. */
+  warning?(slots: FrameValues<Slots>, api: ApiCaller): Promise<string | undefined>;
   input(slots: FrameValues<Slots>, now: number): InputOf<Api[Method]>;
   answer(
     output: Method extends StreamingMethod ? readonly OutputOf<Api[Method]>[] : OutputOf<Api[Method]>,
@@ -204,6 +206,7 @@ export interface AnyFrame extends FrameWords {
   readonly isStream?: true;
   readonly slots?: Readonly<Record<string, FrameSlot>>;
   command?(slots: Readonly<Record<string, unknown>>): readonly string[];
+  warning?(slots: Readonly<Record<string, unknown>>, api: ApiCaller): Promise<string | undefined>;
   restate?(slots: Readonly<Record<string, unknown>>): Restatement;
   input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
   answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: FrameContext): Answer | Promise<Answer>;
@@ -226,6 +229,7 @@ interface CommandFrame<Slots extends Readonly<Record<string, FrameSlot>>> extend
   readonly method: string;
   readonly verbs: string;
   readonly slots?: Slots;
+  warning?(slots: FrameValues<Slots>, api: ApiCaller): Promise<string | undefined>;
   /** The command line, without `robonet`. */
   command(slots: FrameValues<Slots>): readonly string[];
 }

@@ -146,6 +146,8 @@ export class Owner {
 
   async retire(machine: SimMachine): Promise<boolean> {
     const world = this.#world;
+    const { err } = await world.robonet(`node retire ${machine.name} --dry-run`, world.terminal(machine));
+    if (err.includes('unreplicated changes')) return false;
     if (await this.run(`node retire ${machine.name} --yes`, world.terminal(machine))) {
       this.discard(machine);
       return true;

@@ -16,12 +16,11 @@ export const vocabulary: Vocabulary = {
       also: 'node, from mesh, from cluster, from network, permanently, for good, because, it was, it is, it got, it has been, of mesh, of cluster, forever, was, got, as',
       slots: { node: { type: 'node', isRequired: true, isSingle: true }, reason: { type: { choices: REASONS } } },
       input: ({ node, reason }) => ({ node, reason: reason?.join(', ') ?? 'banned by a sentence' }),
-      answer: async (_, { node }, { api }) => {
+      warning: async ({ node }, api) => {
         const copies = await onlyCopiesOn(api, { aid: node }, undefined, { distrust: true });
-        const warning =
-          copies.length === 0 ? '' : ` ${describeOnlyCopies(node, copies)}. "Unban ${node}" lets it return.`;
-        return { text: `The ban of ${node} is requested.${warning}` };
+        return copies.length === 0 ? undefined : describeOnlyCopies(node, copies);
       },
+      answer: (_, { node }) => ({ text: `The ban of ${node} is requested.` }),
     }),
     frame({
       method: 'unbar',

@@ -29,9 +29,6 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
     rpc: { 'members.own-holdings': () => known(members.self().aid) },
     api: {
       'members.holdings': async ({ node: reference, distrust = false }, { signal }) => {
-        const isMember = members.list().some(({ name }) => name === reference);
-        const banned = distrust && !isMember ? node.credentials.findRemoved(reference) : undefined;
-        if (banned !== undefined) return known(banned.aid);
         const { aid, self, liveness } = members.find(reference);
         if (self || distrust || liveness !== 'up') return known(aid);
         try {

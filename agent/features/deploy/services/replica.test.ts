@@ -27,6 +27,19 @@ test('a restart that somebody asked for is no failure', async () => {
   expect(replica.status).toMatchObject({ state: 'starting', failures: 0, earlyFailures: 0 });
 });
 
+test('a check that fails because a move has stopped the service is no failure', async () => {
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const running = { version: '1', pid: 8, restarts: 0 };
+  const inspect = vi.fn(async () => ({ ...running, isStopping: true }));
+  inspect.mockResolvedValueOnce(running).mockResolvedValueOnce({ ...running, unready: 'its port is closed' });
+  const host = { supervisor: { inspect }, update: idleUpdate(), signal: stopped.signal, onFailing: vi.fn() };
+  const admitClients = vi.spyOn(host.update, 'admitClients');
+  const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
+  await vi.waitUntil(() => inspect.mock.calls.length > 3 || replica.loop.wake(), { timeout: 20_000, interval: 5 });
+  expect(admitClients.mock.calls).toEqual([['healthy']]);
+});
+
 test('a crash loop is reported once', async () => {
   let restarts = 0;
   const stopped = new AbortController();

@@ -17,6 +17,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { VolumeView } from './contract.ts';
 import { describeLoss, describeState, lossesOf } from './describe.ts';
+import { describeSetAside } from './public/describe-restore.ts';
 
 /** A service's name stands for all its volumes. */
 const VOLUME: NameType = {
@@ -218,6 +219,10 @@ export const vocabulary: Vocabulary = {
       nouns: ['snapshot'],
       isUnspoken: true,
       slots: { volume, snapshot: { type: 'word', isRequired: true, after: 'snapshot' } },
+      warning: async ({ volume, snapshot }, api) => {
+        const chosen = (await api.call('volumes.snapshots', { volume })).find(({ id }) => id === snapshot);
+        return chosen?.isAbandoned === true ? `this sets aside ${describeSetAside(volume, true)}` : undefined;
+      },
       input: ({ volume, snapshot }) => ({ volume, snapshot }),
       answer: restored,
     }),
@@ -232,6 +237,7 @@ export const vocabulary: Vocabulary = {
       restate: ({ volume }) => ({
         sentences: async (api) =>
           (await api.call('volumes.snapshots', { volume }))
+            .filter(({ isAbandoned }) => isAbandoned !== true)
             .slice(-1)
             .map(({ id }) => `restore ${volume} to the snapshot "${id}"`),
         ifNone: `${volume} has no reachable snapshot`,
@@ -249,6 +255,7 @@ export const vocabulary: Vocabulary = {
         // The latest snapshot has the present data.
         sentences: async (api) =>
           (await api.call('volumes.snapshots', { volume }))
+            .filter(({ isAbandoned }) => isAbandoned !== true)
             .slice(-2, -1)
             .map(({ id }) => `restore ${volume} to the snapshot "${id}"`),
         ifNone: `${volume} has no reachable snapshot before its latest`,
@@ -280,6 +287,25 @@ export const vocabulary: Vocabulary = {
       nouns: ['volume'],
       slots: { volume },
       command: ({ volume }) => ['volume', 'remove', volume],
+    }),
+    commandFrame({
+      method: 'volumes.prune',
+      commands: ['volume prune'],
+      examples: ['prune the snapshots of {volume}'],
+      verbs: 'prune',
+      nouns: ['snapshot, volume'],
+      slots: { volume },
+      warning: ({ volume }) => Promise.resolve(`only a backup can then bring back files deleted from ${volume}`),
+      command: ({ volume }) => ['volume', 'prune', volume],
+    }),
+    commandFrame({
+      method: 'volumes.set-limit',
+      commands: ['volume limit'],
+      examples: ['limit the volumes of {volume} to {size}'],
+      verbs: 'limit, cap',
+      nouns: ['volume, disk space, storage'],
+      slots: { volume, size: { type: 'text', isRequired: true, after: 'to, at', startsWith: /^[\d.]+ ?[mgt]i?b?$/i } },
+      command: ({ volume, size }) => ['volume', 'limit', volume, size.replace(' ', '')],
     }),
     commandFrame({
       method: 'volumes.export',

@@ -15,6 +15,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { SnapshotView } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { describeLoss, describeRetention, describeSpace, describeState, lossesOf } from './describe.ts';
+import { describeSetAside } from './public/describe-restore.ts';
 import type { Output } from './requests.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 
@@ -159,8 +160,7 @@ export async function restoreVolume(invocation: Invocation, context: VerbContext
   const input = { ...inputOf(invocation), at: invocation.number('at'), snapshot: invocation.text('snapshot') };
   const result = await clientFor(invocation).call('volumes.restore', input, { signal, timeoutMs: 0 });
   const what = `the volumes of ${result.service} to snapshot ${result.snapshot} of ${formatTimestamp(result.at)}`;
-  const since = result.isAbandoned === true ? 'the failover or undone update that left that snapshot behind' : 'then';
-  const aside = `everything that ${result.service} has written since ${since}`;
+  const aside = describeSetAside(result.service, result.isAbandoned);
   if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`, `set aside ${aside}`);
   output.document('volume-restore', result);
   output.line(`Restored ${what}.`);

@@ -14,7 +14,7 @@ const EXEMPT = {
   'it works on a file that the caller writes or builds': `apply, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev, plugin sign, plugin upgrade,
     plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get, backup get`,
   'it takes a command line or a definition':
-    'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add, volume limit',
+    'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
   'it decides where apps come from': 'app catalog add, app catalog remove',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
@@ -22,7 +22,7 @@ const EXEMPT = {
   'it shows, takes or signs with a credential': `https *, secret set, store key, backup key, store s3-key *, forge api, approve, deny, operator key, operator add, operator revoke, context *,
     identity *, federation *, plugin trust, plugin revoke`,
   'it cannot be undone, so its own command shows what is lost':
-    'node close, leave, secret revoke, store prune, store purged, forge remove, volume retention, volume prune',
+    'node close, leave, secret revoke, store prune, store purged, forge remove, volume retention',
   'it changes who may decide':
     'policy quorum, policy admission, policy rights, node verify, node prepare, node allow, alerts adopt, workflow adopt',
   'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, status accept, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,

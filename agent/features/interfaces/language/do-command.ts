@@ -13,7 +13,7 @@ import { caveatsOf } from './caveat.ts';
 import { callIntent } from './do-answer.ts';
 import { runParts } from './do-parts.ts';
 import { runStages } from './do-stages.ts';
-import { faultOf, interpret, loadMesh } from './planner.ts';
+import { faultOf, interpret, loadMesh, warningsOf } from './planner.ts';
 import { loadPrevious, savePrevious } from './previous-sentence.ts';
 import { mayBeProposed } from './read-sentence.ts';
 import { planId, type Rejection, storageFault } from './reading.ts';
@@ -51,6 +51,7 @@ export async function doSentence(
     if (reading.kind !== 'graph') throw faultOf(reading);
   }
   for (const [typed, read] of reading.corrections ?? []) output.note(printable(`reading "${typed}" as "${read}"`));
+  for (const warning of await warningsOf(reading, api)) output.complain(printable(`${warning}.`));
   const { graph } = reading;
   const plan = { sentence, id: planId(reading), steps: graph };
   const path = invocation.text('save');

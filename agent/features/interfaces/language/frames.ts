@@ -309,6 +309,7 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
       isStream: frame.isStream === true,
       command: frame.command?.(slots),
       restatement: frame.restate?.(slots),
+      warning: frame.warning?.bind(frame, slots),
       filled: fills.map(({ slot, typed, start }) => ({ slot: slot.name, typed, start })),
       frame,
       span: said.span,

@@ -362,6 +362,11 @@ export async function withLists(loaded: LoadedIntent, api: ApiCaller): Promise<L
   return { ...loaded, lists: Object.fromEntries((await Promise.all(lists)).flat()) };
 }
 
+export async function warningsOf(reading: PlanReading, api: ApiCaller): Promise<readonly string[]> {
+  const warnings = await Promise.all(partsOfPlan(reading).flatMap(({ intent }) => intent?.warning?.(api) ?? []));
+  return warnings.filter((warning) => warning !== undefined);
+}
+
 /** With the nearest command, unless there are choices. */
 export function messageOf({ message, choices, command }: Rejection): string {
   return command === undefined || choices.length > 0

@@ -26,6 +26,7 @@ export interface PlanReading {
     readonly command?: readonly string[] | undefined;
     /** `interpret` replaces such a plan, so it is never run. */
     readonly restatement?: Restatement | undefined;
+    readonly warning?: ((api: AnswerContext['api']) => Promise<string | undefined>) | undefined;
     readonly frame?: AnyFrame;
     /** The clause that it was read from. */
     readonly span?: Span;

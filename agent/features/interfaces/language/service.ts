@@ -8,7 +8,16 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Interpretation, SentencePlan } from './contract.ts';
 import { loadNames } from './live-names.ts';
 import { outlookOf, targetsOf } from './outlook.ts';
-import { faultOf, interpret, loadMesh, loadVocabularies, type Mesh, messageOf, withLists } from './planner.ts';
+import {
+  faultOf,
+  interpret,
+  loadMesh,
+  loadVocabularies,
+  type Mesh,
+  messageOf,
+  warningsOf,
+  withLists,
+} from './planner.ts';
 import { changesSomething, partsOfPlan, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
 import { runPlan } from './run-plan.ts';
 import { speechGrammar } from './speech-grammar.ts';
@@ -41,7 +50,10 @@ export function start(platform: Platform): Service<'language'> {
     api: {
       'language.plan': async ({ sentence, previous }, context) => {
         const { mesh, reading } = await read(sentence, context, previous);
-        return reading.kind === 'graph' ? planOf(reading, mesh) : rejectionOf(reading);
+        if (reading.kind !== 'graph') return rejectionOf(reading);
+        const plan = planOf(reading, mesh);
+        const warnings = (await warningsOf(reading, apiOf(context))).map((warning) => `(${warning})`);
+        return { ...plan, summary: [plan.summary, ...warnings].join(' ') };
       },
       'language.run': async ({ sentence, confirm }, context) => {
         const { mesh, reading } = await read(sentence, context);

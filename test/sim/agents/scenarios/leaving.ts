@@ -34,6 +34,7 @@ export const scenarios: Record<string, Scenario> = {
     const { request } = await world.machines[0].api('bar', { node: 'attic', reason: 'stolen' });
     const warning = /attic has data that may exist nowhere else: .*app1/;
     assert.match((await world.machines[0].api('request', { request })).what, warning);
-    assert.match(await world.must('do ban attic --yes'), warning);
+    assert.match((await world.robonet('do ban attic --dry-run')).err, warning);
+    assert.match((await world.machines[0].api('language.plan', { sentence: 'ban attic' })).summary, warning);
   },
 };

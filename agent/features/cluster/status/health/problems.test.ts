@@ -369,6 +369,13 @@ describe('causes and advice', () => {
       { code: 'NODE_DOWN', severity: 'critical', consequences: [{ text: 'db, wiki: waiting' }, { text: 'web' }] },
     ]);
   });
+  it('lists a start after a failover beneath the dead node, and no other start', () => {
+    const lost = problem('db', { code: 'VOLUME_CHANGES_LOST', dependsOn: [fact('online', 'rn1b')] });
+    const starting = (name) =>
+      problem(name, { code: 'OBLIGATION_PENDING', severity: 'notice', text: `${name} starts` });
+    const problems = listed({ nodes: [node, down, up] }, [lost, starting('db'), starting('web')]);
+    expect(entriesOf(problems)).toMatchObject([{ code: 'NODE_DOWN' }, { text: 'web starts' }]);
+  });
   it('shows both of two problems that blame each other', () => {
     const problems = [
       problem('a', { explains: ['a'], dependsOn: ['b'] }),

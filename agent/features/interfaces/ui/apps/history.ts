@@ -1,4 +1,5 @@
 /** An app's data, and the versions and snapshots that it can return to. */
+import { describeSetAside } from '#agent/features/deploy/volumes/public/describe-restore.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
 import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
@@ -88,10 +89,11 @@ export async function snapshotsTable({ api, formatDate }: PanelRequest, { name, 
       confirm: `Return ${name}'s data to ${when}?`,
       done: `${name}'s data is back at ${when}.`,
       async preview() {
-        await api.call('volumes.restore', { ...input, dryRun: true });
+        const { isAbandoned } = await api.call('volumes.restore', { ...input, dryRun: true });
+        const aside = isAbandoned === true ? [`This sets aside ${describeSetAside(name, true)}.`] : [];
         return {
           steps: [`${name} is stopped meanwhile.`, 'Its present data is kept as a snapshot, so you can undo this.'],
-          warnings: hostPathWarnings(spec),
+          warnings: [...aside, ...hostPathWarnings(spec)],
         };
       },
     };
