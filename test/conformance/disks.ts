@@ -21,14 +21,14 @@ export function diskCases({ disks, poolCopy, volumes, device, folder, write }): 
     await poolCopy.copy(TO, BYTES, isFinal, signal);
   };
   return {
-    async 'a disk is formatted unless it is mounted'() {
+    async 'a disk is formatted unless it has changed or is mounted'() {
       const [blank] = await disks.describe([device]);
       assert.deepEqual(blank.contents, []);
-      await disks.format(device);
+      await disks.format(device, blank.id);
+      await assert.rejects(disks.format(device, blank.id), /not what was confirmed/);
       await disks.mount(MOUNT_POINT, device);
-      await assert.rejects(disks.format(device), /busy/);
       const [{ id, contents }] = await disks.describe([device]);
-      assert.notEqual(id, blank.id);
+      await assert.rejects(disks.format(device, id), /busy/);
       assert.partialDeepStrictEqual(contents, [{ type: 'ext4', label: 'robonet', mountedAt: MOUNT_POINT }]);
     },
     async 'a final pass leaves the same volumes and snapshots, also when it is repeated'() {

@@ -64,7 +64,7 @@ describe.each([
   test('the data leaves the card for the first disk, with its snapshots', async () => {
     await sh('robonet volume export notes/data /root/notes.tar');
     const [snapshot] = (await sh(`ls -v ${COPY}/snapshots`, node)).split('\n');
-    const disk = await plugIn('first', 1_500);
+    const disk = await plugIn('first', 1_000);
     await follow(`store disk ${disk.device} --erase`);
     expect(await app.lost()).toEqual([]);
     await expectAllOn(disk);
@@ -78,7 +78,7 @@ describe.each([
     await sh(`robonet service run hog --on ${node} --volume data -- sh -c '${hog}'`);
     await follow('volume prune hog/data --file');
     const freeMegabytes = async () => Number(await sh('df --output=avail -m /mnt/robonet-* | tail -1', node));
-    await until('the space returns', async () => (await freeMegabytes()) > 1_100);
+    await until('the space returns', async () => (await freeMegabytes()) > 700);
     expect((await app.writes()).filter(({ atMs, isSaved }) => atMs > since && !isSaved)).toEqual([]);
     await sh('robonet service stop hog');
     await until('its volume is removed', () => sh('robonet volume remove hog --yes').then(() => true));
@@ -99,8 +99,7 @@ describe.each([
   test('a dead disk is named and replaced, and its return changes nothing', async () => {
     const dead = disks.at(-1);
     const safeAt = Date.now();
-    const backUp =
-      'mkdir /srv/usb; mount -t tmpfs usb /srv/usb; robonet store backup /srv/usb/backup --on a --every 1d';
+    const backUp = 'mkdir /srv/usb; mount -t tmpfs usb /srv/usb; robonet backup run /srv/usb/backup --on a --every 1d';
     await (isAlone ? sh(backUp) : expectAllOn(dead));
     await dead.unplug();
     await until('the disk is named', async () => /disk .*\(2.9\d* GiB\) is missing/.test(await status()));

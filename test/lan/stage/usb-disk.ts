@@ -5,6 +5,9 @@
 import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import type { Host } from '../lab/host/host.ts';
 
+/** The folder of the host that has the disks' contents. */
+export const IMAGES = '/var/usb-disks';
+
 /** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, and only on a folder of that device. */
 const FAIL = `for (glob '/mnt/robonet-*') {
   open my $folder, '<', $_ or next;
@@ -28,7 +31,7 @@ export class UsbDisk {
 
   /** Blank, and plugged in. */
   static async make(host: Host, name: string, megabytes: number): Promise<UsbDisk> {
-    const script = `truncate -s ${megabytes}M /var/${name}.img; losetup --find --show /var/${name}.img`;
+    const script = `mkdir -p ${IMAGES}; cd ${IMAGES}; truncate -s ${megabytes}M ${name}; losetup --find --show ${name}`;
     const disk = new UsbDisk(host, name, (await host.check(['sh', '-ec', script])).trim());
     await host.check(['losetup', '--detach', disk.device]);
     await disk.plugIn();

@@ -19,6 +19,13 @@ test('any label stays a label, and changes the ID', () => {
   }
 });
 
+test.each(['ID_PART_TABLE_TYPE="PMBR"', 'ID_FS_AMBIVALENT="filesystem:ntfs"'])(
+  'a disk with only %s is not blank',
+  (field) => {
+    expect(parseDevices(`DISK="/dev/sda" NAME="/dev/sda" SIZE="2048" ${field}\n`)[0].contents).toHaveLength(1);
+  },
+);
+
 test.each([
   ['/boot/firmware', null, 'holds the system'],
   ['[SWAP]', null, 'is mounted'],

@@ -7,17 +7,20 @@ import type { Device } from './public/schemas.ts';
 type Fields = Readonly<Record<string, string>>;
 
 export function parseDevices(text: string): readonly Device[] {
-  const lines = text.split('\n').map(fieldsOf);
-  const disks = lines.filter(({ DISK, NAME, SIZE }) => DISK === NAME && Number(SIZE) > 0);
+  const lines = text.split(/(?<=\n)/);
+  const disks = lines.map(fieldsOf).filter(({ DISK, NAME, SIZE }) => DISK === NAME && Number(SIZE) > 0);
   return disks.map(({ NAME: device = '', SIZE, MODEL = '' }) => {
-    const own = lines.filter(({ DISK }) => DISK === device);
-    const withContents = own.filter(({ NAME, ID_FS_TYPE }) => NAME !== device || ID_FS_TYPE !== undefined);
+    const own = lines.filter((line) => fieldsOf(line)['DISK'] === device);
+    // A partition table that the kernel cannot read, as in another enclosure, may still have data behind it.
+    const signature = own.length === 1 ? /ID_(?:FS|PART_TABLE)_/ : /ID_FS_/;
+    const withContents = own.filter((line) => fieldsOf(line)['NAME'] !== device || signature.test(line));
     return {
       device,
-      id: hash('sha256', JSON.stringify(own.map(({ MOUNTPOINT: _changes, ...rest }) => rest))).slice(0, 8),
+      // shell/format.sh computes the same.
+      id: hash('sha256', own.join('')).slice(0, 8),
       name: `${MODEL.trim() || 'without a name'} (${formatBytes(Number(SIZE))})`,
       bytes: Number(SIZE),
-      contents: withContents.map((fields) => ({
+      contents: withContents.map(fieldsOf).map((fields) => ({
         device: fields['NAME'] ?? '',
         bytes: Number(fields['SIZE']),
         type: fields['ID_FS_TYPE'] ?? null,

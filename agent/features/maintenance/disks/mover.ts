@@ -73,6 +73,7 @@ export class Mover {
     const { dataDisk } = this.#platform;
     this.#attempt.abort();
     return this.#queue.run(async () => {
+      this.#attempt = new AbortController();
       const { move } = dataDisk;
       if (move === null || move.vacated !== undefined)
         throw refusal('no move is left to cancel', 'See where the data is with `robonet store disk`.');
@@ -134,7 +135,6 @@ export class Mover {
 
   async #copy(move: DiskMove): Promise<void> {
     const { dataDisk, log, workloads } = this.#platform;
-    this.#attempt = new AbortController();
     const signal = AbortSignal.any([this.#attempt.signal, this.#platform.signal]);
     this.#step = 'copying';
     try {

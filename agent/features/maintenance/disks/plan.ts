@@ -10,6 +10,7 @@ import { IMAGES_FOLDER } from '#agent/platform/workloads/image-storage.ts';
 import { PODMAN_STORAGE } from '#agent/platform/workloads/service-manager.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DISKS, type FolderCopy } from './port.ts';
+import type { Device } from './public/schemas.ts';
 import { refusal } from './public/use-disk.ts';
 
 /** From statfs(2): ext4, XFS and btrfs. */
@@ -18,11 +19,15 @@ const TYPES_FOR_IMAGES = [0xef53, 0x58465342, 0x9123683e];
 const TYPES_WITHOUT_OWNERS = [0x4d44, 0x2011bab0, 0x5346544e, 0x7366746e, 0x65735546];
 /** For the file systems' own data, and what apps write meanwhile. */
 const SPACE_FACTOR = 1.1;
+/** What a new ext4 leaves of a disk. */
+const FORMATTED_SHARE = 0.95;
 
 export interface Plan extends MovePlan {
   readonly kind: DiskMove['kind'];
   readonly hasImages: boolean;
 }
+
+export const mountPointOf = (uuid: string): string => `/mnt/robonet-${uuid.slice(0, 8)}`;
 
 export const volumesOf = async (platform: Platform): Promise<VolumeRelocation> =>
   (await platform.use('volumes')).relocation();
@@ -55,29 +60,48 @@ export async function copiesFor(platform: Platform, path: string | null, hasImag
 /** Changes nothing. */
 export async function planMove(platform: Platform, { path, replace }: MoveRequest): Promise<Plan> {
   const { api, dataDisk, machine, stateDirectory } = platform;
-  const port = machine.use(DISKS);
   const store = await api.call('objects.plan-move', { path, replace });
   const withoutSource = path !== null && dataDisk.isChosenAt(path) ? 'adopt' : 'replace';
   const kind = store.from === null ? withoutSource : 'copy';
-  const missing = (await volumesOf(platform)).missingFolder();
-  if (missing !== undefined && kind === 'copy' && !replace)
-    throw refusal(`the volumes in ${missing} are missing`, 'Mount their disk. If it is gone for good, add --replace.');
+  if (kind === 'copy' && !replace) await requireVolumes(platform);
 
   const { type } = statfsSync(path ?? stateDirectory);
   const suitsImages = path !== null && TYPES_FOR_IMAGES.includes(type);
-  const hasImages = suitsImages && (dataDisk.choice?.hasImages === true || (await port.mayMoveImages()));
+  const hasImages = suitsImages && (await movesImages(platform));
   const copies = await copiesFor(platform, path, hasImages);
   const place = path ?? 'the system disk';
   if (TYPES_WITHOUT_OWNERS.includes(type) && copies.some((copy) => copy.kind === 'volumes'))
     throw refusal(`the file system of ${place} cannot hold volumes`, 'Use a disk with ext4, XFS or btrfs.');
 
-  const bytes = store.bytes + (await port.size(copies.map(({ from }) => from)));
+  const bytes = store.bytes + (await machine.use(DISKS).size(copies.map(({ from }) => from)));
   const isResumed = dataDisk.move !== null && (dataDisk.move.to?.path ?? null) === path;
-  const freeBytes = freeBytesOn(platform, path);
-  if (!isResumed && bytes * SPACE_FACTOR > freeBytes)
-    throw refusal(
-      `${place} has ${formatBytes(freeBytes)} free, and this node's data needs ${formatBytes(bytes * SPACE_FACTOR)}`,
-      'Free space on it, or choose a larger disk.',
-    );
+  if (!isResumed) requireRoom(place, freeBytesOn(platform, path), bytes);
   return { ...store, bytes, kind, hasImages };
+}
+
+/** Throws if `planMove` would refuse the disk once it is erased. */
+export async function checkBeforeErasing(platform: Platform, disk: Device, replace: boolean): Promise<void> {
+  if (!replace) await requireVolumes(platform);
+  const copies = await copiesFor(platform, mountPointOf(disk.id), await movesImages(platform));
+  const folders = [platform.dataDisk.folder('objects'), ...copies.map(({ from }) => from)];
+  const bytes = await platform.machine.use(DISKS).size(folders.filter((folder) => folder !== undefined));
+  requireRoom(`the disk ${disk.name}`, disk.bytes * FORMATTED_SHARE, bytes);
+}
+
+async function movesImages({ dataDisk, machine }: Platform): Promise<boolean> {
+  return dataDisk.choice?.hasImages === true || machine.use(DISKS).mayMoveImages();
+}
+
+async function requireVolumes(platform: Platform): Promise<void> {
+  const missing = (await volumesOf(platform)).missingFolder();
+  if (missing !== undefined)
+    throw refusal(`the volumes in ${missing} are missing`, 'Mount their disk. If it is gone for good, add --replace.');
+}
+
+function requireRoom(place: string, freeBytes: number, bytes: number): void {
+  if (bytes * SPACE_FACTOR > freeBytes)
+    throw refusal(
+      `${place} has room for ${formatBytes(freeBytes)}, and this node's data needs ${formatBytes(bytes * SPACE_FACTOR)}`,
+      'Free space, or choose a larger disk.',
+    );
 }

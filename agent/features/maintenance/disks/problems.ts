@@ -56,7 +56,7 @@ function missing({ dataDisk, members }: Platform, spare: Device | undefined, mov
   if (move?.failure === null) return { ...problem, text, next: 'Wait until the node has changed to its new disk.' };
   const replacement =
     spare === undefined
-      ? advise`plug in a new disk, or go on without one with ${use(name, { disk: 'system', replace: true })}`
+      ? advise`plug in a new disk, or go on with the system disk: ${use(name, { disk: 'system', replace: true })}`
       : advise`go on with the disk ${spare.name}, which has ${describeContents(spare)}: ${use(name, requestFor(spare, true))}`;
   const connect = dataDisk.choice?.device === undefined ? 'Connect and mount it' : 'Connect it';
   return { ...problem, text, ...advise`${connect}. If it is gone for good, ${replacement}.` };

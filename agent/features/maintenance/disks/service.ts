@@ -7,7 +7,7 @@ import type { NodeDisks, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
 import { Mounts } from './mounts.ts';
 import { Mover } from './mover.ts';
-import { planMove } from './plan.ts';
+import { checkBeforeErasing, mountPointOf, planMove } from './plan.ts';
 import { DISKS } from './port.ts';
 import { problemsOf } from './problems.ts';
 import { describeUse, findDisk, refusal, usableOn } from './public/use-disk.ts';
@@ -53,16 +53,20 @@ export function start(platform: Platform): Service<'disks'> {
   };
   const use = async (request: UseRequest): Promise<void> => {
     const { disk: device, erase, replace } = request;
-    describeUse(await report(0), request);
+    const before = await report(0);
+    describeUse(before, request);
     if (device === 'system') return mover.begin({ path: null, replace });
-    if (erase !== undefined) await machine.use(DISKS).format(device);
-    const disk = findDisk(await report(0), device);
+    if (erase !== undefined) {
+      await checkBeforeErasing(platform, findDisk(before, device), replace);
+      await machine.use(DISKS).format(device, erase);
+    }
+    const disk = findDisk(erase === undefined ? before : await report(0), device);
     const usable = usableOn(disk);
     if (usable?.uuid == null) throw refusal(`${device} did not keep its new file system`, 'Use another disk.');
     const { uuid } = usable;
     if (mounts.withUuid(uuid).length > 1)
       throw refusal(`${device} is a clone of another disk that is plugged in`, 'Unplug that one, or add --erase.');
-    const target = { path: `/mnt/robonet-${uuid.slice(0, 8)}`, device: { uuid, name: disk.name } };
+    const target = { path: mountPointOf(uuid), device: { uuid, name: disk.name } };
     await machine.use(DISKS).mount(target.path, usable.device);
     try {
       await mover.begin({ path: target.path, replace }, target.device);

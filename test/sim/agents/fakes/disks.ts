@@ -20,6 +20,7 @@ interface FileSystem {
 export class FakeDisks {
   /** By device. Null is a blank disk. */
   readonly contents = new Map<string, FileSystem | null>();
+  folderBytes = 1e6;
   readonly #claims = new Map<string, string>();
   readonly #host: FakeHost & { readonly root: string };
   readonly #volumes: FakeVolumeDisk;
@@ -54,8 +55,9 @@ export class FakeDisks {
     };
     return {
       describe: (devices) => call('describe', 50, () => devices.map((device) => this.#describe(device))),
-      format: (device) =>
+      format: (device, id) =>
         call('format', 500, () => {
+          if (this.#describe(device).id !== id) throw new Error(`${device} is not what was confirmed`);
           if (this.#describe(device).contents[0]?.mountedAt != null) throw new Error('Device or resource busy');
           this.#formats += 1;
           const uuid = `${String(this.#formats).padStart(8, '0')}-0000-4000-8000-000000000000`;
@@ -72,7 +74,7 @@ export class FakeDisks {
           found.mountPoint = path;
         }),
       mayMoveImages: () => call('mayMoveImages', 100, () => true),
-      size: (folders) => call('size', 100, () => folders.length * 1e6),
+      size: (folders) => call('size', 100, () => folders.length * this.folderBytes),
       claim: (folder, move) =>
         call('claim', 50, () => {
           if (this.#claims.get(folder) === move) return;

@@ -112,6 +112,9 @@ export const scenarios: Record<string, Scenario> = {
     assert.match((await world.robonet('store disk /dev/sda --erase --dry-run')).out, /erase everything.*ntfs "Photos"/);
     for (const flags of ['--yes', '--erase --yes', '--erase --confirm other'])
       assert.notEqual((await world.robonet(`store disk /dev/sda ${flags}`)).code, 0);
+    drives.folderBytes = 2 ** 40;
+    assert.match((await world.robonet('store disk /dev/sda --erase --confirm AAAAAAAA')).err, /has room for/);
+    drives.folderBytes = 1;
     assert.equal(drives.contents.get('/dev/sda'), photos);
     // The list that the command sees is still that of the first disk.
     drives.contents.set('/dev/sda', { ...photos, uuid: 'BBBBBBBB' });

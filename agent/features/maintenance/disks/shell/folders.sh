@@ -31,7 +31,10 @@ claim() {
   sync -f "$1"
 }
 
-complete_claim() { rm -f "$1/incomplete" "$1/.copied"; }
+complete_claim() {
+  rm -f "$1/incomplete" "$1/.copied"
+  sync "$1"
+}
 
 discard() { ! is_claimed "$1" "$2" || empty_folder "$1"; }
 

@@ -29,4 +29,14 @@ empty_folder() {
   fi
   find "$1" -mindepth 1 -maxdepth 1 ! -name incomplete -exec rm -rf --one-file-system {} +
   rm -f "$1/incomplete"
+  sync -f "$1"
+}
+
+# Prints a line for the disk, and one for each device on it. Values have lsblk's and udev's escapes.
+# blkid reads the device itself, because udev's database may be outdated.
+describe() {
+  for device in $(lsblk -nrpo NAME "$1"); do
+    probed=$(blkid -p -o udev "$device" | sed -En 's/^(ID_(FS_(TYPE|UUID|LABEL_ENC|AMBIVALENT)|PART_TABLE_\w+))=(.*)/\1="\4"/p' | tr '\n' ' ')
+    printf 'DISK="%s" %s %s\n' "$1" "$(lsblk -dbpPo NAME,SIZE,MODEL,SERIAL,TYPE,MOUNTPOINT "$device")" "$probed"
+  done
 }
