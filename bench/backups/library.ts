@@ -2,8 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { VolumeView } from '#agent/features/deploy/volumes/contract.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { eventually, provision, s3Server, sh } from '#test/lan/stage/backup-site.ts';
 import { laptopPrograms } from '#test/lan/stage/programs.ts';
 
@@ -11,21 +13,24 @@ const files = Number(process.argv[2]);
 const FILE_BYTES = 50_000;
 const FOLDER_FILES = 500;
 const ROUNDS = files < 10_000 ? 1 : 3;
-const BACKUP = 'robonet store backup s3://bucket/home --on a';
+const BACKUP = 'robonet backup run s3://bucket/mesh --on a';
 const LIVE = 'cd /run/robonet-volumes/pool/photos.*/live-*/data';
-/** All that restic reads, with its index and cache, so an upper bound for the contents of files. */
-const COUNTING_RESTIC = `#!/bin/sh
-/usr/bin/restic "$@"; code=$?
-grep rchar /proc/$$/io >>/dev/shm/read; exit $code`;
+/** A new snapshot has no page in the cache, so those that are there after restic has run were read. */
+const COUNTING_RESTIC = `#!/bin/sh -e
+/usr/bin/restic "$@"
+[ $1 = features ] || find data -type f -exec fincore --bytes --noheadings --output RES {} + >>/dev/shm/read`;
 
 const lab = await Lab.up();
 const rclone = '/usr/bin/rclone';
-const [laptop, a, b] = await lab.addHosts([
+const programs = { rclone, fincore: '/usr/bin/fincore' };
+const [laptop, a, b, voter] = await lab.addHosts([
   { name: 'laptop', ownsKey: true, programs: { ...laptopPrograms(), rclone } },
-  { name: 'a', kind: 'full', programs: { rclone } },
-  { name: 'b', kind: 'full' },
+  { name: 'a', kind: 'full', programs },
+  { name: 'b', kind: 'full', programs },
+  { name: 'voter', kind: 'booted' },
 ]);
-if (laptop === undefined || a === undefined || b === undefined) throw new Error('a host is missing');
+if (laptop === undefined || a === undefined || b === undefined || voter === undefined)
+  throw new Error('a host is missing');
 /** On a real disk, because the lab's hosts are in memory. */
 const served = mkdtempSync('/var/tmp/robonet-bench-');
 const lines: string[] = [];
@@ -42,7 +47,7 @@ async function secondsOf(host: Host, script: string): Promise<number> {
   return (performance.now() - startedAt) / 1_000;
 }
 
-/** The largest sum of proportional set sizes on the node: the command, rclone, restic, and the agent's growth. */
+/** The peak growth of the proportional set sizes of all processes on the node. */
 const withMemory = async (host: Host, script: string): Promise<string> => {
   const sizeOf = (pid: number): number => {
     try {
@@ -51,10 +56,7 @@ const withMemory = async (host: Host, script: string): Promise<string> => {
       return 0; // it has ended
     }
   };
-  const sample = async (): Promise<number> =>
-    (await a.processes())
-      .filter(({ command }) => /^\S*(?:robonet|restic|rclone) /.test(command))
-      .reduce((sum, { pid }) => sum + sizeOf(pid), 0);
+  const sample = async (): Promise<number> => (await a.processes()).reduce((sum, { pid }) => sum + sizeOf(pid), 0);
   const before = await sample();
   const running = secondsOf(host, script);
   let peak = before;
@@ -62,12 +64,13 @@ const withMemory = async (host: Host, script: string): Promise<string> => {
   return `${megabytes(peak - before)} in ${(await running).toFixed(0)} s`;
 };
 
-const shareRead = async (holder: Host): Promise<string> => {
-  await sh(holder, `: >/dev/shm/read; ${LIVE}; echo more >>1/aaa`);
-  await sh(laptop, BACKUP);
-  const bytes = Number(await sh(holder, `awk '{ sum += $2 } END { printf "%.0f", sum }' /dev/shm/read`));
-  if (bytes === 0) throw new Error('restic did not run');
-  return `${megabytes(bytes)}, ${((100 * bytes) / (files * FILE_BYTES)).toFixed(2)} % of the volume`;
+const shareRead = async (holder: Host, backup: string): Promise<string> => {
+  await sh(holder, 'cd /usr/local/bin; cat >restic; chmod +x restic', COUNTING_RESTIC);
+  await sh(holder, `${LIVE}; echo more >>1/aaa`);
+  await sh(laptop, backup);
+  const bytes = Number(await sh(holder, `awk '{ sum += $1 } END { printf "%.0f", sum }' /dev/shm/read`));
+  if (bytes < FILE_BYTES) throw new Error('the changed file was not counted');
+  return `${(bytes / 1e3).toFixed(0)} kB, ${((100 * bytes) / (files * FILE_BYTES)).toFixed(3)} % of the volume`;
 };
 
 const downloadOf = async (script: string): Promise<string> => {
@@ -109,7 +112,7 @@ head -c 4000000 /dev/urandom >1/photo.jpg; sync -f .`,
   report(`memory of the first backup: ${await withMemory(laptop, first)}`);
 
   // restic alone continues a copy of that repository, with a key of its own making and a warm cache.
-  execFileSync('cp', ['-al', `${served}/bucket/home/restic/volumes`, `${served}/bucket/alone`]);
+  execFileSync('cp', ['-al', `${served}/bucket/mesh/restic/volumes`, `${served}/bucket/alone`]);
   const password = await sh(
     laptop,
     String.raw`grep -ohE '([0-9a-f]{8}-){7}[0-9a-f]{8}' .config/robonet/recovery-*.key | sed -n 1p`,
@@ -130,15 +133,25 @@ head -c 4000000 /dev/urandom >1/photo.jpg; sync -f .`,
   report(`after one file changed: ${median(ours).toFixed(1)} s; restic ${median(theirs).toFixed(1)} s; ratio ${ratio}`);
   await sh(a, `${LIVE}; echo more >>1/aaa`);
   report(`memory of such a run: ${await withMemory(laptop, BACKUP)}; restic ${await withMemory(a, alone)}`);
-  report(`read in such a run: ${await shareRead(a)}`);
-  const fetch = `curl -sS --fail-with-body --unix-socket /run/robonet/agent.sock http://agent/v1/backups.fetch -d '{"path":"photos/data/1/photo.jpg"}'`;
+  report(`file contents read in such a run: ${await shareRead(a, BACKUP)}`);
+  const fetch = 'robonet backup get photos/data/1/photo.jpg -';
   const dump = `${restic} --no-cache dump latest /data/1/photo.jpg`;
   report(`downloaded for a photo of 4 MB: ${await downloadOf(fetch)}; restic ${await downloadOf(dump)}`);
+};
 
-  await sh(laptop, `provision admin@${b.address} --accept-new --yes`);
-  await eventually(laptop, 'robonet volume move photos --to b --yes');
-  await eventually(b, LIVE);
-  report(`read after a standby became the holder: ${await shareRead(b)}`);
+const measureFailover = async (): Promise<void> => {
+  const until = (what: string, isMet: (volume: VolumeView) => boolean): Promise<unknown> =>
+    waitFor(what, { withinMs: 900_000, everyMs: 3_000 }, async () => {
+      const printed = await laptop.check(['robonet', 'volume', 'list', '--json']);
+      return (JSON.parse(printed) as { volumes: VolumeView[] }).volumes.find(isMet);
+    });
+  await sh(laptop, `provision admin@${b.address} admin@${voter.address} --accept-new --yes`);
+  await until('b can take over', ({ pinned, copies }) => pinned === null && (copies[0]?.ageMs ?? Infinity) < 10_000);
+  await a.powerCut();
+  await until('b has taken over', ({ holder, state }) => holder === 'b' && state === 'ready');
+  await eventually(b, `pgrep -fx '.*sleep 36000'; ${LIVE}`);
+  const byHand = 'robonet backup run s3://bucket/mesh --credentials s3.env';
+  report(`file contents read after a power cut of the holder: ${await shareRead(b, byHand)}`);
 };
 
 try {
@@ -151,10 +164,10 @@ try {
   for (const host of [laptop, a])
     for (const [name, port] of Object.entries({ s3: 9_000, faulty: 9_001 }))
       await sh(host, `cat >${name}.env`, `${keys}export AWS_ENDPOINT_URL=http://${laptop.address}:${port}\n`);
-  for (const node of [a, b]) await sh(node, 'cd /usr/local/bin; cat >restic; chmod +x restic', COUNTING_RESTIC);
   await provision(laptop, 'home', [a]);
   await measureFaults();
   await measureLibrary();
+  await measureFailover();
   process.stdout.write(`${JSON.stringify(lines)}\n`);
 } finally {
   await lab.down();
