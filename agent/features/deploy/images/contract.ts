@@ -184,14 +184,16 @@ export const contract = {
       output: z.array(imageView),
     },
   },
-  operations: { 'images.setup': { summary: 'Install Podman and btrfs-progs.', risk: 'policy', input: z.object({}) } },
+  operations: {
+    'images.setup': { summary: 'Install Podman, btrfs-progs and restic.', risk: 'policy', input: z.object({}) },
+  },
   events: { IMAGE_CHANGED: 'an image was pushed or removed' },
   settings,
   errors,
 } as const satisfies Contract;
 
 export interface Images {
-  /** Installs Podman and btrfs-progs on this node. Call it only from an approved operation. */
+  /** Installs Podman, btrfs-progs and restic on this node. Call it only from an approved operation. */
   setUp(): Promise<string>;
   /** Fetches the image into the mesh if it is not there. With `dryRun`, only asks the registry. */
   pin(image: string, dryRun: boolean): Promise<ImagePin>;

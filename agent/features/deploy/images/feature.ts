@@ -1,5 +1,6 @@
 /** Container images, kept in the object store and loaded into Podman on the nodes that need them. */
 import { existsSync } from 'node:fs';
+import { resticSkills } from '#agent/features/deploy/volumes/public/support.ts';
 import { containerSkills } from '#agent/platform/workloads/containers.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -16,7 +17,8 @@ export const images: Feature = {
   service: () => import('./service.ts'),
   background: (platform, wake) => {
     const { store, directory } = platform;
-    const announce = (): void => platform.announce({ skills: containerSkills(platform.workloads.containers) });
+    const announce = (): void =>
+      platform.announce({ skills: [...containerSkills(platform.workloads.containers), ...resticSkills()] });
     const check = (): void => {
       if (store.local.list('trusted/images/', { limit: 1 }).entries.length > 0 || existsSync(directory)) wake();
     };

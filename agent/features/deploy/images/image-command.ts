@@ -1,7 +1,7 @@
 /** `robonet image setup`, `pull`, `list` and `prune`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
-import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
+import { NO_RESTIC_SKILL, REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -21,7 +21,8 @@ export async function setUp(invocation: Invocation, context: VerbContext): Promi
       (self || liveness === 'up') &&
       capabilities !== null &&
       !capabilities.sleeps &&
-      [CONTAINERS_SKILL, REPLICATION_SKILL].some((skill) => !capabilities.skills.includes(skill)),
+      ([CONTAINERS_SKILL, REPLICATION_SKILL].some((skill) => !capabilities.skills.includes(skill)) ||
+        capabilities.skills.includes(NO_RESTIC_SKILL)),
   );
   const nodes = invocation.texts('on').length > 0 ? invocation.texts('on') : lacking.map(({ name }) => name);
   if (
@@ -30,7 +31,7 @@ export async function setUp(invocation: Invocation, context: VerbContext): Promi
       name: 'images.setup',
       input: {},
       nodes,
-      what: `install Podman and btrfs-progs on ${nodes.join(', ')}`,
+      what: `install Podman, btrfs-progs and restic on ${nodes.join(', ')}`,
     })) === null
   )
     return;

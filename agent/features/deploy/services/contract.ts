@@ -184,7 +184,7 @@ const logQuery = {
 export const nodeNeeds = z.object({
   node: z.string(),
   name: z.string(),
-  packages: z.boolean().describe('it lacks Podman or btrfs-progs'),
+  packages: z.boolean().describe('it lacks Podman, btrfs-progs or restic'),
   secrets: z.array(z.object({ name: z.string(), from: z.string().nullable().describe('an online reader') })),
 });
 export type NodeNeeds = z.infer<typeof nodeNeeds>;

@@ -24,3 +24,8 @@ test('secrets go to no other node than the one that the approval names', async (
   const request = { node: 'b', name: 'attic', secrets: ['bank'] };
   await expect(preparationOf({}).perform(request)).rejects.toThrow('is not the member attic');
 });
+
+test('a node that lacks only restic needs packages', () => {
+  const needs = (skills) => preparationOf({}).needsOf({ ...shed, capabilities: { skills } }, false).packages;
+  expect([needs(['btrfs']), needs(['btrfs', 'no-restic'])]).toEqual([false, true]);
+});

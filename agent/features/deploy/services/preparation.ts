@@ -3,7 +3,7 @@ import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { certificateSecret } from '#agent/features/deploy/ingress/public/publication.ts';
 import { PRIVATE_VALUES } from './public/containers.ts';
-import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
+import { NO_RESTIC_SKILL, REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -31,7 +31,7 @@ export class Preparation {
     const wanted = new Set(
       platform.features.flatMap((each) => each.failoverSecrets?.(platform.platformOf(each)) ?? []),
     );
-    let packages = false;
+    let packages = !appsOnly && skills.includes(NO_RESTIC_SKILL);
     for (const {
       key: name,
       value: { spec },

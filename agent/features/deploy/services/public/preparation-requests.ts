@@ -33,7 +33,7 @@ export function preparationRequests(needs: Needs): readonly PreparationRequest[]
     const secrets = batch.map((secret) => secret.name);
     const packages = needs.packages && index === 0;
     const steps = [
-      ...(packages ? [`install Podman and btrfs-progs on ${name}`] : []),
+      ...(packages ? [`install Podman, btrfs-progs and restic on ${name}`] : []),
       ...(secrets.length > 0 ? [`let ${name} read ${secrets.join(', ')}`] : []),
     ];
     const nodes = [...(packages ? [node] : []), ...new Set(batch.flatMap(({ from }) => from ?? []))];

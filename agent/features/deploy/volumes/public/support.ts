@@ -10,6 +10,10 @@ export const REPLICATION_SKILL = 'btrfs';
 /** Backups need it on the holder. */
 export const hasRestic = (): boolean => ['/usr/bin', '/usr/local/bin'].some((folder) => existsSync(`${folder}/restic`));
 
+/** The lack is announced, because an agent that never uses restic announces nothing about it. */
+export const NO_RESTIC_SKILL = 'no-restic';
+export const resticSkills = (): string[] => (missingSupport() === null && !hasRestic() ? [NO_RESTIC_SKILL] : []);
+
 /** What it lacks, or null. */
 export function missingSupport(): string | null {
   if (!existsSync('/run/systemd/system')) return 'it has no systemd';
