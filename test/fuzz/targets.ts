@@ -14,6 +14,7 @@ import { pastTargets } from './targets/past.ts';
 import { poolTargets } from './targets/pools.ts';
 import { proxyTargets } from './targets/proxy.ts';
 import { repairTargets } from './targets/repair.ts';
+import { resticTargets } from './targets/restic.ts';
 import { sentenceTargets } from './targets/sentences.ts';
 import { storeTargets } from './targets/store.ts';
 import { rmpTargets } from './targets/rmp.ts';
@@ -40,6 +41,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...storageTargets,
   ...networkTextTargets,
   ...objectTargets,
+  ...resticTargets,
   ...composeTargets,
   ...poolTargets,
   ...proxyTargets,

@@ -14,20 +14,20 @@ const lan = useLan(
 );
 
 test('a backup changes from archives to restic, frees what it excludes, and restores', async () => {
-  const backup = 'robonet store backup /srv/films/backup --on a';
+  const backup = 'robonet backup run /srv/films/backup --on a';
   const live = 'cd /run/robonet-volumes/pool/photos.*/live-*/data';
   const churn = 'while :; do touch cache/1 cache/2; sleep 0.2; rm cache/*; done';
   await on('laptop', 'robonet service run photos --volume data --yes -- sleep 3600');
   await on('a', `${live}; echo one >note; mkdir thumbs; head -c 9M /dev/urandom >thumbs/1; mv /usr/bin/restic{,.off}`);
-  expect(await on('laptop', 'robonet store backup earlier --system-disk')).toContain('a lacks restic');
+  expect(await on('laptop', 'robonet backup run earlier --system-disk')).toContain('a lacks restic');
+  expect(await on('laptop', 'robonet status --json || true')).toContain('BACKUP_WITHOUT_RESTIC');
+  await eventually(lan.host('laptop'), 'robonet node prepare a --dry-run | grep restic');
   await on('a', 'mv /usr/bin/restic{.off,}; echo film >/srv/films/film; chgrp users /srv/films; chmod g+w /srv/films');
   await on(
     'laptop',
     `robonet service run busy --volume cache,copies=1 --write /srv/films --on a --yes -- sh -c '${churn}'`,
   );
-  expect(await on('laptop', 'robonet store backup earlier --system-disk')).toContain(
-    'one point in time for busy/cache',
-  );
+  expect(await on('laptop', 'robonet backup run earlier --system-disk')).toContain('one point in time for busy/cache');
 
   await on('laptop', `${backup} --every 1d --include host-paths; ${backup}`);
   await on('laptop', `${backup} --every 1d --keep 1 --exclude photos/data/thumbs/; ${backup}`);
@@ -40,7 +40,7 @@ test('a backup changes from archives to restic, frees what it excludes, and rest
 
   for (const source of ['earlier --generation 1', '/srv/films/backup']) {
     await on('a', `${live}; echo two >note`);
-    await on('laptop', `robonet store restore --volume photos --yes --from ${source}`);
+    await on('laptop', `robonet backup restore --volume photos --yes --from ${source}`);
     expect(await eventually(lan.host('a'), `${live}; cat note`)).toBe('one');
   }
 }, 600_000);

@@ -70,12 +70,12 @@ export class BackupFolder {
 
   /** The backup of volumes within this one. */
   volumes(): BackupFolder {
-    return new BackupFolder(this.storage, this.#key, 'volumes');
+    return this.#within('volumes');
   }
 
   /** The backup of the features' state within this one. */
   mesh(): BackupFolder {
-    return new BackupFolder(this.storage, this.#key, 'mesh');
+    return this.#within('mesh');
   }
 
   /** A version that equal content shares. It is keyed, so the names of files reveal nothing. */
@@ -194,6 +194,10 @@ export class BackupFolder {
     };
   }
 
+  async sizeOfGeneration(number: number): Promise<number> {
+    return (await this.storage.size(this.#at(`generations/${number}.a`))) ?? 0;
+  }
+
   async writeGeneration(generation: Generation): Promise<void> {
     const sealed = this.#seal(
       `backup generation ${generation.number}`,
@@ -280,6 +284,12 @@ export class BackupFolder {
     if (await this.storage.canDelete()) await this.#delete(`${EXPECTED}/${name}`);
     else await this.#put(`${EXPECTED}/${name}`, Buffer.from('\n'));
     await this.storage.sync(this.#at(EXPECTED));
+  }
+
+  #within(subfolder: string): BackupFolder {
+    const folder = new BackupFolder(this.storage, this.#key, subfolder);
+    folder.repository.indexCache = this.repository.indexCache;
+    return folder;
   }
 
   #at(path: string): string {

@@ -3,12 +3,15 @@ import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { MINUTE } from '#core/time/time.ts';
 import { readDisk } from './backup-disk.ts';
 import { fetchFiles, listFiles, normalPath } from './browse.ts';
 import type { FileRequest } from './contract.ts';
 import { ANY_NODE, secretOf, SERVICE_DEFINITIONS } from './keys.ts';
 import type { Registry } from './registry.ts';
+import type { IndexCache } from './restic/repository.ts';
 import { checkApps } from './rights.ts';
 import { addressOf } from './storage/address.ts';
 import { credentialsSchema } from './storage/credentials.ts';
@@ -20,6 +23,17 @@ import { identify } from './target.ts';
 interface Caller {
   readonly principal: Principal;
   readonly signal: AbortSignal;
+}
+
+/** A person opens one folder after another, and the index of 500 GB has 30 MB. */
+const INDEX_CACHE_MS = 5 * MINUTE;
+const indexCaches = new WeakMap<Registry, IndexCache>();
+
+function indexCacheOf(registry: Registry): IndexCache {
+  const cache = indexCaches.get(registry) ?? {};
+  if (!indexCaches.has(registry)) systemClock.after(INDEX_CACHE_MS, () => void indexCaches.delete(registry)).unref();
+  indexCaches.set(registry, cache);
+  return cache;
 }
 
 /** Yields the content, or the listing as JSON. */
@@ -78,6 +92,7 @@ export async function* browseHere(
       throw new Fault(errors['RN-BACKUP-004'], `${target} holds no backup`, {
         next: 'Check that its disk is mounted.',
       });
+    folder.repository.indexCache = indexCacheOf(registry);
     if (isListing) yield Buffer.from(JSON.stringify(await listFiles(folder, selection)));
     else yield* fetchFiles(folder, selection);
   } finally {

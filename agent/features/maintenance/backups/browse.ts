@@ -30,6 +30,10 @@ interface Root {
 }
 
 const READS_AT_ONCE = 4;
+/** A larger one lists archives of some 100 GB. Parsing it would keep an agent from renewing its leases. */
+const GENERATION_BYTES_MAX = 1024 ** 2;
+const ARCHIVE_ADVICE =
+  'Restore the app beside the original with `robonet backup restore APP --as COPY --as-of DATE`, and take the files from there.';
 const TYPES: Partial<Record<TreeNode['type'], FileListing['type']>> = { file: 'file', dir: 'folder', symlink: 'link' };
 
 /** No `..` is left unless it leads, and then it matches nothing. */
@@ -91,6 +95,7 @@ async function rootsOf(
 ): Promise<{ roots: Root[]; times: number[] }> {
   const roots = new Map<string, Root>();
   const times = new Set<number>();
+  let advice: string | undefined;
   const add = (folder: BackupFolder, generation: Generation, pathOf: (name: string) => string | undefined): void => {
     for (const [name, entries] of Map.groupBy(generation.entries, (entry) => entry.name)) {
       const root = pathOf(name);
@@ -103,14 +108,26 @@ async function rootsOf(
     }
   };
   const addAll = async (folder: BackupFolder, pathOf: Parameters<typeof add>[2]): Promise<void> => {
-    for (const numbers of batchesOf(await folder.numbers(), READS_AT_ONCE))
+    const all = await folder.numbers();
+    const small: number[] = [];
+    for (const number of all) if ((await folder.sizeOfGeneration(number)) <= GENERATION_BYTES_MAX) small.push(number);
+    if (small.at(-1) !== all.at(-1))
+      throw notFound(
+        'the backup has large archives that were made without restic, and cannot be browsed',
+        ARCHIVE_ADVICE,
+      );
+    if (small.length < all.length) advice = ARCHIVE_ADVICE;
+    for (const numbers of batchesOf(small, READS_AT_ONCE))
       for (const { generation } of await Promise.all(numbers.map((number) => folder.readGeneration(number))))
         if (generation !== undefined) add(folder, generation, pathOf);
   };
   if (!path.startsWith('/')) await addAll(backup.volumes(), (name) => name);
   if (path === '' || path.startsWith('/')) await addAll(backup.mesh(), hostPathOf);
   if (roots.size === 0)
-    throw notFound(`the backup has no ${path || 'volume or host path'}${times.size > 0 ? ' from that time' : ''}`);
+    throw notFound(
+      `the backup has no ${path || 'volume or host path'}${times.size > 0 ? ' from that time' : ''}`,
+      advice,
+    );
   return {
     roots: [...roots.values()].sort((a, b) => (a.path < b.path ? -1 : 1)),
     times: [...times].sort((a, b) => a - b),
@@ -120,10 +137,7 @@ async function rootsOf(
 /** The error for a deleted file names the last date that has it. */
 async function findNode(root: Root, path: string): Promise<TreeNode> {
   if (!root.entries.some(snapshotOf))
-    throw notFound(
-      `that copy of ${root.path} is one archive, because it was made without restic`,
-      'Choose a later date, or restore the app beside the original with --as COPY.',
-    );
+    throw notFound(`that copy of ${root.path} was made without restic, and cannot be browsed`, ARCHIVE_ADVICE);
   const node = await nodeIn(root, path);
   if (node !== undefined) return node;
   let earlier = root.previous;
@@ -141,6 +155,11 @@ async function nodeIn({ path: top, folder, entries: [entry] }: Root, path: strin
 }
 
 async function findChild({ repository }: BackupFolder, tree: string, name: string): Promise<TreeNode | undefined> {
-  for await (const node of paced(await repository.nodes(tree))) if (nameOf(node).toString() === name) return node;
-  return undefined;
+  let found: TreeNode | undefined;
+  for await (const node of paced(await repository.nodes(tree))) {
+    if (nameOf(node).toString() !== name) continue;
+    if (found !== undefined) throw notFound(`several names that are not UTF-8 read as ${name}`, 'Get their folder.');
+    found = node;
+  }
+  return found;
 }

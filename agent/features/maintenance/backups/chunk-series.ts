@@ -31,6 +31,7 @@ export interface SeriesResult {
   readonly lostChunks: number;
   readonly lostGenerations: number;
   readonly pruneFailure?: Failure | undefined;
+  readonly withoutRestic?: Failure | undefined;
 }
 
 const isChunk = (entry: Entry): boolean => snapshotOf(entry) === undefined;
@@ -171,6 +172,7 @@ export class ChunkSeries {
     const mayPrune = isDue && !this.snapshots.hasUnfinishedUpload && lostSnapshots === 0;
     const pruneFailure = mayPrune ? await this.#prune(LIMITS.repackBytesMax) : undefined;
     if (mayPrune && pruneFailure === undefined) await folder.setNeedsPrune(false);
+    if (!hasFailures && !entries.every(isChunk)) await this.snapshots.writer.mergeIndexes();
     const lostGenerations = await folder.countSetAside();
     const listed = new Set(
       inventory
@@ -191,6 +193,7 @@ export class ChunkSeries {
       lostChunks: [...listed].filter((version) => !this.#present.has(version)).length + lostSnapshots,
       lostGenerations,
       pruneFailure,
+      withoutRestic: this.snapshots.withoutRestic,
     };
   }
 

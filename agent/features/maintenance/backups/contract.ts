@@ -53,6 +53,10 @@ export const good = z.object({
   omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
   sample: z.string().max(32).optional().describe('the version of one of its objects'),
   lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
+  withoutRestic: z
+    .object({ cause: z.string(), next: z.string() })
+    .optional()
+    .describe('files were copied as one archive'),
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
   lostVersions: count
     .default(0)
@@ -173,6 +177,7 @@ export const contract = {
     BACKUP_DAMAGED: 'The newest generation of a backup is complete, but its disk has lost or damaged files.',
     BACKUP_MISSING: 'Data is in no scheduled backup, and in none that was made by hand in the last 35 days.',
     BACKUP_INCOMPLETE: 'A backup holds no secrets, because the mesh has no recovery key.',
+    BACKUP_WITHOUT_RESTIC: 'A node cannot run restic, so a backup reads all of its files after any change.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
     RESTORE_NEEDED: 'The store is empty, and has no record of the files that a backup holds.',

@@ -165,6 +165,15 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   };
 }
 
+export function archiveProblem(backup: Destination): Problem[] {
+  const found = backup.lastGood?.withoutRestic;
+  if (found === undefined) return [];
+  const text = `${titleOf(backup)} is slow: ${found.cause}`;
+  const advice = advise`${found.next} Then run ${runOf(backup)}.`;
+  const subject = `${backup.host}:${backup.path}`;
+  return [{ code: 'BACKUP_WITHOUT_RESTIC', severity: 'notice', scope: 'mesh', subject, text, ...advice }];
+}
+
 /** The value is the age in seconds of the newest good backup, or -1 without one. */
 export function overviewOf(backups: readonly Destination[], now: Millis): OverviewItem[] {
   const [newest] = backups.toSorted((a, b) => ageOf(a.lastGood?.at, now) - ageOf(b.lastGood?.at, now) || 0);

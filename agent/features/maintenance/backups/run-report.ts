@@ -54,6 +54,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
     partialApps: apps?.filter((app) => app.omitted.length > 0).map(({ name }) => name),
     omitted,
     lacksSecrets: state?.lacksSecrets,
+    withoutRestic: volumes?.withoutRestic ?? state?.withoutRestic,
     generation: generation.number,
     objects: generation.entries.length,
     sample: generation.entries[0]?.version,

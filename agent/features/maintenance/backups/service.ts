@@ -14,7 +14,7 @@ import { readBackup } from './backup-disk.ts';
 import type { Bucket } from './generations.ts';
 import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './inheritance.ts';
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
-import { ageOf, overviewOf, problemOf } from './report.ts';
+import { ageOf, archiveProblem, overviewOf, problemOf } from './report.ts';
 import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
 import { subjectOf } from './restore-messages.ts';
 import { RestoreRunner } from './restore-runner.ts';
@@ -300,6 +300,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         return [{ ...problem, dependsOn: [fact('online', host.aid), ...(problem.dependsOn ?? [])] }];
       }),
       ...(lostFiles === undefined ? [] : [lostFilesProblem(lostFiles)]),
+      ...registry.list().flatMap(archiveProblem),
       ...missingProblem(holdings(), clock.wall()),
       ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],

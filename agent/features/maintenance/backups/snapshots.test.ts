@@ -16,6 +16,7 @@ import { fakeRestic } from '#test/sim/agents/fakes/restic.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { fetchFiles, listFiles } from './browse.ts';
 import { contentOf } from './chunk-series.ts';
+import { archiveProblem } from './report.ts';
 import { RESTIC } from './restic/port.ts';
 import { messageOf, readResponse } from './restic/tunnel.ts';
 import { RepositoryWriter } from './restic/writer.ts';
@@ -117,7 +118,7 @@ describe.each(Object.entries({ real, fake }))('%s restic', (_, port) => {
 test('a restore keeps links, holes, modes, times, attributes, pipes and any name', async () => {
   restic = real;
   change(String.raw`ln note album/linked; ln -s "$(seq -s/ 60)" link; mkfifo pipe; mkdir -m 1777 empty; chmod 4751 note
-touch $'caf\xe9 "\\\n\u00a0é' "$(seq -s- 70)"; chmod 2750 .; truncate -s 9M hole
+touch $'caf\xe9 "\\\n\u00a0é' "$(seq -s- 70)"; chmod 2750 .; truncate -s 9M hole; touch $'\xe8' $'\xe9'
 seq 200000 >sparse; truncate -s 20000001 sparse; echo middle >>sparse; truncate -s 30M sparse; touch ../tagged
 tar -c -C .. --pax-option=$'SCHILY.xattr.user.tag:=red,SCHILY.acl.access:=u::rw\nu:1234:r\ng::r\nm::r\no::-' tagged | tar -xp --acls --xattrs`);
   expect((await run()).failed).toEqual([]);
@@ -127,6 +128,7 @@ tar -c -C .. --pax-option=$'SCHILY.xattr.user.tag:=red,SCHILY.acl.access:=u::rw\
   expect(describeAll('out')).toBe(describeAll('data'));
   expect(sh('tar -c --acls --xattrs out/tagged')).toMatch(/user:1234:r--.*user\.tag=red/s);
   expect(Number.parseInt(sh('du -sm out'), 10)).toBeLessThan(5);
+  await expect(fetched('\uFFFD')).rejects.toThrow('several names');
 });
 
 test.each([
@@ -175,6 +177,22 @@ test('restic reuses the packs of an interrupted run', async () => {
   expect(sh(`${PLAIN} check`)).toContain('no errors');
 });
 
+test('a fetch after a listing does not read the index again', async () => {
+  await run();
+  const folder = open();
+  await listFiles(folder, { path: 'app/data' });
+  const read = vi.spyOn(folder.storage, 'read');
+  expect(await text(fetchFiles(folder, { path: 'app/data/note' }))).toBe('one');
+  expect(read.mock.calls.join()).not.toContain('/index/');
+});
+
+test('small index files are merged', async () => {
+  change('for n in $(seq 30); do echo $n >$n; done');
+  await run();
+  expect(Number(sh('ls backup/restic/volumes/index | wc -l'))).toBeLessThan(8);
+  expect(sh(`${PLAIN} check`)).toContain('no errors');
+});
+
 test('a copy that fills the disk is removed, and the earlier one stays', async () => {
   await run();
   const before = sh(`ls ${PACKS}`);
@@ -187,7 +205,12 @@ test('a copy that fills the disk is removed, and the earlier one stays', async (
 
 test('an archive expires only after a good snapshot, and never follows one', async () => {
   restic = undefined;
-  await run({ keep: 1 });
+  expect(archiveProblem({ host: 'a', path: '/b', schedule: null, lastGood: await run({ keep: 1 }) })).toMatchObject([
+    { text: expect.stringContaining('a lacks restic, so app/data is read whole') },
+  ]);
+  await expect(fetched('note')).rejects.toMatchObject({ next: expect.stringContaining('--as COPY') });
+  vi.spyOn(BackupFolder.prototype, 'sizeOfGeneration').mockResolvedValueOnce(5e6);
+  await expect(fetched('note')).rejects.toThrow('large archives');
   restic = fake;
   failPut((path) => path.startsWith('restic/volumes/data'), 'EIO');
   expect((await run({ keep: 1 })).failed).toHaveLength(1);

@@ -5,6 +5,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
+import type { Failure } from './contract.ts';
 import { patternsWithin } from './exclusions.ts';
 import { type Entry, snapshotOf } from './generations.ts';
 import { idOf } from './restic/format.ts';
@@ -34,6 +35,8 @@ export class Snapshots {
   readonly writer: RepositoryWriter;
   /** A copy has failed after it had added packs. */
   hasUnfinishedUpload: boolean = false;
+  /** Why the first files that became an archive did so. */
+  withoutRestic: Failure | undefined;
   readonly #client: AgentClient;
   readonly #context: VerbContext;
   readonly #folder: BackupFolder;
@@ -63,12 +66,15 @@ export class Snapshots {
     } catch (cause) {
       this.hasUnfinishedUpload ||= this.writer.copiedBytes > copiedBefore;
       const error = isFault(cause, 'RN-AGENT-008')
-        ? new Fault(errors['RN-BACKUP-020'], 'a node runs an earlier version', { next: 'Run `robonet update`.' })
+        ? new Fault(errors['RN-BACKUP-020'], 'a node runs an earlier version', {
+            next: 'Run `robonet update --everywhere`.',
+          })
         : cause;
       // An archive beside the snapshots would need the space a second time.
       if (!isFault(error, 'RN-BACKUP-020') || earlier !== undefined) throw error;
-      const effect = `${files.path} is read whole, without exclusions, and cannot be browsed`;
-      this.#context.output.note(printable(`${error.message}, so ${effect}. ${error.next}`));
+      const text = `${error.message}, so ${files.path} is read whole, without exclusions, and cannot be browsed`;
+      this.withoutRestic ??= { cause: text, next: error.next };
+      this.#context.output.note(printable(`${text}. ${error.next}`));
       return undefined;
     }
   }

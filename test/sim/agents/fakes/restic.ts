@@ -1,7 +1,7 @@
 /** The `RESTIC` port. It writes restic's real format through the tunnel, with one pack and one index for each blob. */
 import { randomBytes } from 'node:crypto';
 import { basename, matchesGlob } from 'node:path';
-import { idOf, nodesOf, packsOf } from '#agent/features/maintenance/backups/restic/format.ts';
+import { idOf, jsonOf, nodesOf, packsOf } from '#agent/features/maintenance/backups/restic/format.ts';
 import type { Connection, Restic } from '#agent/features/maintenance/backups/restic/port.ts';
 import { Cipher, cipherOfPassword } from '#agent/features/maintenance/backups/restic/repository-key.ts';
 import { messageOf, readResponse, SESSION_PASSWORD } from '#agent/features/maintenance/backups/restic/tunnel.ts';
@@ -32,7 +32,7 @@ class Client {
     const { encrypt, mac } = JSON.parse(cipherOfPassword(SESSION_PASSWORD, fromBase64(salt)).open(fromBase64(data)));
     this.cipher = new Cipher(Buffer.concat([encrypt, mac.k, mac.r].map(fromBase64)));
     for (const [index, file] of yield* this.all('index'))
-      for (const { id: pack, blobs } of packsOf(this.cipher.open(file)!))
+      for (const { id: pack, blobs } of packsOf(jsonOf(this.cipher.open(file)!)))
         for (const { id, length } of blobs) this.blobs.set(id, { index, pack, length });
   }
 

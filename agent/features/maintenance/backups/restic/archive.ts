@@ -1,6 +1,6 @@
 /** A tree as a pax archive for GNU tar. `restic dump` would lose hard links, holes, devices and named pipes. */
-import { idOf, nameOf, type TreeNode } from './format.ts';
-import type { Piece, Repository } from './repository.ts';
+import { idOf, isPlainName, nameOf, type TreeNode } from './format.ts';
+import { type Piece, type Repository, unusable } from './repository.ts';
 
 const BLOCK_BYTES = 512;
 /** restic cuts a run of zeros into blobs of its smallest size. */
@@ -50,8 +50,11 @@ export function archiveOf(repository: Repository, top: TreeNode, name: string): 
     const extended = encodeRecords({ path, ...(size > SIZE_MAX && { size }), ...recordsOf(node), ...records });
     yield* [headerOf('pax', extended.length, node, path), extended, paddingOf(extended.length)];
     yield* [headerOf(type, size, node, path), ...pieces, paddingOf(size)];
-    for (const child of node.subtree === undefined ? [] : await repository.nodes(node.subtree))
-      yield* piecesOf(child, Buffer.concat([path, Buffer.from('/'), nameOf(child)]));
+    for (const child of node.subtree === undefined ? [] : await repository.nodes(node.subtree)) {
+      const childName = nameOf(child);
+      if (!isPlainName(childName)) throw unusable('a file in the backup has an invalid name');
+      yield* piecesOf(child, Buffer.concat([path, Buffer.from('/'), childName]));
+    }
     if (node === top) yield Buffer.alloc(2 * BLOCK_BYTES);
   }
   return repository.content(piecesOf(top, Buffer.from(name)));

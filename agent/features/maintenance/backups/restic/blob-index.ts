@@ -1,5 +1,5 @@
 /** Where each blob is. A hash table of 32 bytes for each, because a photo library has a million. Pure. */
-import type { Pack } from './format.ts';
+import { type Pack, sizeOfPack } from './format.ts';
 import { SEAL_BYTES } from './repository-key.ts';
 
 export interface BlobPlace {
@@ -14,6 +14,25 @@ const BUCKETS = 2 ** 18;
 /** The fields of a record. It begins with the first 96 bits of the blob's id. */
 const AT = { pack: 12, offset: 16, length: 20, uncompressed: 24, next: 28, end: 32 } as const;
 
+/** A pack in a tenth of the memory. */
+export interface CompactPack {
+  readonly id: string;
+  readonly size: number;
+  readonly records: Buffer;
+}
+
+export function compact(pack: Pack): CompactPack {
+  const records = Buffer.alloc(pack.blobs.length * AT.end);
+  for (const [index, { id, offset, length, uncompressed_length: uncompressed = 0 }] of pack.blobs.entries()) {
+    const at = index * AT.end;
+    records.write(id, at, AT.pack, 'hex');
+    records.writeUInt32BE(offset, at + AT.offset);
+    records.writeUInt32BE(length, at + AT.length);
+    records.writeUInt32BE(uncompressed, at + AT.uncompressed);
+  }
+  return { id: pack.id, size: sizeOfPack(pack), records };
+}
+
 export class BlobIndex {
   readonly #packs: string[] = [];
   /** The position of each bucket's newest record. No record is at 0. */
@@ -21,27 +40,24 @@ export class BlobIndex {
   #records = Buffer.alloc(AT.end);
   #length: number = AT.end;
 
-  add({ id: pack, blobs }: Pack): void {
-    const needed = this.#length + blobs.length * AT.end;
-    if (needed > this.#records.length) this.#records = Buffer.concat([this.#records], Math.ceil(needed * 1.5));
-    const records = this.#records;
-    for (const { id, offset, length, uncompressed_length: uncompressed = 0 } of blobs) {
-      const at = this.#length;
-      records.write(id, at, AT.pack, 'hex');
-      records.writeUInt32BE(this.#packs.length, at + AT.pack);
-      records.writeUInt32BE(offset, at + AT.offset);
-      records.writeUInt32BE(length, at + AT.length);
-      records.writeUInt32BE(uncompressed, at + AT.uncompressed);
-      records.writeUInt32BE(this.#buckets[bucketOf(id)] ?? 0, at + AT.next);
-      this.#buckets[bucketOf(id)] = at;
-      this.#length += AT.end;
+  add({ id, records }: CompactPack): void {
+    const end = this.#length + records.length;
+    if (end > this.#records.length) this.#records = Buffer.concat([this.#records], Math.ceil(end * 1.5));
+    records.copy(this.#records, this.#length);
+    for (let at = this.#length; at < end; at += AT.end) {
+      const bucket = this.#records.readUInt32BE(at) % BUCKETS;
+      this.#records.writeUInt32BE(this.#packs.length, at + AT.pack);
+      this.#records.writeUInt32BE(this.#buckets[bucket] ?? 0, at + AT.next);
+      this.#buckets[bucket] = at;
     }
-    this.#packs.push(pack);
+    this.#length = end;
+    this.#packs.push(id);
   }
 
   find(id: string): BlobPlace | undefined {
     const records = this.#records;
-    for (let at = this.#buckets[bucketOf(id)] ?? 0; at > 0; at = records.readUInt32BE(at + AT.next)) {
+    const bucket = Number.parseInt(id.slice(0, 8), 16) % BUCKETS;
+    for (let at = this.#buckets[bucket] ?? 0; at > 0; at = records.readUInt32BE(at + AT.next)) {
       if (!id.startsWith(records.toString('hex', at, at + AT.pack))) continue;
       const length = records.readUInt32BE(at + AT.length);
       const uncompressed = records.readUInt32BE(at + AT.uncompressed);
@@ -55,8 +71,4 @@ export class BlobIndex {
     }
     return undefined;
   }
-}
-
-function bucketOf(id: string): number {
-  return Number.parseInt(id.slice(0, 6), 16) % BUCKETS;
 }

@@ -1,6 +1,6 @@
 /** Version 2 of restic's repository format, after decryption. All input has been authenticated. Pure. */
 import { hash } from 'node:crypto';
-import { zstdDecompressSync } from 'node:zlib';
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { SEAL_BYTES } from './repository-key.ts';
 
 export interface PackedBlob {
@@ -55,6 +55,10 @@ export function jsonOf(file: Buffer): Buffer {
   return file[0] === COMPRESSED_FILE ? zstdDecompressSync(file.subarray(1)) : file;
 }
 
+export function indexOf(packs: readonly Pack[]): Buffer {
+  return Buffer.concat([Buffer.of(COMPRESSED_FILE), zstdCompressSync(JSON.stringify({ packs }))]);
+}
+
 export const packsOf = (index: Buffer): Generator<Pack> => itemsOf(index, 'packs', ']}', '{');
 export const nodesOf = (tree: Buffer): Generator<TreeNode> => itemsOf(tree, 'nodes', '}', '{"name":');
 
@@ -86,12 +90,14 @@ export function sizeOfPack({ blobs }: Pack): number {
   return sizes.reduce((sum, size) => sum + size, SEAL_BYTES + TRAILER_BYTES);
 }
 
+/** It ignores a last entry that is cut off, so `sizeOfPack` then differs from the file. */
 export function blobsOfHeader(header: Buffer): PackedBlob[] {
   const blobs: PackedBlob[] = [];
   for (let at = 0, offset = 0; at < header.length;) {
     const flags = header.readUInt8(at);
     const isCompressed = flags >= 2;
     const end = at + entryBytes(isCompressed);
+    if (end > header.length) break;
     const length = header.readUInt32LE(at + 1);
     blobs.push({
       id: header.toString('hex', end - ID_BYTES, end),
@@ -108,11 +114,16 @@ export function blobsOfHeader(header: Buffer): PackedBlob[] {
 
 /** A file's name need not be UTF-8. */
 export function nameOf({ name }: Pick<TreeNode, 'name'>): Buffer {
-  const pieces = name.split(/\\(x\w{2}|u\w{4}|U\w{8}|.)/).map((piece, index) => {
+  const pieces = name.split(/\\(x[\da-f]{2}|(?:u|U000[\da-f]|U0010)[\da-f]{4}|[abfnrtv"\\])/).map((piece, index) => {
     if (index % 2 === 0) return Buffer.from(piece);
     if (piece.length === 1) return Buffer.from(ESCAPES[piece] ?? piece);
     const code = Number.parseInt(piece.slice(1), 16);
     return piece.startsWith('x') ? Buffer.of(code) : Buffer.from(String.fromCodePoint(code));
   });
   return Buffer.concat(pieces);
+}
+
+/** Any other name would put a file outside its folder. */
+export function isPlainName(name: Buffer): boolean {
+  return !name.includes('/') && !name.includes(0) && !['', '.', '..'].includes(name.toString());
 }

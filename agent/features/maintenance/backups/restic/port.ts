@@ -65,7 +65,7 @@ export const RESTIC: Port<Restic> = {
       ];
       return run(['back_up', path, ...options], connection);
     },
-    prune: (repackBytesMax, connection) => run(['run', 'prune', `--max-repack-size=${repackBytesMax}`], connection),
+    prune: (repackBytesMax, connection) => run(['prune', `--max-repack-size=${repackBytesMax}`], connection),
   }),
 };
 

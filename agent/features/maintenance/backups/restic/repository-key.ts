@@ -1,5 +1,6 @@
 /** restic's encryption. All of a repository's keys and settings derive from the backup's key, so none can be lost. */
 import { createCipheriv, createHmac, scryptSync, timingSafeEqual } from 'node:crypto';
+import { poly1305 } from '@noble/ciphers/_poly1305.js';
 import { grouped } from '#agent/features/storage/objects/public/recovery-file.ts';
 import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 
@@ -7,8 +8,6 @@ const BLOCK_BYTES = 16;
 export const SEAL_BYTES = 2 * BLOCK_BYTES;
 /** The password is 256 random bits, so a slow derivation would add nothing. */
 const SCRYPT = { N: 1_024, r: 1, p: 1 };
-const POLY1305_PRIME = (1n << 130n) - 5n;
-const POLY1305_CLAMP = 0x0ffffffc_0ffffffc_0ffffffc_0fffffffn;
 const CHUNKER_DEGREE = 53n;
 
 /** 32 bytes for AES-256-CTR, and `k` and `r` of Poly1305-AES. */
@@ -53,20 +52,8 @@ export class Cipher {
   }
 
   /** `node:crypto` offers Poly1305 only together with ChaCha20. */
-  #tag(nonce: Buffer, message: Buffer): Buffer {
-    const numberAt = (bytes: Buffer, at: number): bigint =>
-      bytes.readBigUInt64LE(at) | (bytes.readBigUInt64LE(at + 8) << 64n);
-    const r = numberAt(this.#r, 0) & POLY1305_CLAMP;
-    let sum = 0n;
-    for (let at = 0; at < message.length; at += BLOCK_BYTES) {
-      const block =
-        at + BLOCK_BYTES <= message.length
-          ? numberAt(message, at) | (1n << 128n)
-          : numberAt(Buffer.concat([message.subarray(at), Buffer.of(1)], BLOCK_BYTES), 0);
-      sum = ((sum + block) * r) % POLY1305_PRIME;
-    }
-    sum += numberAt(createCipheriv('aes-128-ecb', this.#k, null).update(nonce), 0);
-    return Buffer.from(BigInt.asUintN(128, sum).toString(16).padStart(32, '0'), 'hex').reverse();
+  #tag(nonce: Buffer, message: Buffer): Uint8Array {
+    return poly1305(message, Buffer.concat([this.#r, createCipheriv('aes-128-ecb', this.#k, null).update(nonce)]));
   }
 }
 

@@ -6,7 +6,7 @@ import type { StoreKey } from '#agent/features/storage/objects/public/store-key.
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Storage } from '../storage/storage.ts';
-import { BlobIndex, type BlobPlace } from './blob-index.ts';
+import { BlobIndex, type BlobPlace, compact, type CompactPack } from './blob-index.ts';
 import * as format from './format.ts';
 import { RepositoryKey } from './repository-key.ts';
 
@@ -36,7 +36,15 @@ export interface Catalog {
   readonly unreadable: string[];
 }
 
-const unusable = (text: string): Fault => new Fault(errors['RN-OBJECT-008'], text);
+/** The index that a reader has loaded last. The names of its files are hashes, so it cannot be outdated. */
+export interface IndexCache {
+  last?: Catalog | undefined;
+}
+
+export const unusable = (text: string): Fault =>
+  new Fault(errors['RN-OBJECT-008'], text, {
+    next: 'Choose another date, or get the intact files with `restic restore`, as the file of the recovery key says.',
+  });
 
 export class Repository {
   readonly storage: Storage;
@@ -44,6 +52,8 @@ export class Repository {
   readonly key: RepositoryKey;
   /** Those in which a read has found damage. */
   readonly damagedPacks: Set<string> = new Set();
+  /** Readers may share one. */
+  indexCache: IndexCache = {};
   readonly #windows = new Map<string, Buffer>();
   /** By tree, the bytes of its files. Only whole trees are here. */
   readonly #sizes = new Map<string, number>();
@@ -89,16 +99,16 @@ export class Repository {
 
   /** Adds nothing of an index that is damaged or disagrees with the `stored` packs. */
   async addIndex(catalog: Catalog, id: string, file: Buffer, stored?: ReadonlyMap<string, number>): Promise<void> {
-    // A reader checks each blob, so the faster hash is enough for it.
-    const plain = stored === undefined && format.idOf(file) === id ? this.key.decrypt(file) : this.key.open(file);
-    const json = plain && format.jsonOf(plain);
-    const isStored = (pack: format.Pack): boolean => stored?.get(pack.id) === format.sizeOfPack(pack);
-    if (json === undefined || (stored !== undefined && !format.packsOf(json).every(isStored))) {
+    const plain = this.key.open(file);
+    const listed = paced(plain === undefined ? [] : format.packsOf(format.jsonOf(plain)), ({ blobs }) => blobs.length);
+    const packs = await Array.fromAsync(listed, (pack) => compact(pack));
+    const isStored = (pack: CompactPack): boolean => stored === undefined || stored.get(pack.id) === pack.size;
+    if (plain === undefined || !packs.every(isStored)) {
       catalog.staleIndexes.push(id);
       return;
     }
     catalog.indexes.set(id, file.length);
-    for await (const pack of paced(format.packsOf(json), ({ blobs }) => blobs.length)) addPack(catalog, pack);
+    for (const pack of packs) addPack(catalog, pack);
   }
 
   async placeOf(blob: string): Promise<BlobPlace> {
@@ -167,8 +177,11 @@ export class Repository {
       unindexed: [],
       unreadable: [],
     };
-    const indexes = await this.files('index');
-    const stored = isWithPacks ? await this.files('data') : undefined;
+    const [indexes, stored] = await Promise.all([this.files('index'), isWithPacks ? this.files('data') : undefined]);
+    const { last } = this.indexCache;
+    const isCached = last?.indexes.size === indexes.size && indexes.keys().every((id) => last.indexes.has(id));
+    if (isCached && !isWithPacks) return last;
+    this.indexCache.last = undefined;
     await forEachLimited([...indexes], READS_AT_ONCE, async ([id, size]) => {
       await this.addIndex(catalog, id, await this.read(`index/${id}`, 0, size), stored);
     });
@@ -176,8 +189,9 @@ export class Repository {
     await forEachLimited(others, READS_AT_ONCE, async ([id, size]) => {
       const pack = await this.readPack(id, size);
       catalog[pack === undefined ? 'unreadable' : 'unindexed'].push(id);
-      if (pack !== undefined) addPack(catalog, pack);
+      if (pack !== undefined) addPack(catalog, compact(pack));
     });
+    if (!isWithPacks) this.indexCache.last = catalog;
     return catalog;
   }
 
@@ -266,7 +280,7 @@ export async function* paced<Item>(
   }
 }
 
-function addPack({ blobs, packs }: Catalog, pack: format.Pack): void {
+function addPack({ blobs, packs }: Catalog, pack: CompactPack): void {
   if (!packs.has(pack.id)) blobs.add(pack);
-  packs.set(pack.id, format.sizeOfPack(pack));
+  packs.set(pack.id, pack.size);
 }

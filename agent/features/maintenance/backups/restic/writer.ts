@@ -2,12 +2,14 @@
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
-import { idOf, packPath } from './format.ts';
+import { idOf, indexOf, jsonOf, type Pack, packPath, packsOf } from './format.ts';
 import type { Repository } from './repository.ts';
 import { Session } from './session.ts';
 import { serve, type Tunnel } from './tunnel.ts';
 
 const PACKS_PER_INDEX = 64;
+const SMALL_INDEX_BYTES = 32 * 1024;
+const INDEXES_PER_MERGE = 32;
 
 /** A generation holds this, and restic's file is made from it. */
 export interface Snapshot {
@@ -44,7 +46,7 @@ export class RepositoryWriter {
     damagedPacks.clear();
     for (const ids of batchesOf(catalog.unindexed.splice(0), PACKS_PER_INDEX)) {
       const packs = await Array.fromAsync(ids, (id) => repository.readPack(id, catalog.packs.get(id) ?? 0));
-      const file = repository.key.seal(JSON.stringify({ packs: packs.filter((pack) => pack !== undefined) }));
+      const file = repository.key.seal(indexOf(packs.filter((pack) => pack !== undefined)));
       catalog.indexes.set(idOf(file), file.length);
       await this.#saveIndex(file);
     }
@@ -54,6 +56,31 @@ export class RepositoryWriter {
       await storage.rename(this.#at(`index/${id}`), this.#at(`damaged/${id}`));
     for (const id of catalog.unreadable.splice(0))
       await storage.rename(this.#at(packPath(id)), this.#at(`damaged/${id}`));
+  }
+
+  /** Each copy of a volume adds an index file, and each run or listing reads them all. */
+  async mergeIndexes(): Promise<void> {
+    const repository = this.#repository;
+    const { indexes } = await repository.catalog();
+    const small = [...indexes].filter(([, size]) => size < SMALL_INDEX_BYTES);
+    for (const batch of batchesOf(small, INDEXES_PER_MERGE)) {
+      if (batch.length < INDEXES_PER_MERGE || !(await repository.storage.canDelete())) return;
+      const packs = new Map<string, Pack>();
+      for (const [id, size] of batch) {
+        const plain = repository.key.open(await repository.read(`index/${id}`, 0, size));
+        if (plain === undefined) return;
+        for (const pack of packsOf(jsonOf(plain))) packs.set(pack.id, pack);
+      }
+      const file = repository.key.seal(indexOf([...packs.values()]));
+      const merged = idOf(file);
+      await this.#put(`index/${merged}`, file);
+      indexes.set(merged, file.length);
+      // After an interruption, the result may be among them.
+      for (const [id] of batch.filter(([each]) => each !== merged)) {
+        await repository.storage.delete(this.#at(`index/${id}`));
+        indexes.delete(id);
+      }
+    }
   }
 
   /** Notes the damaged packs for `repair`. */

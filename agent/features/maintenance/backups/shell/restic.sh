@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Usage: PASSWORD CACHE back_up PATH [OPTION]... or PASSWORD CACHE run ARGUMENT...
+# Usage: PASSWORD CACHE back_up PATH [OPTION]... or PASSWORD CACHE prune [OPTION]...
 # restic speaks HTTP/2 to what it takes for rclone, which is this script's standard input and output.
 exec 3<&0 4>&1 </dev/null >/dev/null
 # restic assembles each pack in a temporary file, which must not pass through a card.
@@ -19,6 +19,16 @@ run() {
   fi
   restic --quiet --pack-size=8 --repo=rclone:tunnel -o rclone.connections=2 -o rclone.program=sh \
     -o "rclone.args=-c 'cat <&3 & cat >&4; kill \$!'" "$@"
+}
+
+# A power cut may have damaged the cache, which restic 0.14 never repairs.
+fail() {
+  find "$cache" -type f -delete || true
+  exit "$1"
+}
+
+prune() {
+  run prune "$@" || fail $?
 }
 
 back_up() {
@@ -46,10 +56,10 @@ back_up() {
   [ $code != 0 ] || return 0
   if [ $code = $INCOMPLETE_SNAPSHOT ]; then
     # restic gives a file that has vanished the same exit code as one that it cannot read.
-    errors=$(printf '%s\n' "$errors" | grep -avE ': no such file or directory$|changed type, refusing to archive$|^Warning: at least one|^$') || return 0
+    errors=$(printf '%s\n' "$errors" | grep -avE ': (no such file or|not a) directory$|changed type, refusing to archive$|^Warning: at least one|^$') || return 0
   fi
   printf '%s\n' "$errors" | head -n 3 >&2
-  exit $code
+  fail $code
 }
 
 "$@"

@@ -41,8 +41,10 @@ export class LocalStorage implements Storage {
 
   async sizes(folder: string): Promise<Map<string, number>> {
     const sizes = new Map<string, number>();
-    for (const name of await this.list(folder)) {
-      const found = await ifExists(lstat(join(this.name, folder, name)));
+    const names = await this.list(folder);
+    const all = await Promise.all(names.map((name) => ifExists(lstat(join(this.name, folder, name)))));
+    for (const [index, name] of names.entries()) {
+      const found = all[index];
       if (found?.isFile() === true) sizes.set(name, found.size);
       if (found?.isDirectory() === true) for (const file of await this.sizes(`${folder}/${name}`)) sizes.set(...file);
     }
