@@ -14,7 +14,8 @@ const FAILOVER_MS = 90_000;
 const PATIENCE_MS = 50_000;
 const WARNING_MS = 300_000;
 /** They report what has really happened, or an open request, and stay until the owner acts. */
-const LASTING_CODES = /^(?:SERVICE_STALLED|STATE_LOST|BACKUP_FAILED|BACKUP_INCOMPLETE|RESTORE_INCOMPLETE|APPROVAL_WANTED)$/;
+const LASTING_CODES =
+  /^(?:SERVICE_STALLED|STATE_LOST|BACKUP_FAILED|BACKUP_INCOMPLETE|RESTORE_INCOMPLETE|APPROVAL_WANTED)$/;
 
 interface Warnings {
   readonly machine: SimMachine;
