@@ -90,7 +90,7 @@ export class MovingNode {
   }
 
   #command(): Promise<string> {
-    return shellOn(this.host, `robonet store disk ${this.#target} ${this.#moves < 2 ? '--erase' : ''} --yes`);
+    return shellOn(this.host, `robonet store disk ${this.#target} --yes` + (this.#moves < 2 ? ' --erase' : ''));
   }
 
   async #arrive(): Promise<void> {

@@ -107,9 +107,8 @@ describe.each([
     await follow(`store disk ${disk.device} --erase --replace`);
     if (isAlone) {
       await follow('store rebuild');
-      await follow('(?:app|backup|store) restore');
-      // The first advice ends with "restore what is missing from a backup".
-      await sh('robonet store restore --from /srv/usb/backup --yes');
+      await follow('backup restore[^`]* --missing');
+      await follow('(?:app|backup) restore[^`]* notes');
     }
     const lost = await app.lost();
     expect(lost.filter(({ atMs }) => atMs < safeAt)).toEqual([]);

@@ -18,6 +18,8 @@ export const filesPanel: Panel = {
   async load({ api, item: path = '', query, formatDate }): Promise<Block[]> {
     const asOf = /^\d+$/.test(query) ? Number(query) : undefined;
     const runs = (await api.call('backups.list', {})).map(({ lastGood }) => lastGood?.at);
+    if (runs.every((run) => run === undefined))
+      return [{ kind: 'table', title: 'Files', columns: ['Name'], rows: [], empty: 'No backup has finished yet.' }];
     const key = JSON.stringify([path, asOf, runs]);
     const at = systemClock.mono();
     // The cache serves every browser, so each caller's rights are checked first.

@@ -88,7 +88,7 @@ export const scenarios: Record<string, Scenario> = {
     const [app] = world.apps;
     await owner.changeDisk(machine);
     await assertSettled(world, machine);
-    await world.must('store put image.tar file');
+    await world.must('store put /home/owner/image.tar file');
     await owner.backUp();
     world.faults.hasDestroyed = true;
     await whileOff(world, machine, () => {
@@ -99,7 +99,7 @@ export const scenarios: Record<string, Scenario> = {
     await follow(world, 'OBJECT_INDEX');
     await sleep(30_000);
     await follow(world, 'RESTORE_NEEDED');
-    await world.must('store get file copy');
+    await world.must('store get file /home/owner/copy');
     assert(await owner.rewind(app, `store restore --from ${BACKUP} --app ${app.name} --yes`));
     assert(await world.until(() => world.serves(app)));
   },
