@@ -76,7 +76,10 @@ async function* run(words: string[], { cacheFolder, responses, signal }: Connect
   const stop = (): void => child.stop();
   // The exit code tells of every failure.
   const ignore = (): void => undefined;
-  const socket = Duplex.from({ readable: child.stdout, writable: child.stdin }).on('error', ignore);
+  // At the end of its input Node shuts such a socket down, and a write of the session then fails an internal assertion.
+  const readable = new PassThrough().on('close', () => child.stdout.destroy());
+  child.stdout.on('error', ignore).pipe(readable, { end: false });
+  const socket = Duplex.from({ readable, writable: child.stdin }).on('error', ignore);
   const settings = { initialWindowSize: WINDOW_BYTES, maxFrameSize: WINDOW_BYTES };
   const session = performServerHandshake(socket, { settings, maxSessionMemory: 256 }).on('error', ignore);
   session.setLocalWindowSize(16 * WINDOW_BYTES);
