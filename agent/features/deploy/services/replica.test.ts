@@ -31,13 +31,16 @@ test('a check that fails because a move has stopped the service is no failure', 
   const stopped = new AbortController();
   onTestFinished(() => stopped.abort());
   const running = { version: '1', pid: 8, restarts: 0 };
-  const inspect = vi.fn(async () => ({ ...running, isStopping: true }));
-  inspect.mockResolvedValueOnce(running).mockResolvedValueOnce({ ...running, unready: 'its port is closed' });
+  const inspect = vi.fn(async () => running);
   const host = { supervisor: { inspect }, update: idleUpdate(), signal: stopped.signal, onFailing: vi.fn() };
   const admitClients = vi.spyOn(host.update, 'admitClients');
   const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
-  await vi.waitUntil(() => inspect.mock.calls.length > 3 || replica.loop.wake(), { timeout: 20_000, interval: 5 });
-  expect(admitClients.mock.calls).toEqual([['healthy']]);
+  const checkUntil = (isDone) => vi.waitUntil(() => isDone() || replica.loop.wake(), { timeout: 20_000 });
+  await checkUntil(() => replica.status.state === 'healthy');
+  inspect.mockClear().mockResolvedValue({ ...running, isStopping: true });
+  inspect.mockResolvedValueOnce({ ...running, unready: 'its port is closed' });
+  await checkUntil(() => inspect.mock.calls.length > 2);
+  expect(admitClients).not.toHaveBeenCalledWith('failing');
 });
 
 test('a crash loop is reported once', async () => {

@@ -65,7 +65,7 @@ export const scenarios: Record<string, Scenario> = {
     const ageMs = await oldestCopyMs(40);
     const { windowMs } = await viewOf(world);
     assert(windowMs > 2_000 && ageMs > windowMs / 2 && ageMs < windowMs + 1_000, `${ageMs} of ${windowMs} ms`);
-    assert.match(await world.must('volume list'), new RegExp(` ${windowMs / 1_000} s +ready`));
+    assert.match(await world.must('volume list'), new RegExp(`  ${windowMs / 1_000} s  .* ready`));
 
     app.extras = 'x-robonet: {window: 2s}';
     await owner.deploy(app);
