@@ -133,7 +133,9 @@ async function restoreOnOldAgent(volumes) {
   };
   const invocation = { client: { call }, flag: vi.fn(), text: vi.fn(), number: vi.fn() };
   const context = { signal: new AbortController().signal, output: { note: vi.fn(), line: vi.fn() } };
-  return { imported, restore: new VolumeRestore(folder, invocation, context, []) };
+  const restore = new VolumeRestore(folder, invocation, context, []);
+  await restore.choose(undefined, undefined);
+  return { imported, restore };
 }
 
 test('an older agent gets one volume at a time, and only while the service is stopped', async () => {
@@ -147,7 +149,6 @@ test('an older agent gets one volume at a time, and only while the service is st
 
 test('a restore adds no volume to those of another time', async () => {
   const { restore, imported } = await restoreOnOldAgent([{ service: 'db', name: 'data' }]);
-  await restore.choose(undefined, undefined);
   expect(() => restore.planService('db', ['data', 'files'], 'db')).toThrow('another time');
   await restore.restoreAbsent();
   expect(imported).toEqual([]);
