@@ -56,11 +56,24 @@ const withMemory = async (host: Host, script: string): Promise<string> => {
       return 0; // it has ended
     }
   };
-  const sample = async (): Promise<number> => (await a.processes()).reduce((sum, { pid }) => sum + sizeOf(pid), 0);
+  const startedAt = performance.now();
+  const large = new Map<number, { command: string; fromMs: number; untilMs: number; bytes: number }>();
+  const sample = async (): Promise<number> => {
+    const untilMs = Math.round(performance.now() - startedAt);
+    let sum = 0;
+    for (const { pid, command } of await a.processes()) {
+      const bytes = sizeOf(pid);
+      const seen = large.get(pid) ?? { command: command.slice(0, 40), fromMs: untilMs, bytes };
+      if (bytes > 10e6) large.set(pid, { ...seen, untilMs, bytes: Math.max(bytes, seen.bytes) });
+      sum += bytes;
+    }
+    return sum;
+  };
   const before = await sample();
   const running = secondsOf(host, script);
   let peak = before;
   while ((await Promise.race([running, sleep(250)])) === undefined) peak = Math.max(peak, await sample());
+  for (const each of large.values()) process.stderr.write(`  ${JSON.stringify(each)}\n`);
   return `${megabytes(peak - before)} in ${(await running).toFixed(0)} s`;
 };
 
