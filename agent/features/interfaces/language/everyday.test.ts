@@ -219,10 +219,10 @@ test.each([
   expect(reading.intent?.command).toEqual(command);
 });
 
-test('a folder is restored only from a backup that the sentence locates, because the command reads it locally', async () => {
+test('a folder is restored only from a backup that the sentence locates', async () => {
   const { intent } = await readOnNamedMesh('restore docs from the backup in /mnt/usb');
   expect(intent.command).toEqual(['backup', 'restore', '--files', 'docs', '--from', '/mnt/usb']);
-  expect((await readOnNamedMesh('restore docs from the backup')).message).toContain('on the node that has the backup');
+  expect((await readOnNamedMesh('restore docs from the backup')).message).toContain('robonet backup restore');
 });
 
 test('says whether an app is installed', async () => {

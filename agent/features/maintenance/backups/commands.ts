@@ -250,7 +250,8 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
 const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
   summary: 'undo changes of an object or a folder',
-  description: 'To restore a backup, see `robonet backup restore`.',
+  description:
+    'For backups, see `robonet backup restore`. Its options, such as --from, --generation, --key-file, --missing, --on and --volume, still work here.',
   arguments: [{ form: '[name]', text: 'an object or a folder' }],
   options: [
     { ...versionId, conflicts: [...(versionId.conflicts ?? []), 'from'] },

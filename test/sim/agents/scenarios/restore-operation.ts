@@ -1,6 +1,8 @@
 /** Restores that outlast their client or their node, and meshes that were restored from another. */
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { RestoreRunner } from '#agent/features/maintenance/backups/restore-runner.ts';
+import { objects } from '#agent/features/storage/objects/feature.ts';
 import { App } from '../app.ts';
 import { resolveName } from '../browser.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
@@ -15,6 +17,11 @@ const BACK_UP = `backup run ${BACKUP} --system-disk`;
 
 const hasEnded = (world: World) =>
   world.until(async () => (await world.terminal()?.api('backups.restores'))?.length === 0, 300_000);
+
+const put = (machine, text) =>
+  machine.inAgent(({ host }) =>
+    host.platformFor(objects).api.call('objects.put', { name: 'file' }, { body: [Buffer.from(text)] }),
+  );
 
 /** The victim loses power while the holder unpacks, and the upload breaks off. */
 function cutAt(world: World, holder, victim): Promise<void> {
@@ -92,6 +99,7 @@ export const scenarios: Record<string, Scenario> = {
       assert.equal(await imports(), switched);
     }
     assert.match((await a.api('backups.restores'))[0].failure, /more than a day/);
+    b.wallOffsetMs = 0;
     await sleep(1_000);
     assert(await owner.rewind(app, 'backup restore app1 --resume --yes'));
     assert.notEqual(await imports(), switched);
@@ -137,16 +145,32 @@ export const scenarios: Record<string, Scenario> = {
   async 'a stored restore that resumes keeps the files that were stored meanwhile'(world) {
     const { owner, app } = await backedUp(world, 1);
     await printKey(world);
-    await world.must('store put image.tar file');
+    await put(world.terminal(), 'old');
     assert(await owner.backUp());
     const second = await replaceMesh(world, owner);
     void owner.rewind(app, RESTORE_ALL, owner.backups.get(app));
     await cutAt(world, second, second);
     second.powerOn();
-    assert(await world.until(async () => (await world.robonet(`store put ${KEY} file`)).code === 0));
+    assert(await world.until(() => second.agent && put(second, 'newer').catch(() => false)));
     assert(await hasEnded(world));
-    await world.must('store get file copy');
-    assert.equal(readFileSync('copy', 'utf8'), readFileSync(KEY, 'utf8'));
+    assert.equal((await second.api('objects.list')).objects[0].size, 'newer'.length);
+  },
+
+  async 'a stored restore of data alone gives no node the secrets key'(world) {
+    const { owner, app } = await backedUp(world, 1);
+    assert.match(await printKey(world), /secrets key/);
+    const { plan } = RestoreRunner.prototype;
+    const given = [];
+    RestoreRunner.prototype.plan = function (request, key, ...rest) {
+      given.push(key.includes('secrets key'));
+      return plan.call(this, request, key, ...rest);
+    };
+    try {
+      assert(await owner.rewind(app, 'backup restore app1 --yes'));
+    } finally {
+      RestoreRunner.prototype.plan = plan;
+    }
+    assert.deepEqual(given, [false]);
   },
 
   async 'a stored restore imports the volumes that were removed while it waited'(world) {
