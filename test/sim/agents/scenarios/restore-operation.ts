@@ -100,7 +100,7 @@ export const scenarios: Record<string, Scenario> = {
     }
     assert.match((await a.api('backups.restores'))[0].failure, /more than a day/);
     b.wallOffsetMs = 0;
-    await sleep(1_000);
+    await sleep(10_000);
     assert(await owner.rewind(app, 'backup restore app1 --resume --yes'));
     assert.notEqual(await imports(), switched);
   },
