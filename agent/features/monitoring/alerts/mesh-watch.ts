@@ -7,7 +7,7 @@ import type { Observation } from './engine.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { ProblemWatch } from './problem-watch.ts';
 import type { AlertSettings, Breach, Rule } from './records.ts';
-import { membershipConditions, rulesOf } from './rules.ts';
+import { CRITICAL_PROBLEM, membershipConditions, rulesOf } from './rules.ts';
 
 /** A dead node sends one alert: that of the most serious rule which names it. */
 const COVERING_RULES: Readonly<Record<string, string>> = { 'quorum-at-risk': 'node-down', 'node-down': 'quorum-lost' };
@@ -70,11 +70,12 @@ export class MeshWatch {
   /** A custom rule matches its problem at any severity, and also as a consequence. */
   observe(rule: Rule, settings: AlertSettings): readonly Observation[] {
     const isCustom = settings.rules.includes(rule);
-    const isReported = (name: string, aid: string): boolean =>
-      this.#conditions.get(name)?.has(aid) === true &&
+    const isCritical = (name: string, aid: string): boolean =>
       rulesOf(settings).some(
         (each) => each.name === name && each.severity === 'critical' && (each.on?.includes(aid) ?? true),
       );
+    const isReported = (name: string, aid: string): boolean =>
+      this.#conditions.get(name)?.has(aid) === true && isCritical(name, aid);
     if (rule.problem !== undefined)
       return this.problems
         .observe(rule.problem, !isCustom, (aid) => isReported('node-down', aid))
@@ -96,7 +97,9 @@ export class MeshWatch {
       const name = breach && this.#member(aid)?.name;
       if (breach === undefined || name === undefined) return [];
       const { detail, forMs, subjects } = breach;
-      return [{ aid, name, detail, forMs, ageMs: mono - at, ...(subjects && { subjects }) }];
+      const mayRepeat = rule.name === 'failed-service' && !isCustom && isCritical(CRITICAL_PROBLEM, aid);
+      const isConsequence = mayRepeat && subjects?.every((service) => this.problems.isDown(service, aid)) === true;
+      return [{ aid, name, detail, forMs, ageMs: mono - at, isConsequence, ...(subjects && { subjects }) }];
     });
   }
 

@@ -2,6 +2,7 @@
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
 import { type Check, type Located, namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
 import type { Observation } from './engine.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { Alert } from './records.ts';
@@ -55,6 +56,12 @@ export class ProblemWatch {
 
   noteChange(aid: string): void {
     this.#changed.add(aid);
+  }
+
+  /** Whether a critical problem of the node says why the service does not serve. */
+  isDown(service: string, aid: string): boolean {
+    const critical = this.problems.filter(({ node, problem }) => node?.aid === aid && problem.severity === 'critical');
+    return critical.some(({ problem }) => problem.explains?.includes(fact('serving', service)));
   }
 
   /** Does not wait for the members; their answers count from the next call on. */

@@ -170,10 +170,12 @@ export class ThresholdTracker {
       } else if (held === undefined || held.last - held.since < rule.forMs || at - held.last > (rule.keepMs ?? 0))
         return [];
       this.#held.set(key, held);
-      const { since, last, detail, sinceBySubject } = held;
+      const { since, last, sinceBySubject } = held;
       const subjects = [...sinceBySubject].flatMap(([name, from]) =>
         last - from >= rule.forMs ? [name.slice(-200)] : [],
       );
+      const namesServices = metric === 'failed_services' && subjects.length > 0;
+      const detail = namesServices ? subjects.join(', ').slice(0, 200) : held.detail;
       return [{ rule: rule.name, forMs: at - since, detail, ...(subjects.length > 0 && { subjects }) }];
     });
   }
