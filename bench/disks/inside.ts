@@ -10,7 +10,7 @@ import type { DiskFigures } from './run.ts';
 
 const moves = Number(process.argv[2]);
 const megabytes = Number(process.argv[3]);
-const LARGE_FILE = '$(echo /run/robonet-volumes/pool/notes.*/live-*/data)/large';
+const LARGE_FILE = '$(echo /run/robonet-volumes/pool/notes-*/live-*/data)/large';
 const STEPS = ['switching', 'copying', 'cleaning'] as const;
 /** Each later cut in a step comes this much later. */
 const DELAY_SECONDS = { switching: 0.15, copying: 0.4, cleaning: 0 };

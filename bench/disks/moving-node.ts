@@ -15,7 +15,7 @@ import { IMAGES, UsbDisk } from '#test/lan/stage/usb-disk.ts';
 /** For each step, the test that shows that it has begun. */
 const HAS_BEGUN = {
   copying: 'test -e /mnt/*/robonet/*/volumes/data/incomplete',
-  switching: '! test -e /run/robonet/containers/notes',
+  switching: '! test -e /run/robonet/containers/notes-?',
   cleaning: 'grep -qs vacated /var/lib/robonet/disk-move.json',
 };
 
@@ -49,7 +49,7 @@ export class MovingNode {
   async start(diskMegabytes: number): Promise<void> {
     const { host } = this;
     await found(host, { name: `mesh-${host.name}` });
-    await this.app.start(host);
+    await this.app.start(host, `notes-${host.name}`);
     for (const number of [1, 2]) this.#disks.push(await UsbDisk.make(host, host.name + number, diskMegabytes));
   }
 

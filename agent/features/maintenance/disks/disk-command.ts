@@ -16,8 +16,8 @@ import { STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import type { NodeDisks } from './public/schemas.ts';
-import { describeMove, roleOf } from './describe.ts';
-import { describeContents, describeUse, findDisk, refusal, usableOn } from './public/use-disk.ts';
+import { describeMove } from './describe.ts';
+import { describeContents, describeUse, findDisk, refusal, roleOf, usableOn } from './public/use-disk.ts';
 
 const POLL_MS = 1_000;
 const CLEAR_LINE = '\r\u001B[K';

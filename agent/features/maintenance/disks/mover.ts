@@ -108,6 +108,7 @@ export class Mover {
     const id = randomBytes(8).toString('hex');
     const move = { id, from, to, kind, abandoned, bytes, freeBytes: freeBytesOn(platform, path) };
     dataDisk.saveMove(isInPlace && abandoned === undefined ? { ...move, vacated: [] } : move);
+    await this.#mounts.release(earlier?.to);
   }
 
   #absence({ from, to, kind, vacated }: DiskMove): string | undefined {

@@ -3,9 +3,9 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Block, Panel, Row } from '#agent/platform/contract/panel.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeDisks } from './public/schemas.ts';
-import { describeMove, roleOf } from './describe.ts';
+import { describeMove } from './describe.ts';
 import { controlMoveAction, useDiskAction } from './public/actions.ts';
-import { describeContents, requestFor, usableOn } from './public/use-disk.ts';
+import { describeContents, requestFor, roleOf, usableOn } from './public/use-disk.ts';
 
 export const panels: readonly Panel[] = [
   {

@@ -21,6 +21,8 @@ const TYPES_WITHOUT_OWNERS = [0x4d44, 0x2011bab0, 0x5346544e, 0x7366746e, 0x6573
 const SPACE_FACTOR = 1.1;
 /** What a new ext4 leaves of a disk. */
 const FORMATTED_SHARE = 0.95;
+/** For an empty btrfs and its reserve. */
+const POOL_BYTES_MIN = 200 * 2 ** 20;
 
 export interface Plan extends MovePlan {
   readonly kind: DiskMove['kind'];
@@ -85,7 +87,7 @@ export async function checkBeforeErasing(platform: Platform, disk: Device, repla
   const copies = await copiesFor(platform, mountPointOf(disk.id), await movesImages(platform));
   const folders = [platform.dataDisk.folder('objects'), ...copies.map(({ from }) => from)];
   const bytes = await platform.machine.use(DISKS).size(folders.filter((folder) => folder !== undefined));
-  requireRoom(`the disk ${disk.name}`, disk.bytes * FORMATTED_SHARE, bytes);
+  requireRoom(`the disk ${disk.name}`, disk.bytes * FORMATTED_SHARE, Math.max(bytes, POOL_BYTES_MIN));
 }
 
 async function movesImages({ dataDisk, machine }: Platform): Promise<boolean> {

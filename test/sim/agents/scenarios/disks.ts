@@ -1,5 +1,6 @@
 /** Moves to another disk, and disks that go missing. The checks of data notice any lost write. */
 import assert from 'node:assert/strict';
+import { objects } from '#agent/features/storage/objects/feature.ts';
 import { inject } from '../faults.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
@@ -88,7 +89,9 @@ export const scenarios: Record<string, Scenario> = {
     const [app] = world.apps;
     await owner.changeDisk(machine);
     await assertSettled(world, machine);
-    await world.must('store put /home/owner/image.tar file');
+    await machine.inAgent(({ host }) =>
+      host.platformFor(objects).api.call('objects.put', { name: 'file' }, { body: [Buffer.from('photo')] }),
+    );
     await owner.backUp();
     world.faults.hasDestroyed = true;
     await whileOff(world, machine, () => {
@@ -99,7 +102,7 @@ export const scenarios: Record<string, Scenario> = {
     await follow(world, 'OBJECT_INDEX');
     await sleep(30_000);
     await follow(world, 'RESTORE_NEEDED');
-    await world.must('store get file /home/owner/copy');
+    assert.equal((await machine.api('objects.list')).objects[0].name, 'file');
     assert(await owner.rewind(app, `store restore --from ${BACKUP} --app ${app.name} --yes`));
     assert(await world.until(() => world.serves(app)));
   },
@@ -120,7 +123,7 @@ export const scenarios: Record<string, Scenario> = {
     drives.contents.set('/dev/sda', { ...photos, uuid: 'BBBBBBBB' });
     assert.match((await world.robonet('store disk /dev/sda --erase --confirm AAAAAAAA')).err, /not what was confirmed/);
     await world.must('store disk /dev/sda --erase --confirm BBBBBBBB');
-    assert.match((await world.robonet('store disk /dev/sda --erase --confirm 00000001')).err, /is mounted/);
+    assert.match((await world.robonet('store disk /dev/sda --erase --confirm 00000001')).err, /holds the data/);
   },
 
   async 'status leads from the card to a disk and past its loss, and its return changes nothing'(world) {

@@ -10,8 +10,18 @@ export const refusal = (text: string, next: string): Fault => new Fault(errors['
 
 export const isMounted = ({ contents }: Device): boolean => contents.some(({ mountedAt }) => mountedAt !== null);
 
-export const isSystemDisk = ({ contents }: Device): boolean =>
+const isSystemDisk = ({ contents }: Device): boolean =>
   contents.some(({ mountedAt }) => /^\/(?:boot\b.*)?$/.test(mountedAt ?? ''));
+
+export function roleOf(report: NodeDisks, disk: Device): 'data' | 'system' | 'mounted' | 'unused' {
+  const isData = disk.contents.some(
+    ({ uuid, mountedAt }) =>
+      (uuid !== null && uuid === report.uuid) || (mountedAt !== null && mountedAt === report.path),
+  );
+  if (isData) return 'data';
+  if (isSystemDisk(disk)) return 'system';
+  return isMounted(disk) ? 'mounted' : 'unused';
+}
 
 /** The largest file system that keeps owners, links and sparse files. */
 export function usableOn({ contents }: Device): Content | undefined {
@@ -57,6 +67,8 @@ export function describeUse(report: NodeDisks, { disk: device, erase, replace }:
     if (usableOn(disk) !== undefined) return `keep the files on ${title}, and ${effectOn('it')}`;
     throw refusal(`${title} has ${describeContents(disk)}, and needs ext4, XFS or btrfs`, 'To format it, add --erase.');
   }
+  if (problem === null && roleOf(report, disk) === 'data')
+    throw refusal(`${title} holds the data of ${node}, so it is not erased`, 'Choose another disk.');
   if (isMounted(disk)) throw refusal(`${title} is mounted, so it is not erased`, 'Unmount it, or choose another disk.');
   if (erase !== disk.id) throw refusal(`${title} is not what was confirmed`, 'Look at the disk, and confirm again.');
   return `erase everything on ${title}, which has ${describeContents(disk)}, and ${effectOn('it')}`;
