@@ -25,6 +25,8 @@ interface Caller {
   readonly signal: AbortSignal;
 }
 
+/** A larger one lists archives of some 100 GB. Parsing it would keep the agent from renewing its leases. */
+const GENERATION_BYTES_MAX = 1024 ** 2;
 /** A person opens one folder after another, and the index of 500 GB has 30 MB. */
 const INDEX_CACHE_MS = 5 * MINUTE;
 const indexCaches = new WeakMap<Registry, IndexCache>();
@@ -62,9 +64,10 @@ export async function* browse(
 export async function* browseHere(
   platform: Platform,
   registry: Registry,
-  { target = '', isListing, ...selection }: FileRequest,
+  { target = '', isListing, ...request }: FileRequest,
   { principal, signal }: Caller,
 ): AsyncGenerator<Uint8Array> {
+  const selection = { ...request, generationBytesMax: GENERATION_BYTES_MAX };
   checkBrowsing(platform, selection.path, principal);
   if (!isListing) platform.activity.record(principal.node, 'files', accountedTo(principal));
   const address = addressOf(target);

@@ -5,9 +5,11 @@ import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
+import { contentOf } from './chunk-series.ts';
 import type { FileListing } from './contract.ts';
 import { type Entry, type Generation, snapshotOf, totalBytes } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { shellWord } from './report.ts';
 import { archiveOf } from './restic/archive.ts';
 import { nameOf, type TreeNode } from './restic/format.ts';
 import { paced } from './restic/repository.ts';
@@ -17,6 +19,8 @@ export interface Selection {
   /** `APP/VOLUME/…` or `/HOST/PATH/…`. A listing also takes what comes before those, down to the empty path. */
   readonly path: string;
   readonly asOf?: number | undefined;
+  /** A generation with a larger file is not read. */
+  readonly generationBytesMax?: number;
 }
 
 /** A volume or a host path. */
@@ -26,25 +30,26 @@ interface Root {
   readonly entries: readonly Entry[];
   /** When it was copied. */
   readonly time: number;
+  /** Never an archive, whose entries take much memory. */
   readonly previous: Root | undefined;
 }
 
 const READS_AT_ONCE = 4;
-/** A larger one lists archives of some 100 GB. Parsing it would keep an agent from renewing its leases. */
-const GENERATION_BYTES_MAX = 1024 ** 2;
-const ARCHIVE_ADVICE =
-  'Restore the app beside the original with `robonet backup restore APP --as COPY --as-of DATE`, and take the files from there.';
+/** A copy that was made without restic is listed as this one file. */
+const ARCHIVE = 'archive.tar';
+const LARGE_ADVICE = 'For large copies that were made without restic, run `robonet backup ls --from TARGET`.';
 const TYPES: Partial<Record<TreeNode['type'], FileListing['type']>> = { file: 'file', dir: 'folder', symlink: 'link' };
 
 /** No `..` is left unless it leads, and then it matches nothing. */
 export const normalPath = (path: string): string => posix.normalize(path).replace(/^\.?\/?$|\/$/, '');
 const isWithin = (path: string, folder: string): boolean => folder === '' || `${path}/`.startsWith(`${folder}/`);
+const isArchive = ({ entries }: Root): boolean => !entries.some(snapshotOf);
 const notFound = (text: string, next = 'List the folder above it, or choose another date.'): Fault =>
   new Fault(errors['RN-OBJECT-001'], printable(text), { next });
 
 export async function listFiles(backup: BackupFolder, selection: Selection): Promise<FileListing> {
   const path = normalPath(selection.path);
-  const { roots, times } = await rootsOf(backup, path, selection.asOf);
+  const { roots, times } = await rootsOf(backup, path, selection);
   const root = roots.findLast((each) => isWithin(path, each.path));
   if (root === undefined) {
     const entries = roots.map(({ path: name, entries: own, time }) => ({
@@ -54,6 +59,10 @@ export async function listFiles(backup: BackupFolder, selection: Selection): Pro
       modifiedAt: time,
     }));
     return { time: Math.max(...roots.map(({ time }) => time)), times, type: 'folder', entries, more: 0 };
+  }
+  if (isArchive(root) && isWithin(`${root.path}/${ARCHIVE}`, path)) {
+    const entries = [{ name: ARCHIVE, type: 'file' as const, bytes: totalBytes(root.entries), modifiedAt: root.time }];
+    return { time: root.time, times, type: path === root.path ? 'folder' : 'file', entries, more: 0 };
   }
   const node = await findNode(root, path);
   const listing: FileListing = { time: root.time, times, type: TYPES[node.type] ?? 'other', entries: [], more: 0 };
@@ -77,10 +86,14 @@ export async function* fetchFiles(
   selection: Selection & { readonly asArchive?: boolean | undefined },
 ): AsyncGenerator<Uint8Array> {
   const path = normalPath(selection.path);
-  const { roots } = await rootsOf(backup, path, selection.asOf);
+  const { roots } = await rootsOf(backup, path, selection);
   const root = roots.findLast((each) => isWithin(path, each.path));
   if (root === undefined)
     throw notFound(`"${path}" is not in one volume or host path`, printable(`Name one, such as ${roots[0]?.path}.`));
+  if (isArchive(root) && path === `${root.path}/${ARCHIVE}`) {
+    yield* contentOf(root.folder, root.entries);
+    return;
+  }
   const node = await findNode(root, path);
   const { repository } = root.folder;
   if (node.type === 'file' && selection.asArchive !== true) yield* repository.content(node.content ?? []);
@@ -91,7 +104,7 @@ export async function* fetchFiles(
 async function rootsOf(
   backup: BackupFolder,
   path: string,
-  asOf = Infinity,
+  { asOf = Infinity, generationBytesMax = Infinity }: Selection,
 ): Promise<{ roots: Root[]; times: number[] }> {
   const roots = new Map<string, Root>();
   const times = new Set<number>();
@@ -104,19 +117,18 @@ async function rootsOf(
       const made = entries[0] && snapshotOf(entries[0])?.time;
       const time = made === undefined ? (generation.time ?? 0) : Date.parse(made);
       times.add(time);
-      if (time <= asOf) roots.set(root, { path: root, folder, entries, time, previous: roots.get(root) });
+      const last = roots.get(root);
+      const previous = last !== undefined && isArchive(last) ? last.previous : last;
+      if (time <= asOf) roots.set(root, { path: root, folder, entries, time, previous });
     }
   };
   const addAll = async (folder: BackupFolder, pathOf: Parameters<typeof add>[2]): Promise<void> => {
     const all = await folder.numbers();
     const small: number[] = [];
-    for (const number of all) if ((await folder.sizeOfGeneration(number)) <= GENERATION_BYTES_MAX) small.push(number);
+    for (const number of all) if ((await folder.sizeOfGeneration(number)) <= generationBytesMax) small.push(number);
     if (small.at(-1) !== all.at(-1))
-      throw notFound(
-        'the backup has large archives that were made without restic, and cannot be browsed',
-        ARCHIVE_ADVICE,
-      );
-    if (small.length < all.length) advice = ARCHIVE_ADVICE;
+      throw notFound('the backup has archives that are too large for a node to list', LARGE_ADVICE);
+    if (small.length < all.length) advice = LARGE_ADVICE;
     for (const numbers of batchesOf(small, READS_AT_ONCE))
       for (const { generation } of await Promise.all(numbers.map((number) => folder.readGeneration(number))))
         if (generation !== undefined) add(folder, generation, pathOf);
@@ -136,8 +148,11 @@ async function rootsOf(
 
 /** The error for a deleted file names the last date that has it. */
 async function findNode(root: Root, path: string): Promise<TreeNode> {
-  if (!root.entries.some(snapshotOf))
-    throw notFound(`that copy of ${root.path} was made without restic, and cannot be browsed`, ARCHIVE_ADVICE);
+  if (isArchive(root))
+    throw notFound(
+      `that copy of ${root.path} is one archive, because it was made without restic`,
+      printable(`Get it with \`robonet backup get ${shellWord(`${root.path}/${ARCHIVE}`)}\` and the same options.`),
+    );
   const node = await nodeIn(root, path);
   if (node !== undefined) return node;
   let earlier = root.previous;

@@ -24,6 +24,7 @@ import { checkedCredentials } from './schedule-credentials.ts';
 import { addressOf } from './storage/address.ts';
 import { findingOf, problemOf } from './report.ts';
 import { placeOf } from './target.ts';
+import { referenceOf, volumesOfMesh } from './volume-backup.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
 const FOLLOW_MS = 30 * SECOND;
@@ -157,6 +158,9 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
       drillEveryMs: invocation.number('drillEvery'),
     };
     const { keep } = await client.call('backups.set-up', { ...settings, dryRun: true });
+    for (const excluded of settings.excludes?.filter((each) => !each.startsWith('/')) ?? [])
+      if (!(await volumesOfMesh(client, context)).volumes.some((each) => excluded.startsWith(`${referenceOf(each)}/`)))
+        output.note(printable(`--exclude ${excluded} is in no volume; see \`robonet volume list\``));
     const credentials = address && (await checkedCredentials(address, invocation, context));
     const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${counted(keep, 'generation')}`;
     if (dryRun) return sayWould(context, `back up ${what}`);

@@ -208,9 +208,10 @@ test('an archive expires only after a good snapshot, and never follows one', asy
   expect(archiveProblem({ host: 'a', path: '/b', schedule: null, lastGood: await run({ keep: 1 }) })).toMatchObject([
     { text: expect.stringContaining('a lacks restic, so app/data is read whole') },
   ]);
-  await expect(fetched('note')).rejects.toMatchObject({ next: expect.stringContaining('--as COPY') });
-  vi.spyOn(BackupFolder.prototype, 'sizeOfGeneration').mockResolvedValueOnce(5e6);
-  await expect(fetched('note')).rejects.toThrow('large archives');
+  await expect(fetched('note')).rejects.toMatchObject({ next: expect.stringContaining('get app/data/archive.tar') });
+  expect((await listFiles(open(), { path: 'app/data' })).entries).toMatchObject([{ name: 'archive.tar', bytes: 7 }]);
+  expect(await fetched('archive.tar')).toBe('archive');
+  await expect(listFiles(open(), { path: '', generationBytesMax: 9 })).rejects.toThrow('too large');
   restic = fake;
   failPut((path) => path.startsWith('restic/volumes/data'), 'EIO');
   expect((await run({ keep: 1 })).failed).toHaveLength(1);
