@@ -190,6 +190,9 @@ test(
     expect(await laptop('cat got.html media/film')).toBe('Before the fire\nfilm');
     expect(await laptop('robonet backup restore feeds --yes')).not.toContain('from this computer');
     expect(await laptop(`${restore} --as copy`)).not.toContain('from this computer');
+    await sh(lan.host('new'), 'rm /srv/media/film');
+    await laptop('robonet backup restore notes --yes');
+    expect(await laptop('robonet app exec notes web -- cat /media/film')).toBe('film');
     expect(await page('copy')).toBe('Before the fire');
   },
   TIMEOUT_MS,

@@ -308,6 +308,8 @@ const ls: VerbSpec = {
 const get: VerbSpec = {
   name: 'get',
   summary: 'copy a file or folder from a backup to this computer',
+  description:
+    'The copies belong to you. To keep the owners and modes in a folder, give - and unpack it with tar as root.',
   arguments: [
     { form: '<path>', text: 'APP/VOLUME/FILE or /HOST/PATH' },
     { form: '[target]', text: 'a folder, a new name, or - for standard output, where a folder is a tar archive' },

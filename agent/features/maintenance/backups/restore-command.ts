@@ -190,13 +190,13 @@ export async function resume(invocation: Invocation, context: VerbContext): Prom
     operations.find(({ request }) => subjectOf(request) === app) ?? (app === undefined ? operations[0] : undefined);
   if (operation === undefined)
     throw new Fault(errors['RN-BACKUP-004'], 'no such restore is running or has stopped', {
-      next: 'It may have finished; see `robonet status`.',
+      next: 'If you left one running, it has succeeded, unless somebody has cancelled it.',
     });
   if (invocation.flag('dryRun')) return sayWould(context, `resume ${describeRestore(operation.request)}`);
   return resumeOne(operation, { request: operation.request, spelling: 'backup restore', invocation, context });
 }
 
-async function resumeOne({ node, id }: RestoreOperation, command: Command): Promise<number> {
+async function resumeOne({ node, id, failure }: RestoreOperation, command: Command): Promise<number> {
   const { invocation, context } = command;
   const client = clientFor(invocation);
   let summary: RestoreSummary | undefined;
@@ -205,7 +205,8 @@ async function resumeOne({ node, id }: RestoreOperation, command: Command): Prom
     break;
   }
   if (summary === undefined) throw new Fault(errors['RN-BACKUP-011'], 'the node did not send the plan');
-  await confirmPlan(summary, true, command);
+  // One that is running was confirmed, but this computer signs no new operator unseen.
+  await confirmPlan(summary, failure !== null || summary.operators.length > 0, command);
   return showResult(
     await runRestore(client, { node, id }, summary, followerFor(node, command)),
     summary,

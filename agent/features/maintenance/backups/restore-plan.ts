@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
+import { dataPathsOf, hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { renamedSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
@@ -22,7 +22,16 @@ import { errors, isTargetFault } from './storage/errors.ts';
 import type { VolumeRestore } from './volume-restore.ts';
 import { kindsOf } from './state/kinds.ts';
 import type { Attempt } from './restore-messages.ts';
-import { BACKUP_SCHEDULE, blobName, keyOf, type SavedItem, SERVICE, titleOf, withNeeds } from './state/manifest.ts';
+import {
+  BACKUP_SCHEDULE,
+  blobName,
+  hostPathOf,
+  keyOf,
+  type SavedItem,
+  SERVICE,
+  titleOf,
+  withNeeds,
+} from './state/manifest.ts';
 import type { SavedState } from './saved-state.ts';
 import { omissionsOf, stateOfMesh } from './state-backup.ts';
 
@@ -92,6 +101,9 @@ export async function planRestore(
   const loss = app === undefined ? undefined : await lossOf(app, sources, restore);
   const omitted = omissionsOf({ items, omitted: app === undefined ? manifest.omitted : [] });
   omitted.push(...manifest.outdated.map((name) => `the latest changes of ${name}, which that run could not read`));
+  for (const path of manifest.excludes ?? [])
+    if (app !== undefined && path.startsWith(`${app}/`))
+      omitted.push(`${path} (excluded), so the restored volume lacks it`);
   const plan: RestorePlan = { ...emptyPlan(), loss, notes: omitted.map((text) => `not in the backup: ${text}`) };
   const order = [...kinds.keys()];
   const lost: SavedItem[] = [];
@@ -134,11 +146,13 @@ export async function planRestore(
         throw new Error(`the mesh cannot tell whether it exists: ${unlisted.error}`);
       requireNeeds(item, lost);
       if (kind === SERVICE && loss === 'volumes') {
-        const [present] = await restore.api.call('services.list', { name });
-        plan.notes.push(...(present === undefined ? [] : hostPathWarnings(present.spec)));
+        const paths = await planHostPaths(item, sources, restore);
+        plan.notes.push(...(paths.notes ?? []));
         const volumes =
           attempt?.isImported === true ? NO_STEP : sources.volumes.planService(name, [], name, invocation.text('on'));
-        plan.steps.push({ item, step: { ...volumes, verify }, isLast: false });
+        // The import comes last, because it restarts the app.
+        const apply = (): Promise<unknown> => paths.apply().then(() => volumes.apply());
+        plan.steps.push({ item, step: { ...volumes, apply, verify }, isLast: false });
         continue;
       }
       const step = await state.plan(
@@ -165,6 +179,35 @@ export async function planRestore(
     }
   }
   return plan;
+}
+
+/** Fills the empty host paths of an app that keeps its definition. */
+async function planHostPaths(
+  { name, blobs }: SavedItem,
+  { saved, replaces }: Sources,
+  { api, nodes }: Pick<Restore, 'api' | 'nodes'>,
+): Promise<RestoreStep> {
+  const [app] = await api.call('services.list', { name });
+  if (app === undefined) return NO_STEP;
+  const place = app.replicas[0]?.node ?? app.spec.on[0];
+  const node = nodes.find((each) => each.aid === place || each.name === place)?.name;
+  if (node === undefined || !replaces) return { ...NO_STEP, notes: hostPathWarnings(app.spec) };
+  const paths = dataPathsOf(app.spec).map((path) => ({
+    path,
+    blob: blobs.find(({ id }) => hostPathOf(blobName(SERVICE, id)) === path.replace(/\/$/, '')),
+  }));
+  return {
+    notes: paths.map(({ path, blob }) =>
+      blob === undefined
+        ? `${path} stays as it is`
+        : `${path} is filled only if it is empty; \`robonet backup get\` copies files from it`,
+    ),
+    apply: async () => {
+      for (const { path, blob } of paths)
+        if (blob !== undefined)
+          await api.call('services.fill-host-path', { name, node, path }, { body: saved.read(SERVICE, blob.id) });
+    },
+  };
 }
 
 async function readPrivate(

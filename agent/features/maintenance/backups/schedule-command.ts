@@ -205,7 +205,8 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
     return undefined;
   }
   const { generation, objects, bytes, apps = [], omitted = [] } = result.lastGood;
-  output.line(`generation ${generation} is complete: ${counted(objects, 'object')} (${formatBytes(bytes)})`);
+  const files = objects === 0 ? '' : `: ${counted(objects, 'object')}`;
+  output.line(`generation ${generation} is complete${files} (${formatBytes(bytes)})`);
   if (apps.length > 0) output.line(printable(`apps and services: ${apps.join(', ')}`));
   for (const text of [...omitted, ALWAYS_OMITTED]) output.line(printable(`not in the backup: ${text}`));
   return undefined;

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { volumes } from '#agent/features/deploy/volumes/feature.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
-import { HEAD_FILE } from '../app.ts';
+import { App, HEAD_FILE } from '../app.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
@@ -97,6 +97,22 @@ export const scenarios: Record<string, Scenario> = {
     assert(!(await isGood()));
     rmSync(`${BACKUP}/other`);
     assert(await world.until(isGood, 4 * 60_000, 5_000));
+  },
+
+  async "an app's restore fills an emptied host path, and no other"(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    const { hostFolders } = world.machines[0].workloads;
+    const app = new App(0);
+    const compose = app.nextCompose.bind(app);
+    app.nextCompose = (behaviour) => compose(behaviour).replace("'files:/data'", '$&, /srv/media:/media');
+    hostFolders.set('/srv/media', await archiveOf(new Map([['film', 'earlier']])));
+    assert(await owner.deploy(app));
+    await world.must(`backup run ${BACKUP} --system-disk --include host-paths`);
+    for (const present of ['later', '']) {
+      hostFolders.set('/srv/media', Buffer.from(present));
+      await world.must('backup restore app1 --yes');
+      assert(String(hostFolders.get('/srv/media')).includes(present || 'earlier'));
+    }
   },
 
   'a restore survives a power cut after each step': (world) => breakEachStep(world, true),
