@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { describeStep, planInstall, planUninstall, type ServiceFacts } from '#agent/service/plan.ts';
+import { describeStep, planInstall, planUninstall, planUnmounts, type ServiceFacts } from '#agent/service/plan.ts';
 import { unitExecutable, unitText } from '#provisioner/plan/unit.ts';
 
 const blank: ServiceFacts = {
@@ -108,4 +108,10 @@ describe('the unit', () => {
       rmSync(folder, { recursive: true });
     }
   });
+});
+
+it("unmounts only the agent's own mounts", () => {
+  const mounts = '1 0 8:0 / /mnt/usb rw\n2 0 8:0 /robonet/5xah/podman /storage rw\n3 0 0:9 / /pool rw\n';
+  expect(planUnmounts(mounts, '/pool').map(describeStep)).toEqual(['unmount /storage', 'unmount /pool']);
+  expect(planUnmounts(mounts, undefined)).toHaveLength(1);
 });

@@ -8,6 +8,7 @@ export type ServiceStep =
   | { readonly kind: 'change-group'; readonly argv: readonly [string, ...string[]] }
   | { readonly kind: 'remove-file'; readonly path: string }
   | { readonly kind: 'remove-directory'; readonly path: string }
+  | { readonly kind: 'unmount'; readonly path: string }
   | { readonly kind: 'systemctl'; readonly arguments: readonly string[]; readonly optional: boolean }
   | { readonly kind: 'start-supervised' }
   | { readonly kind: 'stop-supervised' };
@@ -73,6 +74,14 @@ export function planUninstall(
   return [...steps, ...target.purge.map((path): ServiceStep => ({ kind: 'remove-directory', path }))];
 }
 
+/** Podman's storage on the data disk, and the pool if it is given. A later installation could not use its own. */
+export function planUnmounts(mountInfo: string, pool: string | undefined): readonly ServiceStep[] {
+  return mountInfo.split('\n').flatMap((line) => {
+    const [root = '', path = ''] = line.split(' ').slice(3);
+    return path === pool || /\/robonet\/\w+\/podman$/.test(root) ? [{ kind: 'unmount', path }] : [];
+  });
+}
+
 /** A step that must succeed. */
 export function systemctl(...words: readonly string[]): ServiceStep & { readonly kind: 'systemctl' } {
   return { kind: 'systemctl', arguments: words, optional: false };
@@ -92,6 +101,8 @@ export function describeStep(step: ServiceStep): string {
     case 'remove-file':
     case 'remove-directory':
       return `remove ${step.path}`;
+    case 'unmount':
+      return `unmount ${step.path}`;
     case 'systemctl':
       return `run systemctl ${step.arguments.join(' ')}`;
     case 'start-supervised':

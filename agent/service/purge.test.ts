@@ -37,3 +37,9 @@ test('a purge lists what it leaves', () => {
   writeFileSync(join(places.state, 'data-disk.json'), JSON.stringify({ root }));
   expect(purgeEffects(places, { kind: 'silent' })).toEqual({ copies: [], keptFolders: [root, ...places.homes] });
 });
+
+test('a purge names the key of a disk that is missing', () => {
+  const places = machineWith();
+  writeFileSync(join(places.state, 'data-disk.json'), JSON.stringify({ root: join(places.root, 'usb') }));
+  expect(purgeEffects(places, { kind: 'member', copies: [] }).copies).toMatchObject([{ kind: 'objects' }]);
+});

@@ -36,7 +36,11 @@ export function purgeEffects({ state, pool, homes }: Places, agent: AgentKnowled
     .map((root) => join(root, 'volumes', 'data'))
     .filter((folder) => existsSync(folder));
   const reported = agent.kind === 'member' ? agent.copies.map(forPurge) : [];
+  const isDiskMissing = dataDisk !== undefined && matches(dataDisk, '*').length === 0;
   const copies = [
+    ...(isDiskMissing
+      ? [{ kind: 'objects', text: `the key of any stored files in ${dataDisk}, which is missing` }]
+      : []),
     ...volumeFolders.flatMap((folder) => volumesIn(folder, pool, agent)),
     ...roots.flatMap((root) => storedFilesIn(join(root, 'objects'), agent)),
     ...reported.filter(({ kind }) => (kind === 'volume' ? volumeFolders.length > 0 : kind !== 'service')),

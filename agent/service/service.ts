@@ -12,12 +12,19 @@ import {
   UNIT_PATH,
 } from '#agent/platform/host/paths.ts';
 import { copyThisProgram, isThisProgram, serviceCommand } from '#agent/service/executable.ts';
-import { describeStep, planInstall, planUninstall, type ServiceFacts, type ServiceStep } from '#agent/service/plan.ts';
+import {
+  describeStep,
+  planInstall,
+  planUninstall,
+  planUnmounts,
+  type ServiceFacts,
+  type ServiceStep,
+} from '#agent/service/plan.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { groupPlan, groupRemovalPlan } from '#agent/service/socket-group.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { previousPath } from '#provisioner/plan/gate.ts';
-import { packagedUnitPath } from '#provisioner/target/paths.ts';
+import { packagedUnitPath, volumePool } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -78,6 +85,7 @@ export async function uninstallPlan(purge: boolean): Promise<readonly ServiceSte
   const group = existsSync(packagedUnitPath) ? [] : groupRemovalPlan();
   return [
     ...planUninstall(await serviceFacts(), { unitPath: UNIT_PATH, unitName: UNIT_NAME, purge: leftovers }),
+    ...planUnmounts(readFileSync('/proc/self/mountinfo', 'utf8'), purge ? volumePool : undefined),
     ...group,
   ];
 }
@@ -94,7 +102,7 @@ export async function perform(
     try {
       await performStep(step);
     } catch (error) {
-      if (step.kind !== 'change-group' && step.kind !== 'make-directory') throw error;
+      if (!['change-group', 'make-directory', 'unmount'].includes(step.kind)) throw error;
       warnings.push(`warning: could not ${describeStep(step)}: ${messageOf(error).trim().split('\n').at(-1) ?? ''}`);
     }
   }
@@ -196,6 +204,9 @@ async function performStep(step: ServiceStep): Promise<void> {
     case 'remove-file':
     case 'remove-directory':
       rmSync(step.path, { recursive: true, force: true });
+      return;
+    case 'unmount':
+      execFileSync('umount', ['--lazy', step.path], { env: cleanEnvironment(), stdio: 'pipe' });
       return;
     case 'systemctl': {
       const { status, stderr } = systemctl(step.arguments);

@@ -7,7 +7,10 @@ export type ObligationKind = 'serving' | 'storing' | 'copied' | 'reachable' | 'c
  * Names something that should be true, so that problems can refer to each other and to obligations. The subject of
  * `online` and `disk` is a node's identity; `quorum` and `connected` have none.
  */
-export function fact(kind: ObligationKind | 'online' | 'disk' | 'quorum' | 'connected', subject = ''): string {
+export function fact(
+  kind: ObligationKind | 'online' | 'disk' | 'mounted' | 'quorum' | 'connected',
+  subject = '',
+): string {
   return `${kind} ${subject}`;
 }
 

@@ -43,7 +43,8 @@ test.runIf(process.arch === 'x64')('the app, its image, volume, name and backup 
 test.runIf(process.arch === 'x64')('a new installation puts no volume into the deleted image of this one', async () => {
   const host = lan.host('attic');
   expect(await shell(host, '! robonet agent uninstall --purge 2>&1')).toContain('the volume notes/');
-  await shell(host, 'robonet agent uninstall --purge --yes; robonet init again');
+  // A purge would unmount the pool.
+  await shell(host, 'robonet agent uninstall; rm -rf /{var/lib,etc,run}/robonet; robonet init again');
   await shell(host, 'robonet service run memo --volume data -- sleep 1000');
   expect(await robonetOk(host, ['volume', 'list'])).toMatchObject({ volumes: [{ service: 'memo', kind: 'local' }] });
   expect(await shell(host, 'journalctl -u robonet')).toContain('is mounted from a deleted file');

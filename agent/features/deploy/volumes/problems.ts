@@ -401,8 +401,9 @@ export class Problems {
     const text = this.#diskFailure();
     const first = isDiskHung(this.#parts) ? 'Check its cable and power' : 'Free space on it, or check its cable';
     const next = `${first}. If that does not help, reboot the node.`;
+    const cause = { dependsOn: [fact('mounted', platform.members.self().aid)], waitsForCause: true };
     const failed: Problem[] =
-      text === undefined ? [] : [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', text, next }];
+      text === undefined ? [] : [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', text, next, ...cause }];
     const low = lowSpace(
       this.#parts.pool.space,
       this.#local.all().map(({ set }) => set),

@@ -45,7 +45,11 @@ function control(node: string, action: 'resume' | 'cancel'): Remedy {
 
 function missing({ dataDisk, members }: Platform, spare: Device | undefined, move: Progress | null): Problem {
   const { name, aid } = members.self();
-  const problem = { code: 'DATA_DISK_MISSING', severity: 'critical', explains: [fact('disk', aid)] } as const;
+  const problem = {
+    code: 'DATA_DISK_MISSING',
+    severity: 'critical',
+    explains: [fact('disk', aid), fact('mounted', aid)],
+  } as const;
   if (dataDisk.choice === undefined)
     return {
       ...problem,

@@ -110,7 +110,9 @@ export function start(platform: Platform): Service<'objects'> {
     } catch (error) {
       if (!platform.signal.aborted)
         health.raise('start', {
-          ...{ ...startProblem(error), dependsOn: [fact('disk', members.self().aid)] },
+          ...startProblem(error),
+          dependsOn: [fact('mounted', members.self().aid)],
+          waitsForCause: true,
           explains: [fact('disk', platform.members.self().aid)],
         });
     }

@@ -98,6 +98,8 @@ export const scenarios: Record<string, Scenario> = {
       machine.drives.unplug('/dev/sda');
       machine.workloads.manager.images.clear();
     });
+    await problem(world, 'DATA_DISK_MISSING');
+    assert.equal((await world.robonet('status')).out.match(/--replace/g).length, 1);
     await follow(world, 'DATA_DISK_MISSING');
     await follow(world, 'OBJECT_INDEX');
     await sleep(30_000);

@@ -52,8 +52,12 @@ export function describeUse(report: NodeDisks, { disk: device, erase, replace }:
   const { node, problem, move } = report;
   if (move?.failure === null)
     throw refusal(`${node} is already moving its data`, `Wait, or run \`robonet store disk --cancel --on ${node}\`.`);
-  // A disk that keeps its contents may be the missing one.
-  if (problem !== null && !replace && (erase !== undefined || device === 'system'))
+  // Without a recorded UUID, any disk that keeps its contents may be the missing one.
+  const mayBeMissingOne =
+    erase === undefined &&
+    device !== 'system' &&
+    (report.uuid === null || roleOf(report, findDisk(report, device)) === 'data');
+  if (problem !== null && !replace && !mayBeMissingOne)
     throw refusal(problem, 'Connect it. If it is gone for good, add --replace.');
   const effectOn = (place: string): string =>
     problem !== null && replace
