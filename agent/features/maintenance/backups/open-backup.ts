@@ -90,7 +90,10 @@ export function requireBackup({ found, isNested }: Target, typed: string, keyFil
         ? 'the backup is from another mesh'
         : `${keyFile} is not the key of this backup: it has a typing error, or is another mesh's`,
       {
-        next: 'Add --key-file FILE with the recovery key, or the `store.key`, of the mesh that made it.',
+        next:
+          keyFile !== undefined
+            ? 'Compare it with the printed key of the mesh that made the backup.'
+            : 'Add --key-file FILE with the recovery key, or the `store.key`, of the mesh that made it.',
       },
     );
   if (found !== 'ours')

@@ -196,7 +196,7 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
     if (!output.json)
       output.complain(
         printable(`the run on ${runner} ended without a result`),
-        '  See `robonet status`, and run the backup again.',
+        '  Its agent has restarted, or an earlier run still locks the target. Run the backup again in a minute.',
       );
     return EXIT.failed;
   }
