@@ -4,7 +4,7 @@ import { localClient, socketPath } from '#agent/cli/connection.ts';
 import { outlook } from '#agent/features/cluster/approvals/public/approval.ts';
 import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
 import { firstAdmin, recordOperator } from '#agent/features/cluster/approvals/public/operators.ts';
-import { confirmDeparture } from './public/only-copies.ts';
+import { confirmDeparture, onlyCopiesOn } from './public/only-copies.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { printStatus } from '#agent/features/cluster/status/public/print-status.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -230,6 +230,21 @@ async function untilMember(
   }
 }
 
+/** Volumes that cannot move are named before the departure. */
+async function moveToStandby(client: AgentClient, volume: string, { output, signal }: VerbContext): Promise<void> {
+  const [view] = await client.call('volumes.list', { volume }, { signal });
+  for (const { node: to } of view?.copies.filter(({ isOnline, isDamaged }) => isOnline && isDamaged !== true) ?? []) {
+    output.note(printable(`Moving ${volume} with its volumes to ${to}.`));
+    try {
+      await client.call('volumes.move', { volume, to }, { signal, timeoutMs: 0 });
+      return;
+    } catch (error) {
+      if (!isFault(error) || signal.aborted) throw error;
+      output.complain(printable(`${volume} did not move: ${error.message}.`));
+    }
+  }
+}
+
 export async function leaveMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = localClient(invocation);
   const before = await client.call('status', {}, { signal: context.signal });
@@ -246,12 +261,19 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
     );
   const dependants =
     name === undefined || before.nodes.length < 2 ? [] : await dependantsOf(client, { node: before.self.aid }, context);
+  const copies =
+    before.state === 'member' && !votersLost ? await onlyCopiesOn(client, before.self, context.signal) : [];
+  const movable = copies.flatMap(({ kind, folder, name = '' }) =>
+    kind === 'volume' && folder === undefined ? [name] : [],
+  );
+  if (!invocation.flag('dryRun')) for (const service of movable) await moveToStandby(client, service, context);
   if (before.state === 'member' || before.nodes.length > 1)
     await confirmDeparture(client, before.self, invocation, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
+      ...movable.map((service) => `try to move ${service} with its volumes to a standby`),
       ...(plan === null ? [] : [`transfer this node's vote to ${plan.successor?.name ?? 'the other voters'}`]),
       name === undefined
         ? 'do nothing: this node belongs to no mesh'

@@ -43,6 +43,7 @@ export const loss = z.object({
   since: z.number(),
   maxMs: z.number(),
   snapshot: snapshotId.optional().describe('the snapshot from which the service went on'),
+  isAccepted: z.boolean().optional().describe('the owner asked for this takeover'),
   until: z
     .number()
     .nullable()

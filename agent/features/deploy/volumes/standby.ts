@@ -168,7 +168,14 @@ export class Standby {
     guard.confirm();
     // No client has reached the service since the snapshot of an update that is on trial.
     const isLossless = value.trial?.snapshot === newest.id;
-    const loss = { node: value.holder, since, maxMs, snapshot: newest.id, ...(value.isPinned && { until: null }) };
+    const loss = {
+      node: value.holder,
+      since,
+      maxMs,
+      snapshot: newest.id,
+      ...(value.isPinned && { until: null }),
+      ...(!isAutomatic && { isAccepted: true }),
+    };
     // An owner who asks for this copy may not want the holder's.
     this.#set.succession = isAutomatic && !isLossless ? { epoch: next.epoch, loss } : undefined;
     await this.#set.swap(revision, isLossless ? next : withLoss(next, loss));

@@ -178,7 +178,13 @@ export async function moveVolume(invocation: Invocation, context: VerbContext): 
   if (to === undefined) throw new Fault('RN-CLI-001', 'name the new holder: `robonet volume move VOLUME --to NODE`');
   const input = { ...inputOf(invocation), to, acceptLoss: invocation.flag('acceptLoss') };
   const progress = systemClock.after(SECOND, () =>
-    output.note(printable(`Bringing the copy on ${to} up to date. The service stops only for the last changes.`)),
+    output.note(
+      printable(
+        input.acceptLoss
+          ? `Waiting for ${to} to take over.`
+          : `Bringing the copy on ${to} up to date. The service stops only for the last changes.`,
+      ),
+    ),
   );
   const result = await clientFor(invocation)
     .call('volumes.move', input, { signal, timeoutMs: 0 })

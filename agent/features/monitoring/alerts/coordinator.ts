@@ -178,7 +178,7 @@ export class Coordinator {
         severity === 'critical' ? [code] : [],
       ),
       observe: (rule) => this.#mesh.observe(rule, this.#store.settings),
-      isUnknown: (rule, aid) => this.#mesh.isUnknown(rule, aid),
+      isUnknown: (rule, aid, subjects) => this.#mesh.isUnknown(rule, aid, subjects),
       newId: () => randomBytes(6).toString('hex'),
     });
     for (const alert of changed) {

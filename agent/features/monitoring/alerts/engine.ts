@@ -38,7 +38,7 @@ export interface Situation {
   readonly criticalCodes?: readonly string[];
   observe(rule: Rule): readonly Observation[];
   /** A member without a recent report stays in the alerts that name it. */
-  isUnknown(rule: Rule, aid: string): boolean;
+  isUnknown(rule: Rule, aid: string, subjects?: readonly string[]): boolean;
   newId(): string;
 }
 
@@ -161,7 +161,7 @@ function joining(rule: Rule, candidates: readonly Observation[]): readonly Obser
 function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
   const { now, settings, silences } = situation;
   const observed = new Map(situation.observe(rule).map((observation) => [observation.aid, observation]));
-  const kept = alert.nodes.filter(({ aid }) => observed.has(aid) || situation.isUnknown(rule, aid));
+  const kept = alert.nodes.filter(({ aid, subjects }) => observed.has(aid) || situation.isUnknown(rule, aid, subjects));
   const isKnown = ({ aid, subjects = [] }: Observation): boolean =>
     alert.nodes.some(
       (node) => node.aid === aid && subjects.every((subject) => node.subjects?.includes(subject) === true),

@@ -14,6 +14,8 @@ export const ALERT_LIMITS = {
   groupWaitMs: 12 * SECOND,
   /** A node counts as offline from its last answer, but from at most this long before that was noticed. */
   detectionMsMax: 30 * SECOND,
+  /** Once a node has been offline this long, its failed services count as recovered if they serve elsewhere. */
+  failoverMs: 2 * MINUTE,
   /** Disks or services that one alert tells apart on a node. */
   subjectsMax: 20,
   /** A node's report counts for this long. */

@@ -17,3 +17,12 @@ test.each([
   watch.report('a', [{ rule: rule.name, subjects }]);
   expect(watch.observe(rule, { ...NO_SETTINGS, disabled })).toMatchObject([{ isConsequence }]);
 });
+
+test.each([
+  [[], true],
+  [[fact('serving', 'wiki')], false],
+  [[fact('storing', 'wiki')], false],
+])('beside a problem that explains %j, a service counts as serving: %s', (explains, isServing) => {
+  const watch = Object.assign(new ProblemWatch(), { problems: [{ problem: { explains } }], isUnknown: () => false });
+  expect(watch.areServing(['wiki'])).toBe(isServing);
+});

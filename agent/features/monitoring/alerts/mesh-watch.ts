@@ -103,7 +103,10 @@ export class MeshWatch {
     });
   }
 
-  isUnknown(rule: Rule, aid: string): boolean {
+  isUnknown(rule: Rule, aid: string, subjects: readonly string[] = []): boolean {
+    const downMs = this.#platform.clock.now().mono - (this.#conditions.get('node-down')?.get(aid)?.since ?? Infinity);
+    const mayHaveMoved = rule.problem === 'SERVICE_FAILING' && subjects.length > 0 && downMs >= LIMITS.failoverMs;
+    if (mayHaveMoved && this.problems.areServing(subjects)) return false;
     if (rule.problem !== undefined) return this.problems.isUnknown(aid);
     const ageMs = this.#platform.clock.now().mono - (this.#reports.get(aid)?.at ?? Number.NEGATIVE_INFINITY);
     return rule.when !== undefined && ageMs > LIMITS.reportValidMs && this.#member(aid) !== undefined;

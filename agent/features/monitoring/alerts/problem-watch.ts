@@ -64,6 +64,12 @@ export class ProblemWatch {
     return critical.some(({ problem }) => problem.explains?.includes(fact('serving', service)));
   }
 
+  areServing(services: readonly string[]): boolean {
+    const facts = services.flatMap((service) => [fact('serving', service), fact('storing', service)]);
+    const failed = this.problems.flatMap(({ problem }) => problem.explains ?? []);
+    return !this.isUnknown(MESH.aid) && !failed.some((each) => facts.includes(each));
+  }
+
   /** Does not wait for the members; their answers count from the next call on. */
   refresh(alerts: readonly Alert[]): void {
     const sent = alerts.filter(({ severity, hasNews }) => severity === 'critical' && !hasNews);

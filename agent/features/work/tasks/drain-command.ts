@@ -68,8 +68,10 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
       ...leaving.map(holdingLine),
       ...(staying.length === 0 ? [] : ['This has not moved to another node:', ...staying.map(holdingLine)]),
     );
+    if (node.voter && (await client.call('status', {}, { signal })).mesh?.voters === 2)
+      output.note('Two voters remain, so apps no longer fail over by themselves.');
     output.note(
-      `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`,
+      `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it, on another node: \`robonet node retire ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`,
     );
     return EXIT.ok;
   }

@@ -25,6 +25,18 @@ export const scenarios: Record<string, Scenario> = {
     assert(copy.equals(photo));
   },
 
+  async 'a holder that leaves first hands over its volumes'(world) {
+    const owner = await Owner.setUp(world, 2, 1);
+    const [a, b] = world.machines;
+    await world.must('volume move app1 --to b');
+    world.faults.begin(world.members);
+    await world.must('leave', b);
+    owner.discard(b);
+    assert(await world.until(() => world.serves(world.apps[0]), 30_000));
+    const [{ holder, loss }] = await a.api('volumes.list', {});
+    assert.deepEqual([holder, loss], ['a', null]);
+  },
+
   async 'the request and the sentence for a ban name the volumes on the node'(world) {
     const owner = await Owner.setUp(world, 3, 1);
     await owner.addNode();

@@ -20,7 +20,10 @@ export function holdingLine({ text, folder, next }: Holding): string {
 
 /** For a dry run: one infinitive for each folder with data. */
 export function wouldLeave(holdings: readonly Holding[], node: string): readonly string[] {
-  return holdings.flatMap(({ kind, name, folder }) =>
-    folder === undefined ? [] : [`leave the data of ${kind} ${name} behind in ${folder} on ${node}`],
-  );
+  return holdings.flatMap(({ kind, name, folder }) => {
+    const what = kind === 'snapshot' ? 'the unreplicated changes of' : `the data of ${kind}`;
+    return folder === undefined
+      ? []
+      : [`leave ${what} ${name} behind${folder === name ? '' : ` in ${folder}`} on ${node}`];
+  });
 }

@@ -222,7 +222,10 @@ function isolation({ nodes }: StatusView, absences: ReadonlyMap<string, Absence>
   const others = nodes.filter((node) => !node.self);
   const [first, second] = others.filter((node) => !isAsleep(node) && node.capabilities?.drain !== 'done');
   if (first === undefined || !others.every(isGone)) return [];
-  const text = `none of the ${String(others.length)} other nodes can be reached`;
+  const text =
+    others.length === 1
+      ? 'the other node cannot be reached'
+      : `none of the ${String(others.length)} other nodes can be reached`;
   const isConnected = second === undefined || hasAnswer(absences);
   const links = isConnected ? { dependsOn: [fact('online', first.aid)] } : { explains: [fact('connected')] };
   return [

@@ -16,6 +16,6 @@ export function quorumWords(status: StatusView): string {
     return `${String(quorum + margin - suspected)} of ${String(voters)} voters respond, need ${String(quorum)}`;
   const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
   if (voters === 1) return `1 voter (${printable(only)}). The mesh is read-only while it is offline.`;
-  if (margin === 0) return `${String(voters)} voters, and one more failure stops all changes`;
-  return `${String(voters)} voters, can lose ${String(margin)} more`;
+  if (margin === suspected) return `${String(voters)} voters, and one more failure stops all changes`;
+  return `${String(voters)} voters, can lose ${String(margin - suspected)} more`;
 }
