@@ -124,7 +124,7 @@ export async function probeHere(
     const holder = name === undefined ? undefined : await gateway.names.probe(lans, `${name}.local`);
     return holder === undefined
       ? null
-      : `${name ?? ''}.local is taken by the device at ${holder}; choose another with --name`;
+      : `${name ?? ''}.local is taken by the device at ${holder}; switch that off, or deploy with another --name`;
   };
   const [noHttp, ...holders] = await Promise.all([
     hasHttp ? portHolder(HTTP_PORT, 'tcp') : null,

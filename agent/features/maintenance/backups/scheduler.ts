@@ -5,6 +5,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
+import { isRemoteAddress } from './storage/address.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { keyOf, type Location, type Registry, type Schedule } from './registry.ts';
@@ -28,6 +29,8 @@ interface Attempts {
   nextAt: Millis;
   stop: (() => void) | undefined;
   isRunning: boolean;
+  /** The first retry is pending, by which the lease of a killed run on a remote target has expired. */
+  awaitsLock?: boolean;
   hasReported: boolean;
   /** A person has asked for a run that has not been recorded yet. */
   isRequested: boolean;
@@ -99,7 +102,7 @@ export class Scheduler {
   runNow(path: string, wantsDrill: boolean, isDryRun: boolean): { isRunning: boolean } {
     const schedule = this.ownSchedule(path);
     const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
-    if (isDryRun) return { isRunning: attempts.isRunning };
+    if (isDryRun) return { isRunning: attempts.isRunning || attempts.awaitsLock === true };
     if (this.#registry.isRestoringFrom(path)) throw new Fault(errors['RN-BACKUP-003'], `a restore is reading ${path}`);
     Object.assign(attempts, { nextAt: 0, isRequested: true, wantsDrill: wantsDrill || attempts.wantsDrill });
     this.check();
@@ -151,6 +154,8 @@ export class Scheduler {
       .catch((error: unknown) => unexplained(messageOf(error)));
     // A good run that could not be recorded, as without a quorum, is repeated so that `status` learns of it.
     attempts.failures = cause === undefined && attempts.hasReported ? 0 : attempts.failures + 1;
+    attempts.awaitsLock =
+      cause?.code === 'RN-BACKUP-003' && attempts.failures === 1 && isRemoteAddress(schedule.path, true);
     const wasCheap = clock.now().mono - startedAt < LIMITS.cheapRunMs;
     const retryMs = Math.min(
       MINUTE * 2 ** (attempts.failures - 1),
