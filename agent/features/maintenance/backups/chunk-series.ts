@@ -7,7 +7,7 @@ import { chunksOf } from './archive-chunks.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { errors } from './storage/errors.ts';
 import type { Failure } from './contract.ts';
-import { type Entry, snapshotOf } from './generations.ts';
+import { type Entry, snapshotOf, totalBytes } from './generations.ts';
 import { Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { archiveOf } from './restic/archive.ts';
@@ -20,6 +20,7 @@ const SINGLE_FILE = '.robonet-file';
 
 export interface SeriesOptions extends SnapshotOptions {
   readonly keep: number;
+  readonly allowsShrink: boolean;
 }
 
 export interface SeriesResult {
@@ -68,6 +69,8 @@ export class ChunkSeries {
   /** The streams of the newest generation, by name. */
   readonly earlier: ReadonlyMap<string, Entry[]>;
   readonly snapshots: Snapshots;
+  /** The host paths that were found empty, and keep their earlier copy. */
+  readonly emptied: string[] = [];
   readonly #folder: BackupFolder;
   readonly #inventory: Inventory;
   readonly #options: SeriesOptions;
@@ -112,11 +115,18 @@ export class ChunkSeries {
   /** `archive` is read only from a node that cannot run restic. */
   async copyFiles(files: Files, archive: () => AsyncIterable<Uint8Array>): Promise<Entry[]> {
     const { name, etag, source } = files;
-    const snapshot = await this.snapshots.copy(files, this.earlier.get(name)?.[0]).catch(async (error: unknown) => {
+    const earlier = this.earlier.get(name) ?? [];
+    const snapshot = await this.snapshots.copy(files, earlier[0]).catch(async (error: unknown) => {
       // The part that has filled the disk must leave room for the other apps.
       if ((error as NodeJS.ErrnoException).code === 'ENOSPC') await this.#prune(0);
       throw error;
     });
+    // Its disk may be dead or unmounted, and then the last copy must not expire.
+    const isEmptied = 'node' in source && snapshot?.size === 0 && totalBytes(earlier) >= LIMITS.emptiedBytesMin;
+    if (isEmptied && !this.#options.allowsShrink) {
+      this.emptied.push(files.path);
+      return earlier;
+    }
     if (snapshot !== undefined) return [snapshot];
     return ('snapshot' in source ? this.unchanged(name, etag) : undefined) ?? this.copy(name, etag, archive());
   }

@@ -14,6 +14,8 @@ export const BACKUP_LIMITS = {
   pruneEveryGenerations: 7,
   /** One prune rewrites at most this much of packs that are partly in use. */
   repackBytesMax: 2 * 1024 ** 3,
+  /** A host path of this size that is found empty keeps its last copy. */
+  emptiedBytesMin: 100 * 1024 ** 2,
   /** Entries in the listing of a backup's folder. The others are counted, and can be fetched. */
   listedFilesMax: 10_000,
   /** Every file of a backup in a folder is read back within this many runs. */

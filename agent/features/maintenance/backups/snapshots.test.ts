@@ -15,7 +15,7 @@ import { faultlessHost } from '#test/sim/agents/fakes/host.ts';
 import { fakeRestic } from '#test/sim/agents/fakes/restic.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { fetchFiles, listFiles } from './browse.ts';
-import { contentOf } from './chunk-series.ts';
+import { ChunkSeries, contentOf } from './chunk-series.ts';
 import { archiveProblem } from './report.ts';
 import { RESTIC } from './restic/port.ts';
 import { messageOf, readResponse } from './restic/tunnel.ts';
@@ -184,6 +184,18 @@ test('a fetch after a listing does not read the index again', async () => {
   const read = vi.spyOn(folder.storage, 'read');
   expect(await text(fetchFiles(folder, { path: 'app/data/note' }))).toBe('one');
   expect(read.mock.calls.join()).not.toContain('/index/');
+});
+
+test.each([
+  [2 ** 30, false, 2 ** 30],
+  [2 ** 30, true, 0],
+  [1_000, false, 0],
+])('an emptied host path of %d bytes, with --allow-shrink %s, keeps %d', async (size, allowsShrink, kept) => {
+  const series = await ChunkSeries.open(client, { signal }, open().mesh(), { keep: 1, time, allowsShrink });
+  series.earlier.set('films', [{ size, metadata: {} }]);
+  change('truncate -s 0 note album/photo');
+  const files = { name: 'films', path: '/films', source: { node: 'a' }, excludes: [] };
+  expect(await series.copyFiles(files)).toMatchObject([{ size: kept }]);
 });
 
 test('small index files are merged', async () => {

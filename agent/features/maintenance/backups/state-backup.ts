@@ -184,6 +184,7 @@ export class StateBackup {
     const advice = 'it changed while it was copied; if it holds a database, give it copies';
     return [
       ...applied.map((path) => `${path} (excluded)`),
+      ...this.#series.emptied.map((path) => `that ${path} is empty now (its last files stay until --allow-shrink)`),
       ...(volumes?.changed ?? []).map((name) => `one point in time for ${name} (${advice})`),
     ];
   }

@@ -59,7 +59,7 @@ export class VolumeBackup {
   }
 
   /** Undefined if neither the mesh nor the backup has a volume. */
-  async run(options: SeriesOptions & { readonly allowsShrink: boolean }): Promise<VolumeResult | undefined> {
+  async run(options: SeriesOptions): Promise<VolumeResult | undefined> {
     const folder = this.#folder;
     const { volumes, removed } = await volumesOfMesh(this.#client, this.#context);
     if (volumes.length === 0 && (await folder.numbers()).length === 0) return undefined;
