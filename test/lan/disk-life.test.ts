@@ -101,6 +101,10 @@ describe.each([
     const safeAt = Date.now();
     const backUp = 'mkdir /srv/usb; mount -t tmpfs usb /srv/usb; robonet backup run /srv/usb/backup --on a --every 1d';
     await (isAlone ? sh(backUp) : expectAllOn(dead));
+    if (isAlone)
+      await sh(
+        `robonet service run memo --volume data -- sh -c 'cat data/note; echo kept >data/note; sync data/note; exec sleep 999'`,
+      );
     await dead.unplug();
     await until('the disk is named', async () => /disk .*\(2.9\d* GiB\) is missing/.test(await status()));
     const disk = await plugIn('spare', 2_500);
@@ -119,5 +123,11 @@ describe.each([
     expect(await app.lost()).toEqual(lost);
     expect(await sh('robonet store get photo -')).toBe('photo');
     await expectNobodyQuarantined(lan);
+  });
+
+  test.runIf(isAlone)('an only copy on the replaced disk is recovered', async () => {
+    await sh(`robonet store disk ${disks.at(-2).device} --yes`);
+    await follow('volume recover');
+    await until('the app has its data', async () => (await sh('robonet service logs memo')).includes('kept'));
   });
 });

@@ -296,6 +296,8 @@ export interface VolumeRelocation {
   folder(): string | undefined;
   /** The folder that has this node's volumes, if it is missing. */
   missingFolder(): string | undefined;
+  /** The services whose volumes this node holds. */
+  heldServices(): readonly string[];
   /** One pass. The final one runs within `whileStopped`. */
   copyPool(folder: string, isFinal: boolean, signal: AbortSignal): Promise<void>;
   /** Resolves when no import, restore, update or transfer is under way. */

@@ -13,6 +13,7 @@ interface Mounts {
   readonly pool?: string | undefined;
 }
 
+/** The one that was created last comes first. */
 export async function findOldFolders(platform: Platform): Promise<readonly string[]> {
   // Any other agent looks only at its own data disk, or it would find the live volumes of the installed one.
   const mounts: Mounts = platform.stateDirectory === STATE_DIRECTORY ? await readMounts() : { roots: [] };
@@ -33,7 +34,7 @@ export async function findOldFolders(platform: Platform): Promise<readonly strin
     if (identity !== undefined && hasData && !isPartialCopy && !seen.has(identity)) found.push(folder);
     seen.add(identity);
   }
-  return found;
+  return found.sort((a, b) => statSync(b).birthtimeMs - statSync(a).birthtimeMs);
 }
 
 /** A folder that this node has written may be newer than the one in use, as when a replaced disk returns. */

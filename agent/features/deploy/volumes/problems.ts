@@ -127,7 +127,7 @@ export class Problems {
     const forAll = byService.size > 1 ? advise` To do without those of every app, run ${dismiss}.` : '';
     // A restore of that snapshot would set aside everything written since the failover.
     const get = `robonet volume get ${service}/VOLUME PATH --snapshot ID`;
-    let advice = advise`${snapshots} lists them as unreplicated. Copy the files that you miss from the newest with \`${get}\`, then run ${dismissal(parts, [service])}.${forAll}`;
+    let advice = advise`${snapshots} lists them as unreplicated, unless they were lost with a disk. Copy the files that you miss from the newest with \`${get}\`, then run ${dismissal(parts, [service])}.${forAll}`;
     if (memberOf(parts, loss.node) === undefined) advice = advise`Check the latest data, then run ${dismiss}.`;
     else if (!isOnline(parts, loss.node))
       advice = advise`When ${node} is back, it tells what was lost. To do without that, run ${dismiss}.`;

@@ -8,6 +8,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import type { Problem } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { FoundVolumes } from './contract.ts';
+import { hasLostVolume } from './contents.ts';
 import { importVolumes } from './imports.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { describeOldFolder, findOldFolders } from './old-folders.ts';
@@ -68,7 +69,7 @@ export class Recovery {
     for (const folder of folders) {
       await this.#mount.run(async () => {
         try {
-          found.push(...(await this.#recoverFolder(folder, named, dryRun)));
+          found.push(...(await this.#recoverFolder(folder, named, dryRun, found)));
         } finally {
           await this.#parts.pool.disk.mountEarlier(null);
         }
@@ -84,7 +85,12 @@ export class Recovery {
     return found;
   }
 
-  async #recoverFolder(folder: string, named: string | undefined, dryRun: boolean): Promise<readonly FoundVolumes[]> {
+  async #recoverFolder(
+    folder: string,
+    named: string | undefined,
+    dryRun: boolean,
+    newer: readonly FoundVolumes[],
+  ): Promise<readonly FoundVolumes[]> {
     const { disk } = this.#parts.pool;
     await disk.mountEarlier(folder);
     const listed = parseVolumes(await disk.listEarlier(folder));
@@ -92,7 +98,9 @@ export class Recovery {
     const found: FoundVolumes[] = [];
     for (const [service, volumes] of Map.groupBy(kept, (volume) => volume.service)) {
       if (named !== undefined && named !== service) continue;
-      const skipped = this.#whySkipped(service, named !== undefined);
+      const used = newer.find((each) => each.service === service && each.skipped === null);
+      const isWanted = named !== undefined || (await this.#isOnlyCopy(service, volumes));
+      const skipped = used === undefined ? this.#whySkipped(service, isWanted) : `${used.folder} is newer`;
       if (skipped === null && !dryRun) await this.#import(service, await this.#withLoggedChanges(folder, volumes));
       found.push({ service, volumes: volumes.map(({ name }) => name), folder, skipped });
     }
@@ -106,6 +114,13 @@ export class Recovery {
     const copies = volumes.filter(({ isLocal }) => !isLocal).map(({ service, id }) => folderNameOf(service, id));
     for (const name of new Set(copies)) await new Copy(pool, name, undefined, EARLIER_POOL).replayLog();
     return parseVolumes(await disk.listEarlier(folder)).filter(({ id }) => volumes.some((each) => each.id === id));
+  }
+
+  /** This node has lost these volumes, as with a replaced disk, and no standby has them. */
+  async #isOnlyCopy(service: string, volumes: readonly OldVolume[]): Promise<boolean> {
+    const sides = this.#local.find(service);
+    if (sides?.holder === undefined || sides.set.record.standbys.length > 0) return false;
+    return volumes.every(({ id }) => id === sides.set.id) && hasLostVolume(sides.set);
   }
 
   #whySkipped(service: string, isNamed: boolean): string | null {

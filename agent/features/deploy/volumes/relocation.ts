@@ -4,6 +4,7 @@ import type { VolumeRelocation } from './contract.ts';
 import { POOL_COPY } from './disk/pool-copy.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import type { Parts } from './parts.ts';
+import { isEmpty } from './records.ts';
 
 const LOCK_WAIT_MS = 60 * SECOND;
 
@@ -18,6 +19,7 @@ export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): Vo
   return {
     folder: () => (isUsed() ? pool.folder() : undefined),
     missingFolder: () => (isUsed() ? pool.missingFolder() : undefined),
+    heldServices: () => local.all().flatMap(({ holder, set }) => (holder && !isEmpty(set.record) ? [set.service] : [])),
     copyPool: async (folder, isFinal, signal) => {
       if (!pool.exists) return;
       await pool.open();

@@ -1,7 +1,9 @@
 /** The disks that are plugged in. The agent mounts its own by their UUID, so the boot depends on none. */
+import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Choice, ChosenDisk } from '#agent/platform/state/data-disk.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { attachedDisks } from './attached.ts';
@@ -16,12 +18,15 @@ export class Mounts {
   failure: string | undefined;
   readonly #platform: Platform;
   readonly #port: Disks;
+  /** By the UUID of a replaced disk, the services whose volumes it held. */
+  readonly #abandoned: StateFile;
   readonly #queue = new Semaphore(1);
   #last: { readonly state: string; readonly at: number } | undefined;
 
   constructor(platform: Platform) {
     this.#platform = platform;
     this.#port = platform.machine.use(DISKS);
+    this.#abandoned = platform.state.file({ name: 'abandoned.json', isCache: true });
   }
 
   /** Reading a disk starts processes and wakes it, so that happens only after a change, or after `ageMsMax`. */
@@ -34,7 +39,7 @@ export class Mounts {
       const state = JSON.stringify([...attached, presence]);
       const validMs = Math.min(ageMsMax, this.failure === undefined ? Infinity : RETRY_MS);
       if (state === this.#last?.state && clock.mono() - this.#last.at < validMs) return;
-      this.devices = await this.#port.describe([...attached.keys()]);
+      await this.#describe([...attached.keys()]);
       this.failure = undefined;
       // A disk that cannot be mounted must not keep its replacement from being mounted.
       for (const disk of wanted)
@@ -56,6 +61,23 @@ export class Mounts {
     await this.refresh(0);
   }
 
+  noteAbandoned(uuid: string, services: readonly string[]): void {
+    const known = this.#readAbandoned();
+    this.#abandoned.writeJson({ ...known, [uuid]: [...new Set([...(known[uuid] ?? []), ...services])] });
+  }
+
+  #readAbandoned(): Record<string, string[]> {
+    return this.#abandoned.readJson((json) => z.record(z.string(), z.array(z.string())).parse(json)).value ?? {};
+  }
+
+  async #describe(attached: readonly string[]): Promise<void> {
+    const known = new Map(Object.entries(this.#readAbandoned()));
+    this.devices = (await this.#port.describe(attached)).map((disk) => ({
+      ...disk,
+      abandoned: disk.contents.flatMap(({ uuid }) => known.get(uuid ?? '') ?? []),
+    }));
+  }
+
   #wanted(): readonly Choice[] {
     const { choice, move } = this.#platform.dataDisk;
     return [choice, move?.from, move?.to].filter((disk) => disk !== undefined);
@@ -69,6 +91,6 @@ export class Mounts {
     if (isPresent && found.some(({ mountedAt }) => mountedAt !== null)) return;
     if (found.length > 1) throw new Error(`the disk ${name} and a clone of it are both plugged in; unplug one`);
     await this.#port.mount(disk.path, found[0]?.device ?? null);
-    this.devices = await this.#port.describe(attached);
+    await this.#describe(attached);
   }
 }

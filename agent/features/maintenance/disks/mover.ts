@@ -105,6 +105,8 @@ export class Mover {
       dataDisk.endMove();
     } else if (isSameMove) return dataDisk.saveMove({ ...earlier, abandoned, failure: undefined });
     else if (earlier !== null) await abandon(platform, earlier);
+    if (kind === 'replace' && from?.device !== undefined)
+      this.#mounts.noteAbandoned(from.device.uuid, (await volumesOf(platform)).heldServices());
     const id = randomBytes(8).toString('hex');
     const move = { id, from, to, kind, abandoned, bytes, freeBytes: freeBytesOn(platform, path) };
     dataDisk.saveMove(isInPlace && abandoned === undefined ? { ...move, vacated: [] } : move);

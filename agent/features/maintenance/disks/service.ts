@@ -7,7 +7,7 @@ import type { NodeDisks, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
 import { Mounts } from './mounts.ts';
 import { Mover } from './mover.ts';
-import { checkBeforeErasing, mountPointOf, planMove } from './plan.ts';
+import { checkBeforeErasing, mountPointOf, planMove, volumesOf } from './plan.ts';
 import { DISKS } from './port.ts';
 import { problemsOf } from './problems.ts';
 import { describeUse, findDisk, refusal, usableOn } from './public/use-disk.ts';
@@ -47,6 +47,7 @@ export function start(platform: Platform): Service<'disks'> {
       place: describeDisk(choice),
       uuid: choice?.device?.uuid ?? null,
       hasImages: choice === null || choice?.hasImages === true,
+      services: [...(await volumesOf(platform)).heldServices()],
       move: mover.progress(),
       disks: mounts.devices,
     };

@@ -100,6 +100,7 @@ export const scenarios: Record<string, Scenario> = {
     });
     await problem(world, 'DATA_DISK_MISSING');
     assert.equal((await world.robonet('status')).out.match(/--replace/g).length, 1);
+    assert.match(await world.must('store disk --system --replace --on a --dry-run'), /volumes of app1/);
     await follow(world, 'DATA_DISK_MISSING');
     await follow(world, 'OBJECT_INDEX');
     await sleep(30_000);
@@ -107,6 +108,8 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal((await machine.api('objects.list')).objects[0].name, 'file');
     assert(await owner.rewind(app, `store restore --from ${BACKUP} --app ${app.name} --yes`));
     assert(await world.until(() => world.serves(app)));
+    machine.drives.plugIn('/dev/sda');
+    assert.match(await world.must('store disk /dev/sda --erase --dry-run'), /volumes of app1/);
   },
 
   async 'only the confirmed contents are erased'(world) {

@@ -8,6 +8,7 @@ const device = z.object({
   id: z.string().describe('changes with the disk and its file systems; confirms an erasure'),
   name: z.string().describe('its model and size'),
   bytes: z.number(),
+  abandoned: z.array(z.string()).optional().describe('the services whose volumes it held when it was replaced'),
   contents: z.array(
     z.object({ device: z.string(), bytes: z.number(), type: text, uuid: text, label: text, mountedAt: text }),
   ),
@@ -25,6 +26,7 @@ export const nodeDisks = z.object({
   place: z.string().describe('the data disk, in words'),
   uuid: text.describe('of its file system, if the agent mounts it'),
   hasImages: z.boolean().describe("whether Podman's images are on it"),
+  services: z.array(z.string()).describe('those whose volumes the node holds'),
   move: progress.nullable(),
   disks: z.array(device),
 });

@@ -30,10 +30,14 @@ export function usableOn({ contents }: Device): Content | undefined {
   return contents.filter(isUsable).sort((a, b) => b.bytes - a.bytes)[0];
 }
 
-export function describeContents({ contents }: Device): string {
+export function describeContents({ contents, abandoned }: Device): string {
   const describe = ({ type, label, bytes }: Content): string =>
     `${type ?? 'a partition'}${label === null ? '' : ` "${label}"`} of ${formatBytes(bytes)}`;
-  return contents.map(describe).join(', ') || 'no known file system';
+  return (contents.map(describe).join(', ') || 'no known file system') + describeHeld(abandoned);
+}
+
+function describeHeld(services: readonly string[] = []): string {
+  return services.length === 0 ? '' : ` (with volumes of ${services.join(', ')} that may exist nowhere else)`;
 }
 
 /** The request for the usual case, which erases only a disk that cannot be used as it is. */
@@ -61,7 +65,7 @@ export function describeUse(report: NodeDisks, { disk: device, erase, replace }:
     throw refusal(problem, 'Connect it. If it is gone for good, add --replace.');
   const effectOn = (place: string): string =>
     problem !== null && replace
-      ? `let ${node} continue on ${place}, without the data of its missing disk`
+      ? `let ${node} continue on ${place}, without its missing disk${describeHeld(report.services)}`
       : `move the data of ${node} to ${place}, which restarts its apps once`;
   if (device === 'system') return effectOn('its system disk');
   const disk = findDisk(report, device);
