@@ -146,9 +146,13 @@ export async function chooseGeneration(
     });
   const what =
     wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
-  throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no intact ${what}`, {
-    next: `List them with \`robonet backup list ${folder.path}\`.`,
-  });
+  throw new Fault(
+    errors['RN-OBJECT-008'],
+    `${folder.path} has no ${skipped.length === 0 && asOf < Infinity ? '' : 'intact '}${what}`,
+    {
+      next: `List them with \`robonet backup list ${folder.path}\`.`,
+    },
+  );
 }
 
 /** The last generation before the chosen one whose date has passed and is after the time. Nothing tells which of the two dates is right. */

@@ -82,7 +82,9 @@ export async function prepare(setup: Setup): Promise<Restoration> {
     const why = isLoss ? 'its run did not finish, or their files are lost' : 'an earlier version wrote it';
     const text = failed[0]?.error ?? `that generation holds no apps, secrets or settings: ${why}`;
     if (request.app !== undefined)
-      throw new Fault(errors['RN-OBJECT-001'], text, { next: "Restore an app's data with --volume." });
+      throw new Fault(errors['RN-OBJECT-001'], text, {
+        next: "See the dates with `robonet backup ls --dates`, or restore only the app's data with --volume.",
+      });
     if (isLoss && failed.length === 0) failed.push({ name: 'apps and settings', error: text });
     else base.plan.notes.push(text);
   }

@@ -146,7 +146,7 @@ export async function planRestore(
         throw new Error(`the mesh cannot tell whether it exists: ${unlisted.error}`);
       requireNeeds(item, lost);
       if (kind === SERVICE && loss === 'volumes') {
-        const paths = await planHostPaths(item, sources, restore);
+        const paths = await planHostPaths(item, sources, restore, context);
         plan.notes.push(...(paths.notes ?? []));
         const volumes =
           attempt?.isImported === true ? NO_STEP : sources.volumes.planService(name, [], name, invocation.text('on'));
@@ -186,26 +186,31 @@ async function planHostPaths(
   { name, blobs }: SavedItem,
   { saved, replaces }: Sources,
   { api, nodes }: Pick<Restore, 'api' | 'nodes'>,
+  { output }: VerbContext,
 ): Promise<RestoreStep> {
   const [app] = await api.call('services.list', { name });
   if (app === undefined) return NO_STEP;
   const place = app.replicas[0]?.node ?? app.spec.on[0];
   const node = nodes.find((each) => each.aid === place || each.name === place)?.name;
   if (node === undefined || !replaces) return { ...NO_STEP, notes: hostPathWarnings(app.spec) };
-  const paths = dataPathsOf(app.spec).map((path) => ({
-    path,
-    blob: blobs.find(({ id }) => hostPathOf(blobName(SERVICE, id)) === path.replace(/\/$/, '')),
-  }));
+  const notes: string[] = [];
+  const held = new Map<string, string>();
+  for (const path of dataPathsOf(app.spec)) {
+    const id = blobs.find((blob) => hostPathOf(blobName(SERVICE, blob.id)) === path.replace(/\/$/, ''))?.id;
+    if (id === undefined) notes.push(`${path} stays as it is`);
+    else if (saved.isEmpty(SERVICE, id))
+      notes.push(`${path} is EMPTY in this generation; for earlier files, add --as-of`);
+    else held.set(path, id);
+  }
   return {
-    notes: paths.map(({ path, blob }) =>
-      blob === undefined
-        ? `${path} stays as it is`
-        : `${path} is filled only if it is empty; \`robonet backup get\` copies files from it`,
-    ),
+    notes: [...notes, ...Array.from(held.keys(), (path) => `${path} is filled only if it is empty`)],
     apply: async () => {
-      for (const { path, blob } of paths)
-        if (blob !== undefined)
-          await api.call('services.fill-host-path', { name, node, path }, { body: saved.read(SERVICE, blob.id) });
+      for (const [path, id] of held) {
+        const body = saved.read(SERVICE, id);
+        const { isFilled } = await api.call('services.fill-host-path', { name, node, path }, { body });
+        const kept = `${path} holds files and was NOT restored; \`robonet backup get\` copies them from the backup`;
+        output.line(printable(isFilled ? `restored ${path} on ${node}` : kept));
+      }
     },
   };
 }

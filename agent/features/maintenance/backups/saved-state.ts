@@ -60,6 +60,10 @@ export class SavedState {
     return contentOf(this.#folder, this.#entriesOf(kind, id));
   }
 
+  isEmpty(kind: string, id: string): boolean {
+    return (this.#streams.get(blobName(kind, id)) ?? []).every(({ size }) => size === 0);
+  }
+
   async envelope(kind: string, id: string): Promise<Envelope> {
     return (await json(this.read(kind, id))) as Envelope;
   }

@@ -52,10 +52,11 @@ export async function runBackup(invocation: Invocation, context: VerbContext): P
     const names = scheduled.map(({ host, path }) => (host === ANY_NODE ? path : `${path} --on ${host}`));
     throw new Fault('RN-CLI-001', 'several backups are scheduled', { next: `Name one: ${names.join(', ')}.` });
   }
-  return backupOrSchedule(
-    invocation.with([only.path], { on: only.host === ANY_NODE || !isOfSchedule ? on : only.host }),
-    context,
-  );
+  if (only.host !== ANY_NODE && !isOfSchedule)
+    throw new Fault('RN-CLI-001', `${only.host} runs that backup with the settings of its schedule`, {
+      next: `To change them, add --every. For a single run, name ${only.path} and run the command on ${only.host}.`,
+    });
+  return backupOrSchedule(invocation.with([only.path], { on: only.host === ANY_NODE ? on : only.host }), context);
 }
 
 function isForHere(invocation: Invocation): boolean {
