@@ -31,6 +31,7 @@ export interface SeriesResult {
   /** Damaged chunks and snapshots that could not be copied again, and generations that were set aside. */
   readonly lostChunks: number;
   readonly lostGenerations: number;
+  readonly repaired: readonly string[];
   readonly pruneFailure?: Failure | undefined;
   readonly withoutRestic?: Failure | undefined;
 }
@@ -202,6 +203,7 @@ export class ChunkSeries {
       verifiedBytes: this.#verifiedBytes + this.snapshots.writer.verifiedBytes,
       lostChunks: [...listed].filter((version) => !this.#present.has(version)).length + lostSnapshots,
       lostGenerations,
+      repaired: this.snapshots.repaired,
       pruneFailure,
       withoutRestic: this.snapshots.withoutRestic,
     };

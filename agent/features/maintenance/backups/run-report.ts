@@ -64,10 +64,11 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
   const vanished = await folder.vanished();
   const vanishedOfVolumes = await folder.volumes().vanished();
   const vanishedOfState = await folder.mesh().vanished();
+  const repaired = [rest, volumes, state].flatMap((part) => part?.repaired ?? []);
   const lost = {
     lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0) + (state?.lostGenerations ?? 0),
     lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0) + (state?.lostChunks ?? 0),
-    repaired: rest.repaired.length,
+    repaired: repaired.length,
     vanished: vanished.length + vanishedOfVolumes.length + vanishedOfState.length,
     wasEmptied: await folder.wasRestarted(),
   };
@@ -87,6 +88,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
     backup: {
       generation: generation.number,
       ...rest,
+      repaired,
       verifiedBytes,
       vanished: lost.vanished,
       wasEmptied: lost.wasEmptied,
@@ -118,7 +120,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
     ...(state !== undefined && state.lostChunks + state.lostGenerations > 0
       ? ['damaged beyond repair: an earlier generation of apps and settings']
       : []),
-    ...rest.repaired.map((name) => `repaired: ${name}`),
+    ...repaired.map((name) => `repaired: ${name}`),
     ...rest.lost.map((name) => `damaged beyond repair: an older version of ${name}`),
     ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0
       ? ['damaged beyond repair: an earlier generation of volumes']

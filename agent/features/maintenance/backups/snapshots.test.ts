@@ -139,7 +139,7 @@ test.each([
   await run();
   sh(damage);
   await expect(archive(1)).rejects.toThrow(/the backup/);
-  expect(await run()).toMatchObject({ failed: [], lostChunks: 0 });
+  expect(await run()).toMatchObject({ failed: [], lostChunks: 0, repaired: ['app/data'] });
   expect(await fetched('album/photo')).toBe(readFileSync(join(top, 'data/album/photo'), 'utf8'));
   change('rm album/photo');
   await run();

@@ -37,6 +37,8 @@ export class Snapshots {
   hasUnfinishedUpload: boolean = false;
   /** Why the first files that became an archive did so. */
   withoutRestic: Failure | undefined;
+  /** The paths whose last snapshot had lost a part, and that were copied again. */
+  readonly repaired: string[] = [];
   readonly #client: AgentClient;
   readonly #context: VerbContext;
   readonly #folder: BackupFolder;
@@ -127,10 +129,13 @@ export class Snapshots {
     const { repository } = this.#folder;
     const { source, etag, path, excludes } = files;
     const tree = earlier && snapshotOf(earlier)?.tree;
-    if (earlier !== undefined && tree !== undefined && !this.#options.verifiesAll) {
+    if (earlier === undefined || tree === undefined) return this.#runRestic(files, earlier, undefined);
+    const isWhole = async (): Promise<boolean> => (await repository.measure(tree)) !== undefined;
+    if (this.#options.verifiesAll) {
+      if (await isWhole()) return this.#runRestic(files, earlier, undefined);
+    } else {
       const isSameSnapshot = 'snapshot' in source && etag === earlier.etag;
       const isUnchanged = isSameSnapshot && earlier.metadata['excludes'] === patternsWithin(path, excludes).join('\n');
-      const isWhole = async (): Promise<boolean> => (await repository.measure(tree)) !== undefined;
       if (isUnchanged && (await isWhole())) return earlier;
       try {
         if (!isUnchanged && (await repository.isWhole(tree))) return await this.#runRestic(files, earlier, earlier);
@@ -138,10 +143,12 @@ export class Snapshots {
         const isFromDamage = isFault(error, 'RN-BACKUP-021') && !(await isWhole());
         if (!isFromDamage) throw error;
       }
-      await this.writer.noteLoss(tree);
-      await this.writer.repair();
     }
-    return this.#runRestic(files, earlier, undefined);
+    await this.writer.noteLoss(tree);
+    await this.writer.repair();
+    const entry = await this.#runRestic(files, earlier, undefined);
+    this.repaired.push(path);
+    return entry;
   }
 
   async #runRestic(files: Files, earlier: Entry | undefined, parent: Entry | undefined): Promise<Entry> {
