@@ -12,6 +12,8 @@ export const AUTOUPDATE_LIMITS = {
   recoveryMs: 10 * MINUTE,
   /** A node may be unreachable this long, as for its reboot. */
   absenceMs: 15 * MINUTE,
+  /** Unexpected errors in a row from one node that end a run. */
+  unexpectedErrorsMax: 5,
   /** Time between checks of a step's progress. */
   pollMs: 2 * SECOND,
   /** Time between checks of whether an installed update has failed since. */

@@ -34,6 +34,7 @@ async function updateNode(
   signal: AbortSignal,
 ): Promise<{ readonly isDone: boolean; readonly text: string }> {
   let answeredAt = clock.mono();
+  let unexpectedErrors = 0;
   for (;;) {
     try {
       const { phase, text } = await rpc.call(node, 'autoupdate.update-here', { run }, { signal });
@@ -41,7 +42,9 @@ async function updateNode(
       answeredAt = clock.mono();
     } catch (error) {
       if (!isFault(error)) throw error;
-      const isFinal = error.code === 'RN-AUTOUPDATE-001' || clock.mono() - answeredAt > LIMITS.absenceMs;
+      unexpectedErrors = error.code === 'RN-CLI-002' ? unexpectedErrors + 1 : 0;
+      const isRefused = error.code === 'RN-AUTOUPDATE-001' || unexpectedErrors >= LIMITS.unexpectedErrorsMax;
+      const isFinal = isRefused || clock.mono() - answeredAt > LIMITS.absenceMs;
       if (isFinal) return { isDone: false, text: error.message };
     }
     await clock.sleep(LIMITS.pollMs, { signal });

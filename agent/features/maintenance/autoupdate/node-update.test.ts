@@ -1,10 +1,14 @@
 import { expect, test, vi } from 'vitest';
+import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { faultFromReport } from '#core/errors/fault.ts';
+import { errorReport } from '#core/node/command-line/report.ts';
 import { DAY, HOUR } from '#core/time/time.ts';
 import { updateNodes } from './node-rollout.ts';
 import { NodeUpdate } from './node-update.ts';
 
 // The node has apt, and its packages need a reboot.
-vi.mock('node:fs', async (original) => ({ ...(await original()), existsSync: () => true, readdirSync: () => [] }));
+vi.mock('node:fs', async (original) => ({ ...(await original()), existsSync: () => true }));
+vi.mock('#agent/platform/workloads/root-script.ts', () => ({ runAsRoot: vi.fn(async () => '6.1\n') }));
 
 const POLICY = { cron: '0 2 * * *', timezone: 'UTC', on: [], mayReboot: true, setAt: 0 };
 const DUE = 10 * DAY + 2 * HOUR;
@@ -49,6 +53,16 @@ test('no node is asked after the first failure', async () => {
   expect(call.mock.calls.map(([node]) => node)).toEqual(['a', 'b']);
 });
 
+test("a node's unexpected errors end the run within seconds", async () => {
+  const call = vi.fn().mockRejectedValue(faultFromReport(errorReport(new Error('EACCES'))));
+  const clock = { mono: () => call.mock.calls.length * 2_000, sleep: vi.fn() };
+  const platform = { members: { list: () => nodes }, clock, rpc: { call } };
+  await expect(
+    updateNodes(platform, { nodePolicy: { local: { get: () => ({ value: POLICY }) } } }, 'run'),
+  ).rejects.toThrow(/stopped at a.*EACCES/);
+  expect(clock.mono()).toBe(10_000);
+});
+
 test.each([
   ['drains, updates and reboots', {}, ['drain', 'update-packages', 'reboot', 'done']],
   ['does not reboot unless it may', { mayReboot: false }, ['drain', 'update-packages', 'done']],
@@ -62,6 +76,7 @@ test.each([
   const sleep = vi.fn();
   const perform = (action) => {
     steps.add(action);
+    if (action === 'update-packages') runAsRoot.mockResolvedValueOnce('6.1\n6.2\n');
     return action;
   };
   const update = new NodeUpdate({
@@ -78,4 +93,5 @@ test.each([
   update.resume();
   await run.mock.results[0].value;
   expect([...steps, update.progress.phase]).toEqual(expected);
+  expect(update.progress.text.includes('a new kernel')).toBe(breaksAt === undefined);
 });

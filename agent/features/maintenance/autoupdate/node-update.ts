@@ -1,12 +1,13 @@
 /** This node's update: drain, install, reboot if needed, check. Each phase is saved, so the next agent continues it. */
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import { nextAfter } from '#agent/features/work/workflows/public/timing.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { MAINTENANCE_SKILL } from '#agent/platform/peers/selection.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type NodeProgress, nodeProgress } from './contract.ts';
 import { stopped } from './errors.ts';
@@ -34,7 +35,11 @@ export function openSlot({ cron, timezone, setAt }: NodePolicy, used: number, no
   return slot <= now + LIMITS.clockSkewMs ? Math.max(slot, now) : undefined;
 }
 
-const installedKernels = (): string[] => (existsSync('/lib/modules') ? readdirSync('/lib/modules') : []);
+/** `ProtectKernelModules` hides the folder from the agent. */
+async function installedKernels(): Promise<string[]> {
+  const listing = await runAsRoot({ script: '[ ! -d "$1" ] || ls "$1"', words: ['/lib/modules'] });
+  return listing.split('\n').filter((name) => name !== '');
+}
 
 export class NodeUpdate {
   readonly #platform: Platform;
@@ -86,7 +91,7 @@ export class NodeUpdate {
       text: '',
       mayReboot: policy.mayReboot,
       healthy,
-      kernels: installedKernels(),
+      kernels: [],
       isDrained: false,
     };
     this.#save(state);
@@ -131,7 +136,7 @@ export class NodeUpdate {
     const { phase, mayReboot, kernels, healthy } = state;
     if (phase === 'draining') {
       if (!existsSync('/usr/bin/apt-get')) return { phase: 'done', text: 'skipped, because it has no apt' };
-      return { phase: 'installing', isDrained: await this.#drain(healthy) };
+      return { phase: 'installing', kernels: await installedKernels(), isDrained: await this.#drain(healthy) };
     }
     this.#setDrained(state.isDrained && phase !== 'checking');
     if (phase === 'checking') {
@@ -143,7 +148,7 @@ export class NodeUpdate {
       return { phase: 'checking', text: `${state.text}; ${await actions.perform('reboot', isResumed)}` };
     const text = await actions.perform('update-packages', isResumed);
     // A new kernel creates that file only if unattended-upgrades is installed.
-    const hasNewKernel = installedKernels().some((kernel) => !kernels.includes(kernel));
+    const hasNewKernel = (await installedKernels()).some((kernel) => !kernels.includes(kernel));
     const needsReboot = hasNewKernel || existsSync('/run/reboot-required');
     return {
       phase: needsReboot && mayReboot ? 'rebooting' : 'checking',
