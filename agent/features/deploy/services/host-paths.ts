@@ -2,12 +2,13 @@
 import { mkdir, stat, statfs } from 'node:fs/promises';
 import { TAR_OPTIONS } from '#agent/features/deploy/volumes/public/tar-options.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { HOST_PATHS_SCRIPT } from './shell/scripts.ts';
 
 export interface HostPaths {
-  /** `unknown` inside a folder that the agent may not enter. A device counts as a file. */
+  /** `unknown` if the lookup fails. A device counts as a file. */
   kindOf(path: string): Promise<'file' | 'folder' | 'missing' | 'unknown'>;
   /** The path without links. Throws if it or its disk is missing. */
   resolve(path: string): Promise<string>;
@@ -37,10 +38,27 @@ export function shared<Result>(lookUp: (path: string) => Promise<Result>): typeo
   };
 }
 
+/** Asking as root starts a process, so a path that was found counts as present for this long. */
+const FOUND_MS = 5 * MINUTE;
+const foundAsRoot = new Map<string, { readonly kind: 'file' | 'folder'; readonly until: number }>();
+
+/** The agent has no capabilities, so it cannot enter a private folder such as a home. */
+const lookUpAsRoot: HostPaths['kindOf'] = async (path) => {
+  const known = foundAsRoot.get(path);
+  if (known !== undefined && systemClock.mono() < known.until) return known.kind;
+  const kind = await runAsRoot(scriptFor('kind', path)).catch(() => 'unknown');
+  if (kind !== 'file' && kind !== 'folder') return kind === 'missing' ? kind : 'unknown';
+  foundAsRoot.set(path, { kind, until: systemClock.mono() + FOUND_MS });
+  return kind;
+};
+
 const lookUp: HostPaths['kindOf'] = (path) =>
   stat(path).then(
     (found) => (found.isDirectory() ? 'folder' : 'file'),
-    ({ code }: NodeJS.ErrnoException) => (code === 'ENOENT' || code === 'ENOTDIR' ? 'missing' : 'unknown'),
+    ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'EACCES') return lookUpAsRoot(path);
+      return code === 'ENOENT' || code === 'ENOTDIR' ? 'missing' : 'unknown';
+    },
   );
 
 const linux: HostPaths = {

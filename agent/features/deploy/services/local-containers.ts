@@ -39,7 +39,6 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
   return group;
 }
 
-/** A path in a folder that the agent may not enter does not count as missing. */
 export async function missingPaths({ machine }: Platform, paths: readonly string[]): Promise<readonly string[]> {
   const kinds = await Promise.all(paths.map((path) => machine.use(HOST_PATHS).kindOf(path)));
   return paths.filter((_path, index) => kinds[index] === 'missing');

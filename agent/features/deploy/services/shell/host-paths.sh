@@ -10,6 +10,10 @@ SINGLE_FILE=.robonet-file
 STAGING=.robonet-restore
 staging=$path/$STAGING
 
+kind() {
+  if [ -d "$path" ]; then printf folder; elif [ -e "$path" ]; then printf file; else printf missing; fi
+}
+
 resolve() {
   [ -e "$path" ] || refuse 'it does not exist'
   # The empty mount point of an absent disk must not replace the backup of its files.
