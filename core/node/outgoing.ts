@@ -22,6 +22,8 @@ export interface OutgoingRequest {
   readonly httpsProxy?: string | undefined;
   /** The request fails if connecting, or a later silence of the server, takes this long. */
   readonly idleMs?: number;
+  /** The only certificate authorities to trust, as PEM. */
+  readonly ca?: string | undefined;
 }
 
 /** Without the brackets of an IPv6 address. */
@@ -33,12 +35,12 @@ export const isLoopback = (host: string): boolean =>
 /** One request on its own connection. Redirects are returned, not followed. It avoids `fetch`, which would stay in the agent's memory. */
 export async function sendOutgoing(
   url: URL,
-  { method, headers, body, signal, isDirect = false, httpsProxy, idleMs }: OutgoingRequest,
+  { method, headers, body, signal, isDirect = false, httpsProxy, idleMs, ca }: OutgoingRequest,
 ): Promise<IncomingMessage> {
   const host = hostOf(url);
   const isTls = url.protocol === 'https:';
   const { request, Agent } = isTls ? await import('node:https') : await import('node:http');
-  const tls = isTls ? { secureContext: await systemTrust() } : {};
+  const tls = isTls ? { secureContext: await trustIn(ca) } : {};
   const variables = httpsProxy === undefined ? process.env : { ...process.env, https_proxy: httpsProxy };
   const proxy = isDirect || isLoopback(host) ? undefined : proxyFor(host, isTls, variables);
   const silent = new AbortController();
@@ -48,7 +50,7 @@ export async function sendOutgoing(
     // Node's agent connects to the proxy, and gives each of its addresses a time limit.
     const route =
       proxy === undefined
-        ? await directRoute(host, Number(url.port || (isTls ? 443 : 80)), isTls, either)
+        ? await directRoute(host, Number(url.port || (isTls ? 443 : 80)), tls.secureContext, either)
         : {
             agent: new Agent({
               proxyEnv: { http_proxy: proxy, https_proxy: proxy },
@@ -74,18 +76,18 @@ export async function sendOutgoing(
 async function directRoute(
   host: string,
   port: number,
-  isTls: boolean,
+  secureContext: SecureContext | undefined,
   signal: AbortSignal,
 ): Promise<{ defaultPort: number; createConnection(): Socket }> {
-  const tls = isTls ? { ...(await import('node:tls')), secureContext: await systemTrust() } : undefined;
+  const tls = secureContext && (await import('node:tls'));
   const socket = await connectOutgoing(host, port, signal);
   const secured = tls?.connect({
     socket,
     host,
-    secureContext: tls.secureContext,
+    secureContext,
     ...(isIP(host) === 0 && { servername: host }),
   });
-  return { defaultPort: isTls ? 443 : 80, createConnection: () => secured ?? socket };
+  return { defaultPort: tls === undefined ? 80 : 443, createConnection: () => secured ?? socket };
 }
 
 /** A TCP connection to the first address of `host` that answers. `signal` also ends the connection. */
@@ -145,6 +147,10 @@ function mostSpecific(errors: readonly NodeJS.ErrnoException[]): Error {
 
 function causeOf(error: Error): Error {
   return error instanceof AggregateError ? mostSpecific(error.errors as Error[]) : error;
+}
+
+async function trustIn(ca: string | undefined): Promise<SecureContext> {
+  return ca === undefined ? systemTrust() : (await import('node:tls')).createSecureContext({ ca });
 }
 
 let trust: SecureContext | undefined;

@@ -76,7 +76,7 @@ async function apply(client: AgentClient, settings: DomainSettings, context: Ver
   const failed = (text: string): Fault => new Fault(errors['RN-INGRESS-003'], printable(text));
   await approved(client, { ...(await client.call('ingress.set-https', { domain: settings })), value: null }, context);
   const told = new Set<string>();
-  const issued = await awaitView(client, signal, 20 * MINUTE, ({ domain }) => {
+  const issued = await awaitView(client, signal, 40 * MINUTE, ({ domain }) => {
     if (domain === null) return true;
     const { step, failure, isIssued } = domain;
     if (step !== null && !told.has(step)) output.note(printable(`*.${settings.domain}: ${step}`));

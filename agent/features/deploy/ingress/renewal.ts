@@ -22,6 +22,8 @@ const CHECK_MS = 6 * HOUR;
 /** The least time between two updates of the address record, and after a failed one. */
 const RECORD_PAUSE_MS = 5 * SECOND;
 const RECORD_RETRY_MS = 2 * MINUTE;
+/** A hosted provider has many servers behind each address, and the authority asks from several places. */
+const ANYCAST_LAG_MS = 30 * SECOND;
 
 export class Renewal {
   readonly #platform: Platform;
@@ -192,6 +194,7 @@ export class Renewal {
       try {
         this.#record.step = `waiting for the name servers of ${zone.name}, which can take minutes`;
         await awaitText(zone, name, value, this.#signal);
+        if (settings.endpoint === undefined) await this.#platform.clock.sleep(ANYCAST_LAG_MS, { signal: this.#signal });
         this.#record.step = 'waiting for the certificate authority';
         await validate();
       } finally {

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { certificateRequest, renewalIdOf } from '#agent/platform/http/certificate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { type WebRequest, webRequest, type WebResponse } from './web-request.ts';
+import { retryAfterOf, type WebRequest, webRequest, type WebResponse } from './web-request.ts';
 
 const NONCE_TRIES_MAX = 10;
 const POLLING_MS_MAX = 5 * MINUTE;
@@ -194,9 +194,4 @@ function read<Value>(schema: z.ZodType<Value>, { json }: WebResponse): Value {
   const result = schema.safeParse(json);
   if (!result.success) throw new Error('the server does not answer as an ACME server does; check --acme-directory');
   return result.data;
-}
-
-/** A date is measured against the server's own clock. */
-function retryAfterOf({ headers: { 'retry-after': value = '', date = '' } }: WebResponse): number {
-  return /^\d+$/.test(value) ? Number(value) * SECOND : Math.max(0, Date.parse(value) - Date.parse(date) || 0);
 }

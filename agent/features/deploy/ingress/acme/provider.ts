@@ -4,7 +4,7 @@ export interface DnsProvider {
   /** Other TXT values of the name stay, because another client may be using them. */
   addText(name: string, value: string): Promise<void>;
   removeText(name: string, value: string): Promise<void>;
-  /** Replaces the name's A and CNAME records. */
+  /** Replaces the name's addresses and aliases. */
   setAddresses?(name: string, addresses: readonly string[]): Promise<void>;
 }
 

@@ -1,7 +1,8 @@
 // The servers here are mocks of the providers' APIs.
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { listen } from '#test/kit/web-server.ts';
 import { plainTokenOf, tsigKeyOf } from './tokens.ts';
 import { cloudflare, duckdns, porkbun } from './web-providers.ts';
@@ -93,4 +94,25 @@ test('tokens are read as other tools write them', () => {
     expect(plainTokenOf(token)).toBe('a-b');
   expect(() => tsigKeyOf('YWJj')).toThrow('form');
   expect(() => plainTokenOf('a\nb')).toThrow('form');
+});
+
+test("Porkbun's rate limit is waited out, but not without end", async () => {
+  const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue();
+  onTestFinished(() => sleep.mockRestore());
+  const statuses = [503, 202, 200, 429, 200];
+  const server = createServer((_, response) => {
+    const status = statuses.shift() ?? 503;
+    response.writeHead(status, status === 429 ? { 'retry-after': '60' } : {});
+    response.end(status === 200 ? '{"status":"SUCCESS"}' : '<html>');
+  });
+  const endpoint = `http://127.0.0.1:${await listen(server)}`;
+  const provider = porkbun({
+    token: 'pk1_a sk1_b',
+    zone: 'example.test',
+    endpoint,
+    signal: new AbortController().signal,
+  });
+  await provider.addText('a.example.test', 'v');
+  expect(sleep.mock.calls.map(([ms]) => ms)).toEqual([2_000, 4_000, 60_000]);
+  await expect(provider.addText('a.example.test', 'v')).rejects.toThrow('status 503');
 });

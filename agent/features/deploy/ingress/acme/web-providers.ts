@@ -1,8 +1,10 @@
 /** The DNS providers with an HTTP API: Cloudflare (v4), Porkbun (v3) and Duck DNS. */
 import * as z from 'zod';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import { type DnsProvider, type ProviderOptions, RECORD_TTL_SECONDS } from './provider.ts';
 import { plainTokenOf, porkbunKeysOf } from './tokens.ts';
-import { webRequest } from './web-request.ts';
+import { retryAfterOf, type WebRequest, webRequest, type WebResponse } from './web-request.ts';
 
 const records = z.array(z.object({ id: z.coerce.string(), name: z.string(), type: z.string(), content: z.string() }));
 const cloudflareReply = z.object({
@@ -11,6 +13,19 @@ const cloudflareReply = z.object({
   result: z.unknown().optional(),
 });
 const porkbunReply = z.object({ status: z.string(), message: z.string().optional(), records: records.default([]) });
+
+/** Porkbun allows about one request a second. Beyond that it responds with 503, or its firewall with 202. */
+const RATE_LIMITED = [202, 429, 503];
+const RETRY_PAUSE_MS_MAX = 5 * MINUTE;
+
+async function requestWithRetries(url: string, request: WebRequest): Promise<WebResponse> {
+  for (let pauseMs = 2 * SECOND; ; pauseMs *= 2) {
+    const response = await webRequest(url, request);
+    pauseMs = Math.max(pauseMs, retryAfterOf(response));
+    if (!RATE_LIMITED.includes(response.status) || pauseMs > RETRY_PAUSE_MS_MAX) return response;
+    await systemClock.sleep(pauseMs, { signal: request.signal });
+  }
+}
 
 interface RecordApi {
   /** May return those of other names too. */
@@ -34,8 +49,8 @@ function providerOf(api: RecordApi): DnsProvider {
     },
     // Old addresses go last, so that no resolver caches an empty answer.
     setAddresses: async (name, addresses) => {
-      const before = await find(name, 'A', 'CNAME');
-      for (const { id, type } of before) if (type === 'CNAME') await api.delete(id);
+      const before = await find(name, 'A', 'CNAME', 'ALIAS');
+      for (const { id, type } of before) if (type !== 'A') await api.delete(id);
       for (const address of addresses)
         if (!before.some(({ content }) => content === address)) await api.create(name, 'A', address);
       for (const { id, type, content } of before)
@@ -52,7 +67,7 @@ export async function cloudflare({
 }: ProviderOptions): Promise<DnsProvider> {
   const headers = { authorization: `Bearer ${plainTokenOf(token)}` };
   const call = async (method: string, path: string, json?: object): Promise<unknown> => {
-    const response = await webRequest(endpoint + path, { method, headers, json, signal });
+    const response = await requestWithRetries(endpoint + path, { method, headers, json, signal });
     const reply = cloudflareReply.safeParse(response.json).data;
     if (reply?.success === true) return reply.result;
     throw new Error(`Cloudflare refused: ${reply?.errors?.[0]?.message ?? `status ${String(response.status)}`}`);
@@ -83,7 +98,7 @@ export function porkbun({
 }: ProviderOptions): DnsProvider {
   const keys = porkbunKeysOf(token);
   const call = async (path: string, fields?: object): Promise<z.infer<typeof porkbunReply>> => {
-    const response = await webRequest(`${endpoint}/dns/${path}`, {
+    const response = await requestWithRetries(`${endpoint}/dns/${path}`, {
       method: 'POST',
       json: { ...keys, ...fields },
       signal,
@@ -104,7 +119,7 @@ export function porkbun({
 export function duckdns({ token, signal, endpoint = 'https://www.duckdns.org' }: ProviderOptions): DnsProvider {
   const update = async (name: string, fields: Readonly<Record<string, string>>): Promise<void> => {
     const query = new URLSearchParams({ domains: name.split('.').at(-3) ?? '', token: plainTokenOf(token), ...fields });
-    const { status, text } = await webRequest(`${endpoint}/update?${query.toString()}`, { signal });
+    const { status, text } = await requestWithRetries(`${endpoint}/update?${query.toString()}`, { signal });
     if (text.startsWith('OK')) return;
     throw new Error(
       `Duck DNS refused: ${text.startsWith('KO') ? 'the token is wrong, or the domain is not yours' : `status ${String(status)}`}`,

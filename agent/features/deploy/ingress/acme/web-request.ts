@@ -1,8 +1,7 @@
-/** One request to an ACME server or a DNS provider. `fetch` cannot be given a certificate authority. */
-import { once } from 'node:events';
-import { type IncomingHttpHeaders, type IncomingMessage, request as plainRequest } from 'node:http';
-import { request as secureRequest } from 'node:https';
+/** One request to an ACME server or a DNS provider. */
+import type { IncomingHttpHeaders } from 'node:http';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { sendOutgoing } from '#core/node/outgoing.ts';
 import { SECOND } from '#core/time/time.ts';
 
 const REQUEST_MS_MAX = 30 * SECOND;
@@ -29,13 +28,13 @@ export async function webRequest(
   url: string,
   { method = 'GET', headers, json, ca, signal }: WebRequest,
 ): Promise<WebResponse> {
-  const { host, protocol } = new URL(url);
+  const { host } = new URL(url);
   const timeout = AbortSignal.timeout(REQUEST_MS_MAX);
   try {
-    const request = (protocol === 'https:' ? secureRequest : plainRequest)(url, {
+    const response = await sendOutgoing(new URL(url), {
       method,
       ca,
-      agent: false,
+      body: json === undefined ? undefined : JSON.stringify(json),
       signal: AbortSignal.any([signal, timeout]),
       headers: {
         'user-agent': 'roboNet',
@@ -43,9 +42,6 @@ export async function webRequest(
         ...headers,
       },
     });
-    request.end(json === undefined ? undefined : JSON.stringify(json));
-    const [response] = (await once(request, 'response')) as [IncomingMessage];
-    request.on('error', (error) => response.destroy(error));
     let text = '';
     for await (const part of response.setEncoding('utf8')) {
       text += part as string;
@@ -66,4 +62,9 @@ function parseJson(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** A date is measured against the server's own clock. */
+export function retryAfterOf({ headers: { 'retry-after': value = '', date = '' } }: WebResponse): number {
+  return /^\d+$/.test(value) ? Number(value) * SECOND : Math.max(0, Date.parse(value) - Date.parse(date) || 0);
 }
