@@ -75,6 +75,7 @@ test('a restored volume does not get back what the app had deleted, but gets lat
 });
 
 test('a file that the owner removed is deleted, and returns with the earlier version', async () => {
+  await merge({ main: '1' });
   await merge({ main: '1', site: '1' });
   await merge({ main: '1' }, { unread: ['large'] });
   expect(readdirSync(volume)).toEqual(['main']);
@@ -87,6 +88,7 @@ test.each([
   ['their folder was not read', { unread: ['db'] }, '1'],
   ['the app has changed one of them', {}, '2'],
 ])('missing files stay if %s', async (_why, options, index) => {
+  await merge({ main: '1' });
   await merge({ main: '1', 'db/table': '1', 'db/index': '1' });
   writeFileSync(join(volume, 'db/index'), index);
   for (const main of ['2', '3']) await merge({ main }, options);
@@ -139,6 +141,7 @@ async function plan(files, ownerFiles?, by = {}) {
 }
 
 test('a plan asks before it deletes, refuses a conflict, and names one that arose after the last plan', async () => {
+  await merge({ main: 'first' });
   await merge({ main: 'first', site: '1' });
   const { effects, digest } = await plan({ main: 'edited' });
   expect(effects).toContainEqual(expect.objectContaining({ kind: 'file-deleted', level: 'confirm' }));
@@ -161,3 +164,18 @@ test('a settled conflict stays settled when the app saves the file again on exit
   expect(await merge({ main: 'a\nb' })).toEqual([]);
   expect(read('main')).toEqual(['saved on exit']);
 });
+
+test.each(['imported', 'sent', 'tracked by release 0.3'])(
+  'clearing a folder that was %s deletes nothing',
+  async (how) => {
+    const library = { '.marker': '', 'old.jpg': '1' };
+    if (how === 'imported') for (const [path, text] of Object.entries(library)) writeFileSync(join(volume, path), text);
+    await merge(library);
+    await merge({ ...library, 'new.jpg': '2' });
+    const { added: _, ...released } = JSON.parse(await editor.readManifest(volume));
+    if (how.endsWith('0.3')) await editor.writeManifest(volume, JSON.stringify(released));
+    expect((await plan({ '.marker': '' })).effects).toMatchObject([{ kind: 'file-kept' }]);
+    for (const text of ['', 'edited']) await merge({ '.marker': text });
+    expect(read('old.jpg', 'new.jpg')).toEqual(['1', '2']);
+  },
+);

@@ -18,6 +18,8 @@ const manifest = z.object({
   origin: z.string().optional(),
   /** The files that came from the owner and were still in the folder. No other is ever deleted. */
   owned: z.array(z.string()).default([]),
+  /** Those of `owned` that came after the first copy. That copy may be the app's data, as after a move from Docker. */
+  added: z.array(z.string()).default([]),
 });
 type Manifest = z.infer<typeof manifest>;
 
@@ -61,6 +63,7 @@ export function adoptFiles(
     executables,
     origin,
     owned: hashes.map(([path]) => path),
+    added: [],
   });
 }
 
@@ -101,8 +104,9 @@ export async function compareFiles(
   }
   const owned = new Set(delivered?.origin === listing.origin ? delivered.owned : []);
   const deletable = result.removed.filter((path) => owned.has(path));
+  const added = new Set(delivered?.added);
   // Otherwise the owner has cleared out an old copy of the app's data, of which no part may go.
-  if (!deletable.some((path) => changedByApp.has(path))) {
+  if (deletable.every((path) => added.has(path) && !changedByApp.has(path))) {
     result.deleted = deletable;
     result.removed = result.removed.filter((path) => !owned.has(path));
   }
@@ -159,8 +163,10 @@ export async function mergeFiles(
     ...[...base].filter(([path]) => isInFolder(path) || removed.includes(path)),
     ...listing.hashes.filter(([path]) => !kept.includes(path)),
   ]);
-  const owned = [...(before?.owned ?? []).filter(isInFolder), ...sent.filter((path) => !base.has(path))];
+  const created = sent.filter((path) => !base.has(path));
+  const owned = [...(before?.owned ?? []).filter(isInFolder), ...created];
+  const added = base.size === 0 ? [] : [...(before?.added ?? []).filter(isInFolder), ...created];
   const { executables, origin } = listing;
-  await writeManifest(editor, volume, { digest, hashes: [...hashes], executables, origin, owned });
+  await writeManifest(editor, volume, { digest, hashes: [...hashes], executables, origin, owned, added });
   return kept;
 }
