@@ -105,12 +105,16 @@ export class ContainerMonitor {
 
     const down = inState('restarting', 'failed');
     const [unready] = inState('waiting', 'starting', 'unhealthy');
-    const unreachable = inState('running', 'healthy', 'completed').flatMap((each) => this.#unreachable(each) ?? []);
+    const exited = inState('completed').filter(({ published = [] }) => published.length > 0);
+    const notListening = inState('running', 'healthy').flatMap((each) => {
+      const why = this.#whyNotListening(each);
+      return why === undefined ? [] : { name: each.name, why: `container ${each.name} ${why}` };
+    });
     const names =
       waiting === undefined
         ? this.#checks.names(containers.filter(({ unit }) => unit['SubState'] === 'running'))
         : 'starting';
-    const culprits = [down, inState('unhealthy'), inState('starting'), unreachable].find(({ length }) => length > 0);
+    const culprits = [down, inState('unhealthy'), inState('starting'), exited].find(({ length }) => length > 0);
     const isLeftToPolicy = ({ state, hasRestartLimit }: Observed): boolean =>
       hasRestartLimit === true && (state === 'restarting' || state === 'failed');
     this.failing =
@@ -120,6 +124,7 @@ export class ContainerMonitor {
     const usages = containers.map(({ name }) => usageOf(containerUnit(service, name), this.#pidOf(name)));
     const sum = (key: 'cpuSeconds' | 'memoryBytes'): number => usages.reduce((total, each) => total + each[key], 0);
     const ofContainer = unready && `container ${unready.name} is ${unready.state}`;
+    const ofExited = exited[0] && `container ${exited[0].name} has exited, so its ports are closed`;
     return {
       version: !isStarting && (isUnfinished || wasStopped) ? PARTLY_STOPPED : version,
       pid: down.length === 0 ? Number(parent['ExecMainPID']) + restarts : 0,
@@ -129,10 +134,10 @@ export class ContainerMonitor {
       containers: containers.map(({ name, state }) => ({ name, state })),
       ...(plan.version === undefined && { restartsTogether: true }),
       ...(isStopping(parent) && { isStopping: true }),
+      notListening,
+      hasBrokenDns: names === 'unhealthy',
       unready:
-        names === 'unhealthy'
-          ? NAME_PROBLEMS[names]
-          : (waiting ?? ofContainer ?? unreachable[0]?.why ?? NAME_PROBLEMS[names]),
+        names === 'unhealthy' ? NAME_PROBLEMS[names] : (waiting ?? ofContainer ?? ofExited ?? NAME_PROBLEMS[names]),
     };
   }
 
@@ -190,14 +195,8 @@ export class ContainerMonitor {
   }
 
   /** Podman accepts a published port whether or not the container uses it. */
-  #unreachable(container: Observed): (Observed & { readonly why: string }) | undefined {
-    const { name, state, published = [] } = container;
-    if (published.length === 0) return undefined;
-    const why = state === 'completed' ? 'has exited, so its ports are closed' : this.#whyNotListening(container);
-    return why === undefined ? undefined : { ...container, why: `container ${name} ${why}` };
-  }
-
   #whyNotListening({ name, published = [] }: PlannedContainer): string | undefined {
+    if (published.length === 0) return undefined;
     const pid = this.#pidOf(name);
     const signs = `${pid} ${socketCountsOf(pid)}`;
     const known = this.#listening.get(name);

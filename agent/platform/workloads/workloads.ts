@@ -75,6 +75,10 @@ export interface ProcessState {
   readonly isFrozen?: boolean;
   /** Why a container is not ready. */
   readonly unready?: string | undefined;
+  /** The running containers that listen on none of their published ports. */
+  readonly notListening?: readonly { readonly name: string; readonly why: string }[];
+  /** Its containers cannot resolve each other, which a restart of all may repair. */
+  readonly hasBrokenDns?: boolean;
 }
 
 export interface OutputLine {

@@ -12,12 +12,17 @@ export class AppProgram implements Program {
   readonly context: ProgramContext;
   readonly ports: readonly number[];
   ending: 'stopped' | 'killed' | undefined;
+  httpStatus: number | null | undefined;
+  /** Fails its health check without spoiling anything. */
+  isBusy: boolean;
   readonly #behaviour: Behaviour;
 
   constructor(host: FakeHost, context: ProgramContext) {
-    const { BEHAVIOUR = 'good', PORT } = context.environment;
+    const { BEHAVIOUR = 'good', PORT, BUSY, HTTP_STATUS } = context.environment;
     this.context = context;
     this.ports = PORT === undefined ? [] : [Number(PORT)];
+    this.isBusy = BUSY !== undefined;
+    this.httpStatus = HTTP_STATUS === undefined ? undefined : Number(HTTP_STATUS) || null;
     this.#behaviour = BEHAVIOUR as Behaviour;
     if (this.#behaviour === 'good') return;
     for (const volume of context.volumes.values()) volume.write(SPOILT_FILE, context.version);
@@ -25,7 +30,7 @@ export class AppProgram implements Program {
   }
 
   isHealthy(): boolean {
-    return this.#behaviour === 'good' && this.ending === undefined;
+    return this.#behaviour === 'good' && !this.isBusy && this.ending === undefined;
   }
 
   onEnd(how: 'stopped' | 'killed'): void {

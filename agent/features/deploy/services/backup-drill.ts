@@ -22,6 +22,7 @@ import { Health } from './health.ts';
 import { prepareGroup } from './local-containers.ts';
 import type { Parts } from './parts.ts';
 import { checkPort } from './probe.ts';
+import { whyFrontendIsClosed } from './serving.ts';
 import { workloadOf } from './supervisor.ts';
 import { endpointsOf, isolated } from './saved-service.ts';
 import { HOST_PATHS, type HostPaths } from './host-paths.ts';
@@ -159,7 +160,11 @@ export class Drills {
       await clock.sleep(SECOND, { signal });
       const state = await workloads.services.inspect(COPY);
       if (state === undefined) throw new Error('its containers were stopped');
-      const failure = state.unready ?? (await this.#checkPort(spec)) ?? (await runCommand(spec.healthCommand));
+      const failure =
+        state.unready ??
+        whyFrontendIsClosed(spec, state) ??
+        (await this.#checkPort(spec)) ??
+        (await runCommand(spec.healthCommand));
       const hasFailed = health.observe(state, failure, clock.mono());
       const { status } = health;
       if (hasFailed || state.containers?.some((each) => each.state === 'failed') === true)

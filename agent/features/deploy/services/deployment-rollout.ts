@@ -54,9 +54,13 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   }
   if (isHealthy) return { phase: 'done', progress, error: null };
   if (!canUndo && stalled != null) return failed(unhealthy(`${name} is stalled: ${stalled}`));
-  if (!canUndo && failing !== undefined)
+  const isLeftRunning = failing?.isLeftRunning === true;
+  const effect = isLeftRunning
+    ? 'It keeps running, because stopping it during a migration could damage its data.'
+    : undefined;
+  if (failing !== undefined && (!canUndo || isLeftRunning))
     return {
-      ...failed(unhealthy(`${name} is failing on ${failing.node}: ${failing.detail ?? ''}`)),
+      ...failed(unhealthy(`${name} is failing on ${failing.node}: ${failing.detail ?? ''}`, effect)),
       failedOn: failing.node,
     };
   const waitsForNode = unplaced !== null && updated.every((replica) => replica.state === 'healthy');

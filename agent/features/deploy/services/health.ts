@@ -12,9 +12,12 @@ interface Observation {
   readonly containers?: ReplicaStatus['containers'];
 }
 
+/** When failed checks restart a process. One that has not passed yet may be migrating its data. */
+export type RestartRule = 'always' | 'once-passed' | 'never';
+
 export class Health {
   readonly #startPeriodMs: number;
-  #state: Pick<ReplicaStatus, 'state' | 'detail' | 'isBlocked' | 'exitCode' | 'failedToStart'> = {
+  #state: Pick<ReplicaStatus, 'state' | 'detail' | 'isBlocked' | 'exitCode' | 'failedToStart' | 'isLeftRunning'> = {
     state: 'starting',
     detail: null,
   };
@@ -60,6 +63,12 @@ export class Health {
 
   get isWaiting(): boolean {
     return this.#waits.size > 0;
+  }
+
+  /** Whether this process is new enough that its published ports are waited for. */
+  awaitsPorts(pid: number, now: number): boolean {
+    const { pid: known, hasPassed, since } = this.#process;
+    return pid !== known || (!hasPassed && now - since < Math.min(LIMITS.listenMs, this.#startPeriodMs));
   }
 
   waitAt(now: number): Pick<ReplicaStatus, 'wait'> {
@@ -114,6 +123,7 @@ export class Health {
     failure: string | null,
     now: number,
     lacksMemory = false,
+    rule: RestartRule = 'always',
   ): boolean {
     const exits = restarts + Number(pid === 0);
     const seen = this.#supervised?.exits ?? restarts;
@@ -133,7 +143,7 @@ export class Health {
       this.fail(`${failure}, while the node lacks memory`, 0);
       return false;
     }
-    if (failure !== null) return this.#onFailedCheck(failure, now);
+    if (failure !== null) return this.#onFailedCheck(failure, now, rule);
     this.#process.failedChecks = 0;
     this.#process.hasPassed = true;
     this.#healthy = { from: this.#state.state === 'healthy' ? this.#healthy.from : now, to: now };
@@ -164,12 +174,23 @@ export class Health {
     this.#state = { ...this.#state, failedToStart: true };
   }
 
-  #onFailedCheck(failure: string, now: number): boolean {
+  /** Does not count towards a rollback or a move, either of which would stop it. */
+  leaveRunning(detail: string): void {
+    this.fail(detail, 0);
+    this.#state = { ...this.#state, isLeftRunning: true };
+  }
+
+  #onFailedCheck(failure: string, now: number, rule: RestartRule): boolean {
     const current = this.#process;
     current.failedChecks += 1;
     const mustRestart = current.hasPassed
       ? current.failedChecks >= LIMITS.failedChecksMax
       : now - current.since >= this.#startPeriodMs;
+    const mayRestart = rule === 'always' || (rule === 'once-passed' && current.hasPassed);
+    if (mustRestart && !mayRestart) {
+      this.leaveRunning(failure);
+      return false;
+    }
     if (current.hasPassed || mustRestart) this.fail(failure, Number(mustRestart));
     else if (this.#state.state === 'starting') this.#state = { state: 'starting', detail: failure };
     this.#countEarly(Number(mustRestart));

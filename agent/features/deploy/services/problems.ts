@@ -264,11 +264,20 @@ function failing(
     recoveries = 0,
     isBlocked = false,
     failedToStart = false,
+    isLeftRunning = false,
+    isServing = false,
+    closedPort,
   }: NodeReport['replicas'][number],
   restore: Advice | string,
 ): readonly Problem[] {
   const isLooping = failures >= LIMITS.crashLoopFailures;
   if (state !== 'failing' && !isLooping) {
+    if (closedPort !== undefined) {
+      const advice = advise`Read ${logsOf(name)}. Correct the port, or remove it if it is unused.`;
+      return [
+        { code: 'SERVICE_FAILING', severity: 'warning', text: `service ${name} runs, but ${closedPort}`, ...advice },
+      ];
+    }
     if (recoveries < LIMITS.recoveriesMax) return [];
     const restart = remedy('dismisses', `service update ${name} --restart`, ['services.restart', { name }], {
       role: 'admin-key',
@@ -287,7 +296,7 @@ function failing(
   return [
     {
       code: 'SERVICE_FAILING',
-      severity: isLooping || isBlocked ? 'critical' : 'warning',
+      severity: isLooping || isBlocked || (isLeftRunning && !isServing) ? 'critical' : 'warning',
       subject: name,
       text,
       summary: isBlocked ? 'cannot start without the volumes' : undefined,

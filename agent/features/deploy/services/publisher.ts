@@ -200,6 +200,7 @@ export class Publisher {
         if (!isUpdating && earlier?.containers !== undefined)
           return { node, http: httpPortOf({ ...earlier, publish: spec.publish }), state: 'healthy', detail: 'healthy' };
         if (isUpdating) return { node, http, state: 'pending', detail: 'being updated', isUpdating };
+        if (status?.isServing === true) return { node, http, state: 'healthy', detail: 'healthy' };
         const { state = 'starting', detail } = status ?? {};
         return {
           node,

@@ -5,7 +5,8 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { startPeriodOf } from './public/containers.ts';
 import type { ReplicaStatus } from './contract.ts';
-import { Health } from './health.ts';
+import { Health, type RestartRule } from './health.ts';
+import { frontendsWork, sharersOf, whyFrontendIsClosed } from './serving.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { probe } from './probe.ts';
 import type { Assignment } from './records.ts';
@@ -63,6 +64,10 @@ export class Replica {
   #health: Health;
   #running: ProcessState | undefined;
   #start: Start | undefined;
+  /** Only side containers keep it from being healthy. It lasts through their restart. */
+  #isServing = false;
+  /** The containers behind its name have listened since it was assigned, so their ports are not optional. */
+  #hasListened = false;
   #progress = '';
   #failureReportedAt = -Infinity;
   /** The values that the running process got, for its health command. */
@@ -83,7 +88,9 @@ export class Replica {
   }
 
   get status(): ReplicaStatus {
-    const { version } = this.assignment;
+    const { version, spec } = this.assignment;
+    const isHealthy = this.#health.status.state === 'healthy';
+    const closedPort = isHealthy ? this.#running && whyFrontendIsClosed(spec, this.#running) : undefined;
     const { version: runningVersion = version, containers, restartsTogether } = this.#running ?? {};
     return {
       version,
@@ -92,6 +99,8 @@ export class Replica {
       ...this.#health.waitAt(systemClock.mono()),
       ...this.#host.update.statusOf(version),
       ...this.#usage?.figures,
+      ...(this.#isServing && { isServing: true }),
+      ...(closedPort !== undefined && { closedPort }),
       ...(containers && { containers }),
       ...(restartsTogether === true && { restartsTogether }),
       ...(this.#isWanted ? {} : { state: 'stopping' }),
@@ -123,6 +132,8 @@ export class Replica {
   }
 
   #startOver(): void {
+    this.#isServing = false;
+    this.#hasListened = false;
     this.#start = undefined;
     this.#failureReportedAt = -Infinity;
     this.#health = new Health(startPeriodOf(this.assignment.spec));
@@ -138,8 +149,8 @@ export class Replica {
       // If systemd does not respond, the first error is the one to report.
       const isStopping = await this.#host.supervisor.isSystemStopping().catch(() => false);
       if (!isStopping && this.#host.update.phase === 'trial') {
-        this.#host.update.reject({ detail: messageOf(error), isInterrupted: false });
-        return 0;
+        this.#host.update.onTrialError(messageOf(error));
+        return LIMITS.firstCheckMs;
       }
       if (isStopping) health.wait(new Wait('shutdown', 'the node is shutting down'), systemClock.mono());
       else if (this.#running?.version !== this.assignment.version) health.failToStart(messageOf(error));
@@ -189,6 +200,8 @@ export class Replica {
       start: this.#start?.phase ?? 'none',
     };
     if (health !== this.#health) return 0;
+    const isUp = running !== undefined && (facts.process === 'assigned' || facts.process === 'other');
+    this.#isServing &&= isUp && frontendsWork(assignment.spec, running);
     const outcome = await this.#perform(nextStep(facts), { assignment, health, running, facts });
     if (outcome instanceof Wait) {
       const now = systemClock.mono();
@@ -206,7 +219,7 @@ export class Replica {
       case 'prepare':
         return this.#prepare(round);
       case 'hold-clients':
-        await update.begin(round.assignment);
+        await update.begin(round.assignment, round.running);
         return 0;
       case 'stop-earlier':
         return this.#stopEarlier();
@@ -259,7 +272,9 @@ export class Replica {
     const start = this.#prepared();
     const { assignment, secrets } = start;
     const replacesData = update.restoreOf(assignment) !== undefined;
-    await (replacesData ? supervisor.stop(assignment.name) : supervisor.stopChanged(assignment, secrets));
+    await (replacesData
+      ? supervisor.stop(assignment.name)
+      : supervisor.stopChanged(assignment, secrets, this.#isServing));
     this.#running = undefined;
     start.phase = 'cleared';
     return 0;
@@ -309,10 +324,11 @@ export class Replica {
     return LIMITS.checkMs;
   }
 
-  async #watch(step: 'check' | 'judge', { assignment, health, running }: Round): Promise<Outcome> {
+  async #watch(step: 'check' | 'judge', round: Round): Promise<Outcome> {
+    const { assignment, health, running } = round;
     assert(running !== undefined, 'only a running version is checked');
     const { supervisor, update } = this.#host;
-    const { name, spec } = assignment;
+    const { name } = assignment;
     const readSecrets = async (): Promise<Record<string, string>> => {
       this.#secrets ??= await this.#host.readSecrets(assignment);
       return this.#secrets;
@@ -325,14 +341,35 @@ export class Replica {
     if (health !== this.#health) return 0;
     if (failure !== null && this.#host.wasFrozenInLast?.(systemClock.mono() - askedAt) === true) return FROZEN;
     health.endWait();
-    if (step === 'judge') {
-      if (await update.judge(running, failure)) health.onPassedTrial(running, systemClock.mono());
-      return update.phase === 'trial' ? LIMITS.startingCheckMs : 0;
-    }
-    const mustStop = health.observe(running, failure, systemClock.mono(), this.#host.lacksMemory?.());
+    if (step === 'check') return this.#check(round, running, failure);
+    const verdict = await update.judge(running, failure);
+    if (verdict?.state === 'passed') health.onPassedTrial(running, systemClock.mono());
+    else if (verdict !== undefined) health.leaveRunning(verdict.detail);
+    return update.phase === 'trial' ? LIMITS.startingCheckMs : 0;
+  }
+
+  /** `ofChecks` is why its health checks fail. Ports and pages only add to the report. */
+  async #check({ assignment, health }: Round, running: ProcessState, ofChecks: string | null): Promise<Outcome> {
+    const { supervisor, update } = this.#host;
+    const { name, spec } = assignment;
+    const { pid, unready, containers = [], notListening = [], hasBrokenDns = false } = running;
+    const regression = await update.regressionOf(assignment, running);
+    if (health !== this.#health) return 0;
+    const now = systemClock.mono();
+    const awaitedPort = health.awaitsPorts(pid, now) ? notListening[0]?.why : undefined;
+    const lostPort = this.#hasListened ? whyFrontendIsClosed(spec, running) : undefined;
+    const failure = ofChecks ?? awaitedPort ?? lostPort ?? regression;
+    const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running);
+    const mustStop = health.observe(running, failure, now, this.#host.lacksMemory?.(), rule);
+
+    const failsAsWhole = hasBrokenDns || (ofChecks !== null && unready === undefined);
+    const hasUnhealthy = containers.some(({ state }) => state === 'unhealthy');
+    const isImpaired = health.status.state === 'failing' || hasUnhealthy || awaitedPort !== undefined;
+    this.#isServing = containers.length > 1 && isImpaired && !failsAsWhole && frontendsWork(spec, running);
+    this.#hasListened ||= failure === null && containers.length > 0 && frontendsWork(spec, running);
     if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
-    await supervisor.stopFailing(name);
+    await supervisor.stopFailing(name, this.#isServing);
     return health.backoffMs;
   }
 
@@ -367,8 +404,16 @@ function processOf(running: ProcessState | undefined, { version }: Assignment): 
   return running.version === version ? 'assigned' : 'other';
 }
 
+function restartRuleOf({ spec }: Assignment, { containers, hasBrokenDns }: ProcessState): RestartRule {
+  if (containers === undefined || hasBrokenDns === true) return 'always';
+  const wouldCutOffOthers = containers.some(
+    ({ name, state }) => state === 'unhealthy' && sharersOf(spec, name).length > 0,
+  );
+  return wouldCutOffOthers ? 'never' : 'once-passed';
+}
+
 /** After an exit it looks more often than the supervisor restarts, so that it can delay the next start. A command costs more than a connection. */
-function intervalOf({ status: { state, failures = 0 } }: Health, runsCommand: boolean): number {
+function intervalOf({ status: { state, failures = 0, isLeftRunning = false } }: Health, runsCommand: boolean): number {
   if (state === 'starting') return runsCommand ? LIMITS.restartMs / 2 : LIMITS.startingCheckMs;
-  return state === 'failing' && failures > 0 ? LIMITS.restartMs * 0.75 : LIMITS.checkMs;
+  return state === 'failing' && failures > 0 && !isLeftRunning ? LIMITS.restartMs * 0.75 : LIMITS.checkMs;
 }

@@ -20,11 +20,13 @@ export type ProcessState = WorkloadState;
 export type CursorLine = OutputLine;
 type Secrets = Readonly<Record<string, string>>;
 
-export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start' | 'stopChanged'> {
+export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start' | 'stopChanged' | 'stopFailing'> {
   /** Call it before `start`, while the earlier version still runs. */
   prepare(assignment: Assignment): Promise<void>;
   /** Stops the containers that this version changes, or the whole replica. */
-  stopChanged(assignment: Assignment, secrets: Secrets): Promise<void>;
+  stopChanged(assignment: Assignment, secrets: Secrets, keepsServing: boolean): Promise<void>;
+  /** With `keepsServing`, the containers behind its name stay, so their connections are not drained. */
+  stopFailing(name: string, keepsServing: boolean): Promise<void>;
   start(assignment: Assignment, secrets: Secrets, volumes?: AttachedVolumes): Promise<void>;
   exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
 }
@@ -51,9 +53,14 @@ export function supervisorOf(parts: Parts): Supervisor {
       void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
     start: (assignment, secrets, volumes) =>
       services.start({ ...prepared(assignment, secrets), volumes, peers: peers.forStart(assignment) }),
-    stopChanged: (assignment, secrets) =>
-      publisher.drain(assignment.name).then(() => services.stopChanged(prepared(assignment, secrets))),
-    stopFailing: (name) => publisher.drain(name).then(() => services.stopFailing(name)),
+    stopChanged: async (assignment, secrets, keepsServing) => {
+      if (!keepsServing) await publisher.drain(assignment.name);
+      await services.stopChanged(prepared(assignment, secrets));
+    },
+    stopFailing: async (name, keepsServing) => {
+      if (!keepsServing) await publisher.drain(name);
+      await services.stopFailing(name);
+    },
     stop: async (name) => {
       await publisher.drain(name);
       peers.observe(name, undefined);

@@ -1,4 +1,5 @@
 /** Decides whether a new version of containers works, before clients reach it. Pure. */
+import type { Shortfall } from './baseline.ts';
 import { containerChanges } from './container-changes.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { effectiveContainers, startPeriodOf } from './public/containers.ts';
@@ -7,11 +8,16 @@ import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ProcessState } from './supervisor.ts';
 import { describeExit, exitCodeOf } from '#agent/platform/workloads/exit.ts';
 
-export type Verdict = { readonly state: 'passed' } | { readonly state: 'waiting' | 'failed'; readonly detail: string };
+/** `overdue`: it is not ready in time, but stopping it could damage data that cannot return. */
+export type Verdict =
+  | { readonly state: 'passed' }
+  | { readonly state: 'waiting' | 'failed' | 'overdue'; readonly detail: string };
 
 const MORE_TIME = 'if it needs more time, raise start_period in x-robonet, or --start-period';
 
 export class Trial {
+  /** A failure returns all of the app's data to the state before the update. */
+  readonly canRestore: boolean;
   readonly #spec: ServiceSpec;
   /** The containers that differ from the earlier version. */
   readonly #changed: readonly string[];
@@ -21,41 +27,52 @@ export class Trial {
   #firstExit: { readonly at: number; readonly text: string } | undefined;
   #ready: { readonly since: number; readonly restarts: number } | undefined;
 
-  constructor(spec: ServiceSpec, earlier: ServiceSpec, now: number) {
+  constructor(spec: ServiceSpec, earlier: ServiceSpec, now: number, canRestore = true) {
     const { kept } = containerChanges(earlier, spec);
+    this.canRestore = canRestore;
     this.#spec = spec;
     this.#changed = Object.keys(spec.containers ?? {}).filter((name) => !kept.includes(name));
     this.#startedAt = now;
   }
 
   /** `failure` is why the service is not ready, or null. */
-  observe(running: ProcessState, failure: string | null, now: number): Verdict {
-    const { pid, restarts, exit, containers = [] } = running;
+  observe(running: ProcessState, failure: string | null, now: number, shortfalls: readonly Shortfall[] = []): Verdict {
+    const { pid, restarts, exit, containers = [], notListening = [] } = running;
     const isDown = pid === 0;
     this.#earlierRestarts ??= restarts;
     const exits = restarts - this.#earlierRestarts + Number(isDown);
     const exitText = isDown ? describeExit(exit) : (this.#firstExit?.text ?? 'a container exited');
     if (exits > 0) this.#firstExit = { at: this.#firstExit?.at ?? now, text: exitText };
-    const problem = isDown ? exitText : failure;
+    const limitMs = startPeriodOf(this.#spec);
+    const elapsedMs = now - this.#startedAt;
+    const patienceMs = { better: Infinity, unknown: limitMs, same: Math.min(limitMs, LIMITS.trialUptimeMs) };
+    const shortfall = shortfalls.find(({ earlier }) => elapsedMs < patienceMs[earlier]);
+    const problem = isDown ? exitText : (failure ?? shortfall?.detail ?? null);
     if (problem !== null) this.#ready = undefined;
     else if (this.#ready?.restarts !== restarts) this.#ready = { since: now, restarts };
     if (this.#ready !== undefined && now - this.#ready.since >= this.#steadyMs(running, exits))
       return { state: 'passed' };
     if (problem === null) return { state: 'waiting', detail: 'checking that the new version stays up' };
 
+    const isUnready = containers.some(({ state }) => state === 'starting' || state === 'unhealthy');
     const hasEnded = containers.some(
       ({ name, state }) => state === 'failed' || (state === 'completed' && this.#hasPorts(name)),
     );
+    const mayBeMigrating = isUnready || notListening.length > 0 || !(isDown || hasEnded);
+    if (!this.canRestore && mayBeMigrating)
+      return { state: elapsedMs < limitMs ? 'waiting' : 'overdue', detail: problem };
     if (hasEnded) return { state: 'failed', detail: problem };
     // Some programs exit once after a migration, and rely on being restarted.
     const mayRestart = exitCodeOf(exit) === 0 || this.#spec.startPeriodMs !== undefined;
     const exitsMax = mayRestart ? LIMITS.crashLoopFailures : 1;
     if (isDown && exits >= exitsMax && !this.#mayAwaitOthers(running, now)) return { state: 'failed', detail: problem };
-    // The owner's start period overrules an image's check, which knows nothing of a long migration.
-    const isUnhealthy = this.#spec.startPeriodMs === undefined && containers.some(({ state }) => state === 'unhealthy');
+    // An image's check knows nothing of a long migration, and the owner's start period overrules any check.
+    const hasOwnCheck = (name: string): boolean => this.#spec.containers?.[name]?.healthCheck?.command !== undefined;
+    const isUnhealthy =
+      this.#spec.startPeriodMs === undefined &&
+      containers.some(({ name, state }) => state === 'unhealthy' && hasOwnCheck(name));
     if (isUnhealthy) return { state: 'failed', detail: `${problem}; ${MORE_TIME}` };
-    const limitMs = startPeriodOf(this.#spec);
-    if (now - this.#startedAt >= limitMs)
+    if (elapsedMs >= limitMs)
       return { state: 'failed', detail: `after ${formatLimit(limitMs)}, ${problem}; ${MORE_TIME}` };
     return { state: 'waiting', detail: problem };
   }

@@ -8,7 +8,10 @@ import { Update } from './update.ts';
 
 const specOf = (image, db = 'db:1', more = {}) =>
   serviceSpec.parse({
-    containers: { web: { image, ports: [{ host: 80, container: 80 }] }, db: { image: db } },
+    containers: {
+      web: { image, healthCheck: { command: ['check'] }, ports: [{ host: 80, container: 80 }] },
+      db: { image: db },
+    },
     ...more,
   });
 const OLD = { name: 'shop', version: 'old', spec: specOf('web:1') };
@@ -66,7 +69,11 @@ function update(given) {
       definitions: { local: new Map() },
     },
     permissions: { refusal: () => null },
-    platform: { clock: { mono: () => node.now, sleep: vi.fn() }, log: vi.fn() },
+    platform: {
+      clock: { mono: () => node.now, sleep: vi.fn() },
+      log: vi.fn(),
+      workloads: { containers: { addressOf: vi.fn() } },
+    },
   };
   const supervisor = {
     inspect: async () =>
@@ -181,4 +188,21 @@ test('a rejected version is replaced on its node, even if that takes no new repl
   ];
   const next = plan({ count: 1, version: 'new', proven: ['old'], failed: [], replicas, candidates: () => [] });
   expect(next).toMatchObject({ replicas: [{ node: 'a', version: 'old' }], failed: ['new'] });
+});
+
+test("an image's own health check does not shorten a trial", () => {
+  const trial = new Trial(serviceSpec.parse({ containers: { web: { image: 'web:2' } } }), OLD.spec, 0);
+  const verdicts = [299_000, 300_000].map((now) => trial.observe(stateOf('unhealthy'), 'unhealthy', now).state);
+  expect(verdicts).toEqual(['waiting', 'failed']);
+});
+
+test.each([
+  ['better', ['waiting', 'waiting', 'failed', 'failed']],
+  ['unknown', ['waiting', 'waiting', 'waiting', 'passed']],
+  ['same', ['waiting', 'passed', 'passed', 'passed']],
+])('a closed port fails a trial only if the earlier version did better: %s', (earlier, expected) => {
+  const trial = new Trial(NEW.spec, OLD.spec, 0);
+  const stateAt = (seconds) =>
+    trial.observe(stateOf('running'), null, seconds * 1_000, [{ detail: 'closed', earlier }]).state;
+  expect([10, 12, 300, 302].map(stateAt)).toEqual(expected);
 });

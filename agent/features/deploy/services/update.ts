@@ -14,7 +14,9 @@ import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Parts } from './parts.ts';
 import { type Assignment, INTERRUPTED_UPDATE } from './records.ts';
 import type { ProcessState } from './supervisor.ts';
-import { Trial } from './trial.ts';
+import { Baseline } from './baseline.ts';
+import { writtenPathsOf } from './obligations.ts';
+import { Trial, type Verdict } from './trial.ts';
 import { versionOf } from './public/versions.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -37,6 +39,9 @@ interface Attempt {
   readonly assignment: Assignment;
   /** The version that returns if this one fails. */
   readonly earlier: ServiceSpec;
+  readonly baseline: Baseline;
+  /** An error since the trial was last judged. It is the cause if the containers turn out to be gone. */
+  error?: Rejection | undefined;
   isMarked?: boolean;
   blockedCount?: number;
   /** Undefined until the new version starts. */
@@ -55,6 +60,8 @@ export class Update {
   readonly #name: string;
   readonly #hold: PortHold;
   #attempt: Attempt | undefined;
+  /** Of a version that was committed before it was ready, until it responds as well as the earlier one. */
+  #overdue: Attempt | undefined;
   #volumes: Volumes | undefined;
   /** The ports are open again, but the proxies wait until the replica counts as healthy. */
   #isSettling = false;
@@ -106,8 +113,10 @@ export class Update {
   }
 
   /** Open connections may finish while the earlier version stops. */
-  async begin(assignment: Assignment): Promise<void> {
+  async begin(assignment: Assignment, running: ProcessState | undefined): Promise<void> {
     this.#attempt = this.#attemptOf(assignment);
+    const [lastHealthy] = this.#parts.records.placementOf(this.#name).proven;
+    if (running !== undefined && running.version === lastHealthy) await this.#attempt?.baseline.measure(running);
     if (!this.#hold.isActive) await this.holdClients('new');
   }
 
@@ -140,8 +149,12 @@ export class Update {
   /** Call just before the version starts. */
   beginTrial(): void {
     const attempt = this.#attempt;
-    if (attempt !== undefined)
-      attempt.trial = new Trial(attempt.assignment.spec, attempt.earlier, this.#parts.platform.clock.mono());
+    if (attempt === undefined) return;
+    const { spec } = attempt.assignment;
+    const hasSnapshot = this.#versions().onTrial !== undefined;
+    const restoresVolumes = Object.values(spec.volumes ?? {}).every(({ copies }) => hasSnapshot && copies !== 1);
+    const canRestore = restoresVolumes && writtenPathsOf(spec).length === 0;
+    attempt.trial = new Trial(spec, attempt.earlier, this.#parts.platform.clock.mono(), canRestore);
   }
 
   resumeTrial(assignment: Assignment): void {
@@ -174,26 +187,47 @@ export class Update {
       attempt.rejection = { detail: `${INTERRUPTED_UPDATE}: ${reason}`, isInterrupted: true };
   }
 
-  /** Call in each round of a trial. Returns true once the version is committed, and clients reach it. */
-  async judge(running: ProcessState, failure: string | null): Promise<boolean> {
+  /** Call in each round of a trial. Returns the verdict once the version is committed, and clients reach it. */
+  async judge(running: ProcessState, failure: string | null): Promise<Verdict | undefined> {
     const attempt = this.#attempt;
     assert(attempt?.trial !== undefined, 'only a trial is judged');
     await this.holdClients('all');
-    const verdict = attempt.trial.observe(running, failure, this.#parts.platform.clock.mono());
+    attempt.error = undefined;
+    const isReady = running.pid !== 0 && failure === null;
+    const shortfalls = isReady ? await attempt.baseline.compare(attempt.assignment.spec, running) : [];
+    const verdict = attempt.trial.observe(running, failure, this.#parts.platform.clock.mono(), shortfalls);
     if (verdict.state === 'failed') this.reject({ detail: verdict.detail, isInterrupted: false });
-    const obstacle = verdict.state === 'passed' ? await this.commitData(attempt.assignment.version) : verdict;
+    const isKept = verdict.state === 'passed' || verdict.state === 'overdue';
+    const obstacle = isKept ? await this.commitData(attempt.assignment.version) : verdict;
     if (obstacle !== undefined) {
       attempt.detail = obstacle.detail;
-      return false;
+      return undefined;
     }
     assert(this.#versions().onTrial === undefined, 'clients reach only committed data');
     this.#attempt = undefined;
+    this.#overdue = verdict.state === 'overdue' ? attempt : undefined;
     await this.#hold.release();
-    return true;
+    return verdict;
+  }
+
+  /** How a version whose trial was overdue still responds worse than the earlier one, or null. */
+  async regressionOf({ version, spec }: Assignment, running: ProcessState): Promise<string | null> {
+    if (this.#overdue?.assignment.version !== version) return null;
+    const shortfalls = await this.#overdue.baseline.compare(spec, running);
+    const regression = shortfalls.find(({ earlier }) => earlier === 'better');
+    if (regression === undefined) this.#overdue = undefined;
+    return regression?.detail ?? null;
+  }
+
+  /** A migration can keep the node too busy to inspect it. That must not stop one whose data cannot return. */
+  onTrialError(detail: string): void {
+    const error = { detail, isInterrupted: false };
+    if (this.#attempt?.trial?.canRestore === false) Object.assign(this.#attempt, { error, detail });
+    else this.reject(error);
   }
 
   /** Ends the trial, by default because its containers are gone. */
-  reject({ detail, isInterrupted }: Rejection = STOPPED): void {
+  reject({ detail, isInterrupted }: Rejection = this.#attempt?.error ?? STOPPED): void {
     const attempt = this.#attempt;
     assert(attempt?.trial !== undefined, 'only a trial is rejected');
     const { committed } = this.#versions();
@@ -258,7 +292,9 @@ export class Update {
 
   #attemptOf(assignment: Assignment): Attempt | undefined {
     const earlier = this.#earlierOf(assignment);
-    return earlier && { assignment, earlier };
+    return (
+      earlier && { assignment, earlier, baseline: new Baseline(this.#parts.platform.workloads, this.#name, earlier) }
+    );
   }
 
   #versions(): Partial<NonNullable<ReturnType<Volumes['versionsOf']>>> {

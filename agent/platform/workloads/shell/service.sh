@@ -21,13 +21,13 @@ is_over() {
   systemctl show --value -p SubState,Job "robonet-container-$SERVICE.$1.service" | tr -d '\n' | grep -qx 'dead\|failed'
 }
 
-# await_healthy CONTAINER SECONDS
+# await_healthy CONTAINER SECONDS: checks less often after that time. A slow container may be migrating its data.
 await_healthy() {
   echo "waiting for container $1 to become healthy" >waiting
   end=$(($(now) + $2))
   until sh "./$1.sh" check; do
-    if is_over "$1" || [ "$(now)" -gt "$end" ]; then give_up "$1" 'did not become healthy'; fi
-    sleep 1
+    if is_over "$1"; then give_up "$1" 'did not become healthy'; fi
+    if [ "$(now)" -gt "$end" ]; then sleep 10; else sleep 1; fi
   done
 }
 

@@ -21,6 +21,8 @@ export interface Program {
   readonly ports?: readonly number[];
   /** Decides health checks and HTTP probes. */
   isHealthy(): boolean;
+  /** Replaces the status of HTTP probes. Null while it listens on no port. */
+  readonly httpStatus?: number | null;
   /** Not called after its own exit. It may still write when it is `stopped`, but not when it is `killed`. */
   onEnd(how: 'stopped' | 'killed'): void;
 }

@@ -195,8 +195,8 @@ export class FakeServiceManager<Running extends Program> {
     const inside = [...this.services.values()].find(({ address }) => address === host)?.processes.at(-1);
     const { program, workload } = inside ?? this.listenerOn(port) ?? {};
     if (workload !== undefined && this.#surroundings.isFrozen(workload.name)) return { failure: 'timed out' };
-    if (program === undefined) return { failure: 'connection refused' };
-    return { failure: null, ...(http && { status: program.isHealthy() ? 200 : 500 }) };
+    if (program === undefined || program.httpStatus === null) return { failure: 'connection refused' };
+    return { failure: null, ...(http && { status: program.httpStatus ?? (program.isHealthy() ? 200 : 500) }) };
   }
 
   #mount({ name, volumes }: ServiceWorkload, spec: ContainerSpec | undefined): ReadonlyMap<string, VolumeFiles> {

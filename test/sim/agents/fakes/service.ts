@@ -46,7 +46,7 @@ export class FakeService<Running extends Program> {
     this.failure = undefined;
     this.#isUnfinished = next.group !== undefined;
     if (next.group === undefined) this.processes[0]?.launch();
-    else this.#continueStart(0);
+    else this.#continueStart();
   }
 
   changedBy(next: ServiceWorkload): readonly FakeProcess<Running>[] {
@@ -81,19 +81,22 @@ export class FakeService<Running extends Program> {
       usage: { cpuSeconds: 0, memoryBytes: MEMORY_BYTES * this.processes.filter(({ program }) => program).length },
       ...(this.workload.group && {
         containers: this.processes.map((each) => ({ name: each.name, state: each.state() })),
+        notListening: inState('running', 'healthy')
+          .filter(({ program }) => program?.httpStatus === null)
+          .map(({ name }) => ({ name, why: `container ${name} does not listen` })),
         unready: ofStarter ?? (unready && `container ${unready.name} is ${unready.state()}`),
       }),
     };
   }
 
-  #continueStart(waitedMs: number): void {
+  #continueStart(): void {
     this.#cancelStarter = this.#host.after(LAUNCH_MS, () => {
       this.#cancelStarter = undefined;
       const [next, ...later] = this.processes.filter((each) => each.state() === 'waiting');
       try {
-        if (next !== undefined && !this.#mayLaunch(next, waitedMs)) return this.#continueStart(waitedMs + LAUNCH_MS);
+        if (next !== undefined && !this.#mayLaunch(next)) return this.#continueStart();
         next?.launch();
-        if (later.length > 0) return this.#continueStart(0);
+        if (later.length > 0) return this.#continueStart();
         this.#isUnfinished = false;
       } catch (error) {
         this.failure = (error as Error).message;
@@ -103,14 +106,12 @@ export class FakeService<Running extends Program> {
   }
 
   /** Throws if it waits in vain. */
-  #mayLaunch({ spec }: FakeProcess<Running>, waitedMs: number): boolean {
+  #mayLaunch({ spec }: FakeProcess<Running>): boolean {
     return this.processes.every((other) => {
       const condition = spec?.dependsOn?.[other.name] ?? 'started';
       const isMet = condition === 'healthy' ? other.program?.isHealthy() === true : other.state() === 'completed';
       if (condition === 'started' || isMet) return true;
-      const { startPeriodMs = 0, retries = 0, intervalMs = 0 } = other.check ?? {};
-      const isLate = condition === 'healthy' && waitedMs > startPeriodMs + (retries + 1) * intervalMs;
-      if (!isLate && other.state() !== 'failed') return false;
+      if (other.state() !== 'failed') return false;
       other.end('stopped');
       throw new Error(
         `container ${other.name} did not ${condition === 'healthy' ? 'become healthy' : 'complete successfully'}`,

@@ -41,8 +41,10 @@ export const SERVICE_LIMITS = {
   failedChecksMax: 3,
   /** By default, a new process is restarted if it passes no check within this time. */
   startPeriodMs: 2 * MINUTE,
-  /** The same for containers, plus the start periods of their own checks. */
+  /** Containers are reported instead, after this time plus the start periods of their own checks. */
   containerStartPeriodMs: 5 * MINUTE,
+  /** A new container that listens on none of its published ports counts as starting for this long. */
+  listenMs: 30 * SECOND,
   /** Time between a node's checks that it has the images of the services that could move to it. */
   preloadMs: 5 * SECOND,
   /** A health command fails after this time. */

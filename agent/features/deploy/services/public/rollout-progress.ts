@@ -36,6 +36,8 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
   for (const link of view.links ?? []) output.line(printable(`  ${link}`));
   for (const { node, path } of view.leftBehind ?? [])
     output.complain(printable(`${view.name} has left data in ${path} on ${node}.`));
+  for (const { closedPort } of view.replicas)
+    if (closedPort !== undefined) output.complain(printable(`${view.name} runs, but ${closedPort}.`));
   const failing = isUnderWay ? [] : view.replicas.filter(({ state }) => state === 'failing');
   for (const { node, detail } of failing)
     output.complain(printable(`${view.name} is failing on ${node}: ${detail ?? ''}`));

@@ -1,0 +1,95 @@
+/** Health checks and trials do not harm an app that Docker would have run. */
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { IMAGE } from '../app.ts';
+import { visit } from '../browser.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import type { Scenario, World } from '../world.ts';
+
+const CONTAINER = { image: IMAGE, restart: 'always', healthcheck: { test: 'true', interval: '3s' } };
+
+function up(world: World, changes = {}, others = {}) {
+  const folder = `${SHARED_FOLDER}/films`;
+  const web = { ...CONTAINER, ports: ['8081:8080'], volumes: ['data:/data'], ...changes };
+  const compose = { services: { ...others, web }, volumes: { data: {} }, 'x-robonet': { start_period: '60s' } };
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(`${folder}/compose.yaml`, JSON.stringify(compose));
+  return world.robonet(`app up ${folder} --yes`);
+}
+
+const programOf = (world: World, container = 'web') =>
+  world.machines[0].programs('films').find(({ context }) => context.container === container);
+const statusOf = async (world: World) => (await world.robonet('status')).out;
+
+export const scenarios: Record<string, Scenario> = {
+  async 'a slow migration on a host path is reported, and left to finish'(world) {
+    await Owner.setUp(world, 1, 0);
+    const [{ workloads, callFaults }] = world.machines;
+    workloads.hostFolders.set('/srv/config', new Uint8Array());
+    const volumes = ['data:/data', '/srv/config:/config'];
+    assert.equal((await up(world, { volumes })).code, 0);
+    for (const environment of [{ BUSY: '1' }, { HTTP_STATUS: '503' }]) {
+      const update = up(world, { volumes, environment });
+      await sleep(20_000);
+      const migrating = programOf(world);
+      const overload = (name) => (name.endsWith('.inspect') ? Promise.reject(new Error('timeout')) : undefined);
+      callFaults.add(overload);
+      await sleep(3_000);
+      callFaults.delete(overload);
+      assert.match((await update).err, /It keeps running/);
+      await sleep(80_000);
+      assert.match(await statusOf(world), /^critical .*films is failing/m);
+      Object.assign(migrating, { isBusy: false, httpStatus: 200 });
+      await sleep(15_000);
+      assert.deepEqual([migrating.ending, await visit('films')], [undefined, null]);
+    }
+  },
+
+  async 'the name works while a side container fails, and not while its own does'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world, {}, { helper: CONTAINER });
+    await sleep(3_000);
+    for (let second = 0; second < 100; second += 1) {
+      Object.assign(programOf(world, 'helper') ?? {}, { isBusy: true });
+      assert.equal(await visit('films'), null, `after ${second} s`);
+      await sleep(1_000);
+    }
+    assert.match(await statusOf(world), /^warning .*container helper is unhealthy/m);
+    programOf(world).isBusy = true;
+    await sleep(25_000);
+    assert.match(await visit('films'), /503/);
+  },
+
+  async 'a closed port is reported, and fails no deployment and restarts nothing'(world) {
+    await Owner.setUp(world, 1, 0);
+    for (const RELEASE of ['1', '2']) {
+      const { code, err } = await up(world, { environment: { HTTP_STATUS: 'closed', RELEASE } });
+      assert(code === 0 && err.includes('runs, but container web does not listen'), err);
+    }
+    const web = programOf(world);
+    await sleep(70_000);
+    assert.match(await statusOf(world), /^warning .*does not listen/m);
+    web.httpStatus = 200;
+    await sleep(10_000);
+    web.httpStatus = null;
+    await sleep(40_000);
+    assert.match(await statusOf(world), /^critical .*does not listen/m);
+    assert.equal(web.ending, undefined);
+  },
+
+  async 'a migration that fails or hangs behind a start page is undone with its data'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world);
+    for (const ENDING of ['exited with code 1', 'GET / returned 503']) {
+      const update = up(world, { restart: 'no', environment: { HTTP_STATUS: '503', ENDING } });
+      await sleep(30_000);
+      const { context } = programOf(world);
+      context.volumes.get('/data').write('schema', 'half');
+      if (ENDING.startsWith('exited')) context.exit(1);
+      assert.match((await update).err, new RegExp(`${ENDING}[^]*was undone`));
+      assert.equal(programOf(world).context.volumes.get('/data').read('schema'), undefined);
+    }
+  },
+};
