@@ -184,7 +184,9 @@ export class StateBackup {
     const advice = 'it changed while it was copied; if it holds a database, give it copies';
     return [
       ...applied.map((path) => `${path} (excluded)`),
-      ...this.#series.emptied.map((path) => `that ${path} is empty now (its last files stay until --allow-shrink)`),
+      ...this.#series.emptied.map(
+        (path) => `the deletion of all of ${path} (the backup keeps its files until a run with --allow-shrink)`,
+      ),
       ...(volumes?.changed ?? []).map((name) => `one point in time for ${name} (${advice})`),
     ];
   }

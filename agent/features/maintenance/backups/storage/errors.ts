@@ -15,7 +15,7 @@ export const errors = defineErrors({
     title: 'the backup disk cannot be used',
     why: 'It is full, read-only or failing, or the user who runs the command may not write there.',
     effect: 'Earlier generations, and the objects that this run has copied, can be restored.',
-    next: 'Check the disk and run the command again to resume. A lower --keep frees the space of old generations.',
+    next: 'Check the disk and run the command again to resume. If it is full, delete other files there, or lower --keep, which deletes old generations.',
     retry: 'later',
     exit: EXIT.failed,
   },
