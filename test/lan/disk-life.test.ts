@@ -126,7 +126,7 @@ describe.each([
   });
 
   test.runIf(isAlone)('an only copy on the replaced disk is recovered', async () => {
-    await sh(`robonet store disk ${disks.at(-2).device} --yes`);
+    await follow(`store disk ${disks.at(-2).device}`);
     await follow('volume recover');
     await until('the app has its data', async () => (await sh('robonet service logs memo')).includes('kept'));
   });

@@ -87,7 +87,9 @@ function offer(platform: Platform, disk: Device): readonly Problem[] {
   const { name } = platform.members.self();
   const risk = `${name} ${disk.name}`;
   if (acceptedRisks(platform, code).includes(risk)) return [];
-  const present = choice ? statfsSync(choice.path) : undefined;
+  const hasVolumes = (disk.abandoned ?? []).length > 0;
+  const step = hasVolumes ? 'If you miss that data, move back' : "Move this node's data";
+  const present = choice && !hasVolumes ? statfsSync(choice.path) : undefined;
   if (present !== undefined && disk.bytes < present.blocks * present.bsize * LARGER) return [];
   return [
     {
@@ -96,7 +98,7 @@ function offer(platform: Platform, disk: Device): readonly Problem[] {
       subject: disk.device,
       risks: [risk],
       text: `the disk ${disk.name} is not in use, and has ${describeContents(disk)}`,
-      ...advise`Move this node's data to it with ${use(name, requestFor(disk, false))}, or leave it with ${acceptance(code)}.`,
+      ...advise`${step} to it with ${use(name, requestFor(disk, false))}, or leave it with ${acceptance(code)}.`,
     },
   ];
 }

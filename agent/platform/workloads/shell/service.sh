@@ -53,6 +53,10 @@ up() {
   if [ ! -s gateway ]; then
     error=$(install -d -m 700 "$CONTAINER_DATA" 2>&1) || fail "$error"
     write_version
+    if [ -e "../.stale-$SERVICE" ]; then
+      remove_network "$(find_network)"
+      rm "../.stale-$SERVICE"
+    fi
     create_network
   fi
   for name; do
@@ -66,6 +70,8 @@ down() {
   if [ "$(systemctl is-system-running)" != stopping ]; then
     for name in $CONTAINERS; do sh "./$name.sh" forget; done
     remove_service
+    # Podman removes nothing while its disk is dead, so the addresses stay reserved.
+    [ -z "$(find_network)" ] || true >"../.stale-$SERVICE"
   fi
   : >removed
 } >/dev/null 2>&1
