@@ -107,6 +107,8 @@ export interface Feature {
   readonly approvesExports?: (platform: Platform, node: string) => boolean;
   /** Moves all of a node's data, for the method `objects.move` of an earlier feature. */
   readonly dataMover?: (platform: Platform) => Promise<DataMover>;
+  /** Merges a catalogue's changes into an app's Compose file, for the updates of an earlier feature. */
+  readonly catalogUpdate?: (platform: Platform, name: string, compose: string) => Promise<CatalogUpdate | undefined>;
   readonly undoable?: readonly UndoableKeys[];
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
@@ -120,6 +122,18 @@ export interface Feature {
    */
   readonly background?: true | ((platform: Platform, wake: () => void) => (() => void) | undefined);
   readonly service?: () => Promise<{ start(platform: Platform): Promise<AnyService> | AnyService }>;
+}
+
+export interface CatalogUpdate {
+  readonly compose: string;
+  /** The private values that it adds. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** By container, those that change. */
+  readonly images: Readonly<Record<string, string>>;
+  /** Whether anything besides `images` changes. */
+  readonly changesSettings: boolean;
+  /** The fields in which the owner's value stays, although the catalogue's has changed. */
+  readonly kept: readonly string[];
 }
 
 export type { Problem };

@@ -166,7 +166,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'update',
-    summary: 'show and deploy newer images under the same tags',
+    summary: "show and deploy newer images under the same tags, or the catalogue's version",
     arguments: [app],
     options: deployOptions,
     examples: [['robonet app update wiki --dry-run', 'only show the newer digests']],

@@ -4,10 +4,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { systemName } from '#agent/features/storage/objects/public/store-types.ts';
+import { DAY } from '#core/time/time.ts';
 import { startAgents } from '#test/kit/agents.ts';
 import { readEntry } from './casaos.ts';
 import { Library } from './library.ts';
@@ -54,8 +55,8 @@ beforeAll(async () => {
 
 afterAll(() => mesh.stop());
 
-test('paths under /DATA become volumes, port 80 moves, and a default password is pointed out', () => {
-  const { compose, env, warnings } = render({});
+test('paths under /DATA become volumes, port 80 moves, and a kept default password is pointed out', () => {
+  const { compose, env, warnings } = render({ POSTGRES_PASSWORD: 'postgres' });
   expect(parse(compose)).toMatchObject({
     services: {
       web: { environment: { TZ: 'Europe/Oslo' }, ports: ['8080:3000'], volumes: ['config:/config', 'media:/media:ro'] },
@@ -65,6 +66,23 @@ test('paths under /DATA become volumes, port 80 moves, and a default password is
   });
   expect([env, warnings]).toEqual(['', [expect.stringContaining('POSTGRES_PASSWORD keeps')]]);
   expect(render({ MEDIA_FOLDER: '/mnt/usb' }).compose).toContain('/mnt/usb:/media:ro');
+});
+
+test('generated passwords replace every use of a default, and keys keep their format', () => {
+  const more = `TITLE=Bearer the-default-token, TOKEN="the-default-token", APP_KEY=base64:abc, MAPS_API_KEY=<yours>]
+    command: redis-server --requirepass cache`;
+  const { compose, generated, warnings } = render({}, WIKI.replace('TITLE=Wiki]', more));
+  expect(compose).not.toMatch(/the-default|:postgres@|cache|yours/);
+  expect(compose).toContain('POSTGRES_USER: postgres');
+  expect(Object.keys(generated)).toEqual(['TOKEN', 'APP_KEY', 'POSTGRES_PASSWORD', 'REDIS_PASSWORD']);
+  expect(generated.APP_KEY).toMatch(/^base64:.{43}=$/);
+  expect(generated.POSTGRES_PASSWORD).not.toBe(render({}).generated.POSTGRES_PASSWORD);
+  expect(warnings).toEqual([]);
+});
+
+test.each(['[YOUR_IP]', '[change to your IP]', 'localhost'])("%s becomes the app's name, with its port", (host) => {
+  const source = WIKI.replace('TITLE=Wiki', `'APP_URL=http://${host}:80/a'`);
+  expect(render({ PORT_80: '9000' }, source).compose).toContain('http://wiki.local:9000/a');
 });
 
 test('a folder named with one letter does not become a Windows drive', () => {
@@ -139,6 +157,11 @@ test('an archive is downloaded through a redirect, and its credentials are not s
     apps: 2,
   });
   expect((await attic.client.call('catalog.search', {})).apps.map(({ id }) => id)).toEqual(['third/wiki', 'wiki']);
+  const { addedAt } = await attic.client.call('catalog.add', { source: `${origin}/file` });
+  const read = vi.fn(() => [{ folder: 'Wiki', text: WIKI }]);
+  for (const days of [1, 8, 9]) await new Library(attic.platform('catalog')).renew(read, addedAt + days * DAY);
+  expect(read.mock.calls).toEqual([[`${origin}/file`]]);
+  expect(await attic.client.call('catalog.list', {})).toMatchObject([{ apps: 1 }, { apps: 2 }, { apps: 2 }]);
   expect(await attic.robonet(['app', 'catalog', 'remove', 'third', '--json'])).toMatchObject({ code: 0 });
 });
 

@@ -14,7 +14,7 @@ const catalog: VerbSpec = {
       name: 'add',
       summary: 'add a catalogue in the CasaOS format, or renew it',
       description:
-        'The mesh keeps a copy, and never renews it by itself. A URL is downloaded by the node that answers.',
+        'The mesh keeps a copy. A URL is downloaded by the node that answers, and again every week unless it has a login or a query.',
       arguments: [{ form: '<source>', text: 'a folder, a ZIP file or the URL of a ZIP file' }],
       options: [{ flags: '--name <name>', text: 'default: taken from the source' }, dryRunOption],
       examples: [
@@ -49,7 +49,7 @@ const install: VerbSpec = {
   name: 'install',
   summary: 'install an app from a catalogue',
   description:
-    "Paths under /DATA become volumes. A password that you set is kept private; one that keeps the catalogue's default gets a warning.",
+    'Paths under /DATA become volumes. It gets free ports. Passwords and keys that you do not set are generated, and all are kept private.',
   arguments: [{ form: '<app>', text: 'as `robonet app search` lists it' }],
   options: [
     { flags: '--name <name>', text: "the app's name in the mesh (default: the catalogue's)" },

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
+import type { CatalogUpdate } from '#agent/platform/feature.ts';
 import { errors } from './errors.ts';
 
 const name = z
@@ -37,6 +38,7 @@ const variable = z.object({
   name: z.string(),
   kind: z.enum(['password', 'folder', 'port', 'text']),
   default: z.string(),
+  suggested: z.string().optional().describe('a generated password, for a form'),
   description: z.string(),
 });
 export type Variable = z.infer<typeof variable>;
@@ -52,7 +54,8 @@ export type AppDetails = z.infer<typeof appDetails>;
 
 const rendered = z.object({
   compose: z.string(),
-  env: z.string().describe('the .env file, with the passwords that were chosen'),
+  env: z.string().describe('the .env file, with the passwords that were chosen or generated'),
+  generated: z.record(z.string(), z.string()).optional().describe('by variable; they differ in each response'),
   warnings: z.array(z.string()),
 });
 export type Rendered = z.infer<typeof rendered>;
@@ -115,5 +118,8 @@ export const contract = {
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     catalog: typeof contract;
+  }
+  interface Provided {
+    catalog: { updateOf(name: string, compose: string): Promise<CatalogUpdate | undefined> };
   }
 }

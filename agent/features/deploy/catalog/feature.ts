@@ -4,12 +4,20 @@ import { commands } from './commands.ts';
 
 export const catalog: Feature = {
   name: 'catalog',
-  requires: ['apps', 'objects', 'services', 'status'],
+  requires: ['apps', 'objects', 'services', 'status', 'volumes'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   undoable: [{ prefix: 'trusted/', what: 'catalogues', rules: () => import('./undo.ts') }],
   service: () => import('./service.ts'),
+  catalogUpdate: async (platform, name, compose) => (await platform.use('catalog')).updateOf(name, compose),
+  background: ({ store }, wake) => {
+    const check = (): void => {
+      if (store.local.list('', { limit: 1 }).entries.length > 0) wake();
+    };
+    check();
+    return store.onChange('', check);
+  },
   backup: () => import('./backup.ts'),
 };

@@ -20,19 +20,23 @@ export async function installApp(invocation: Invocation, context: VerbContext): 
     throw new Fault(errors['RN-CATALOG-002'], `${name} is already installed`, {
       next: 'Choose another name with --name.',
     });
-  const { compose, env, warnings } = await client.call(
-    'catalog.render',
-    { app: app.id, name, timeZone, values },
-    { signal },
-  );
+  const {
+    compose,
+    env,
+    warnings,
+    generated = {},
+  } = await client.call('catalog.render', { app: app.id, name, timeZone, values }, { signal });
   if (invocation.flag('dryRun'))
     printTable(
       context,
       ['VARIABLE', 'DEFAULT', 'ABOUT'],
-      app.variables.map((each) => [each.name, each.default, each.description]),
+      app.variables.map((each) => [each.name, each.name in generated ? '(generated)' : each.default, each.description]),
     );
   if (app.notes !== '')
     output.note('The catalogue says:', ...app.notes.split('\n').map((line) => `  ${printable(line)}`));
+  const passwords = Object.keys(generated).join(', ');
+  if (passwords !== '')
+    output.note(`Generated: ${passwords}. \`robonet app export ${name} FOLDER\` writes them to a .env file.`);
   const target = {
     kind: 'compose',
     source: { files: { 'compose.yaml': placed(compose, invocation.text('on')), ...(env !== '' && { '.env': env }) } },

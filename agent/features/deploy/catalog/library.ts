@@ -17,8 +17,10 @@ import { errors } from './errors.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import type { AppFile } from './sources.ts';
 
-export const record = catalogView.extend({ digest: z.string() });
+export const record = catalogView.extend({ digest: z.string(), renews: z.boolean().optional() });
 type Stored = z.infer<typeof record>;
+/** `origin` is CATALOGUE/APP. */
+export type Offered = Entry & { readonly origin: string };
 
 export const objectOf = ({ name, digest }: Stored): string => systemName(`catalogs/${name}/${digest}`);
 const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
@@ -59,12 +61,13 @@ export class Library {
     return this.#records.local.list('').entries.map(({ value }) => catalogView.parse(value));
   }
 
-  async entries(): Promise<readonly Entry[]> {
-    const all = new Map<string, Entry>();
+  async entries(): Promise<readonly Offered[]> {
+    const all = new Map<string, Offered>();
     for (const { value } of this.#records.local.list('').entries)
       for (const entry of await this.#load(value)) {
-        const id = all.has(entry.id) ? `${value.name}/${entry.id}` : entry.id;
-        all.set(id, { ...entry, id });
+        const origin = `${value.name}/${entry.id}`;
+        const id = all.has(entry.id) ? origin : entry.id;
+        all.set(id, { ...entry, id, origin });
       }
     return [...all.values()];
   }
@@ -75,12 +78,28 @@ export class Library {
     return this.#load(stored);
   }
 
-  async put(view: CatalogView, entries: readonly Entry[], by: Principal): Promise<void> {
+  /** Reads the catalogues again that are due. One that fails does not hold up the others. */
+  async renew(read: (source: string) => AsyncIterable<AppFile>, now: number): Promise<void> {
+    const failures: string[] = [];
+    for (const { value, revision } of this.#records.local.list('').entries) {
+      if (value.renews !== true || now - value.addedAt < LIMITS.renewMs) continue;
+      try {
+        const { entries } = await readEntries(read(value.source));
+        const isUntouched = (await this.#records.get(value.name))?.revision === revision;
+        if (isUntouched) await this.put({ ...value, apps: entries.length, addedAt: now }, entries);
+      } catch (error) {
+        failures.push(`cannot read ${value.source}: ${messageOf(error)}`);
+      }
+    }
+    if (failures.length > 0) throw new Fault(errors['RN-CATALOG-001'], failures.join('; '));
+  }
+
+  async put(view: Omit<Stored, 'digest'>, entries: readonly Entry[], by?: Principal): Promise<void> {
     const bytes = Buffer.from(JSON.stringify(entries));
     const stored = { ...view, digest: digestOf(bytes) };
     const before = await this.#records.get(view.name);
     await (await this.#objects()).put(objectOf(stored), [bytes]);
-    await this.#records.as(by).put(view.name, stored);
+    await (by === undefined ? this.#records : this.#records.as(by)).put(view.name, stored);
     if (before !== undefined && before.value.digest !== stored.digest) await this.#deleteObject(before.value);
   }
 

@@ -1,5 +1,5 @@
 /** Limits of app catalogues. */
-import { SECOND } from '#core/time/time.ts';
+import { DAY, HOUR, SECOND } from '#core/time/time.ts';
 
 export const CATALOG_LIMITS = {
   /** Catalogues of a mesh. */
@@ -14,4 +14,8 @@ export const CATALOG_LIMITS = {
   archiveBytesMax: 2 ** 30,
   /** A download fails if the server is silent for this long. */
   idleMs: 30 * SECOND,
+  /** A catalogue from a URL is downloaded again at this age. */
+  renewMs: 7 * DAY,
+  /** How often the leader looks for such catalogues. */
+  renewCheckMs: 6 * HOUR,
 } as const;

@@ -4,13 +4,17 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import * as z from 'zod';
+import { SourceTree } from '#agent/features/deploy/services/public/compose/source-tree.ts';
+import { portsOf } from '#agent/features/deploy/services/public/versions.ts';
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type Entry, slugOf } from './casaos.ts';
 import { listing } from './contract.ts';
 import { errors } from './errors.ts';
-import { Library, readEntries } from './library.ts';
+import { followCatalog, originSection } from './follow.ts';
+import { Library, type Offered, readEntries } from './library.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import { type AppFile, isUrl, readUrl } from './sources.ts';
 import { Template } from './template.ts';
@@ -33,7 +37,7 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
       );
   const hostsFor = ({ architectures }: Entry, all = hosts()): readonly string[] =>
     all.filter(({ arch }) => architectures.length === 0 || architectures.includes(arch)).map(({ name }) => name);
-  const find = async (app: string): Promise<Entry> => {
+  const find = async (app: string): Promise<Offered> => {
     const entry = (await library.entries()).find(({ id }) => id === app.toLowerCase());
     if (entry === undefined) throw new Fault(errors['RN-CATALOG-002'], `no catalogue has an app ${app}`);
     if (hostsFor(entry).length > 0) return entry;
@@ -42,8 +46,23 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
       `${app} runs only on ${entry.architectures.join(', ')}, which no node has`,
     );
   };
+  const followed = async (origin: string): Promise<Entry> => {
+    const [catalog = '', app] = origin.split('/');
+    const entry = (await library.entriesOf(catalog)).find(({ id }) => id === app);
+    if (entry === undefined) throw new Fault(errors['RN-CATALOG-002'], `the catalogue ${catalog} has no app ${app}`);
+    return entry;
+  };
+  platform.loop(
+    'renewing the catalogues of apps',
+    { every: LIMITS.renewCheckMs, leaderOnly: true, ...LONG_ROUNDS },
+    () => library.renew((source) => readUrl(source, scratch, platform.signal), clock.wall()),
+  );
 
   return {
+    provides: {
+      updateOf: async (name, compose) =>
+        followCatalog(compose, { name, takenPorts: await portsInUse(platform, name) }, followed),
+    },
     api: {
       'catalog.list': () => library.list(),
       'catalog.add': async ({ source: given, name: chosen, dryRun }, { principal, body, hasBody, signal }) => {
@@ -62,7 +81,7 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
         });
         const view = { name, source, apps: entries.length, addedAt: clock.wall() };
         if (!dryRun) {
-          await library.put(view, entries, principal);
+          await library.put({ ...view, renews: isUrl(given) && source === given }, entries, principal);
           authority.record(principal, { code: 'CATALOG_CHANGED', text: `catalogue ${name} was read from ${source}` });
         }
         return { ...view, skipped };
@@ -78,20 +97,69 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
         const apps = matches.filter((entry) => hostsFor(entry, all).length > 0).map((entry) => listing.parse(entry));
         return { apps, unfit: matches.length - apps.length };
       },
-      'catalog.show': async ({ app, timeZone }) => {
+      'catalog.show': async ({ app, timeZone }, { principal }) => {
         const entry = await find(app);
         const name = entry.id.replace(/.*\//, '');
-        const { variables } = new Template(entry, { name, timeZone, values: {}, on: [] });
+        const template = new Template(entry, {
+          name,
+          timeZone,
+          values: {},
+          on: [],
+          takenPorts: await portsInUse(platform),
+        });
+        // Private values would keep this device from installing and editing the app by itself.
+        const needsAdmin = principal.isManager === true && members.list().filter(({ voter }) => voter).length > 1;
+        const suggestions = needsAdmin ? {} : template.generated;
+        const variables = template.variables.map((each) => ({ ...each, suggested: suggestions[each.name] }));
         const images = [...new Set(Object.values(entry.services).map(({ image }) => image))];
         return { ...listing.parse(entry), name, description: entry.description, notes: entry.notes, images, variables };
       },
-      'catalog.render': async ({ app, ...choices }) => {
+      'catalog.render': async ({ app, ...given }, { principal }) => {
+        const { name } = given;
         const entry = await find(app);
         const fitting = hostsFor(entry);
-        return new Template(entry, { ...choices, on: fitting.length < hosts().length ? fitting : [] }).render();
+        const wanted = {
+          ...given,
+          on: fitting.length < hosts().length ? fitting : [],
+          takenPorts: await portsInUse(platform, name),
+        };
+        const { generated, variables } = new Template(entry, wanted);
+        const hasData = variables.some(({ kind }) => kind === 'password') && (await hasLeftData(platform, name));
+        const reuses = hasData && Object.keys(generated).length > 0;
+        const earlier = reuses ? await earlierEnv(platform.as(principal), name) : '';
+        const choices = { ...wanted, earlierPasswords: reuses ? (earlier.match(/^\w+(?==)/gm) ?? []) : undefined };
+        const rendered = new Template(entry, choices).render();
+        if (hasData)
+          rendered.warnings.push(
+            `It gets the data of the removed ${name}, which works only with the passwords that it had.`,
+          );
+        const compose = rendered.compose + originSection(entry.origin, entry, choices);
+        return { ...rendered, compose, env: earlier + rendered.env };
       },
     },
   };
+}
+
+/** On any node, since an app may move to each. */
+async function portsInUse({ api }: Platform, except?: string): Promise<readonly number[]> {
+  const others = (await api.call('services.definitions', {})).filter(({ name }) => name !== except);
+  return others.flatMap(({ spec }) => [
+    ...portsOf(spec).map((port) => Number.parseInt(port, 10)),
+    ...(spec.publish?.ports ?? []).map(({ port }) => port),
+    ...(typeof spec.publish?.http === 'number' ? [spec.publish.http] : []),
+  ]);
+}
+
+async function hasLeftData({ api }: Platform, name: string): Promise<boolean> {
+  if ((await api.call('services.definitions', {})).some((each) => each.name === name)) return false;
+  return (await api.call('volumes.inventory', {})).volumes.some(({ service }) => service === name);
+}
+
+/** `api` must act for the caller, because only an admin may read it. */
+async function earlierEnv({ api }: Platform, name: string): Promise<string> {
+  const view = await api.call('services.source', { name, withPrivate: true });
+  const file = view && new SourceTree(view.source).read('.env');
+  return file?.kind === 'text' ? `${file.text.trimEnd()}\n` : '';
 }
 
 async function* readLines(body: AsyncIterable<Uint8Array>): AsyncIterable<AppFile> {

@@ -1,23 +1,29 @@
-/** Turns a catalogue's app into a Compose file for the mesh, and finds its variables on the way. Pure. */
+/** Turns a catalogue's app into a Compose file for the mesh, and finds its variables on the way. */
 import { stringify } from 'yaml';
 import { Fault } from '#core/errors/fault.ts';
 import { type Entry, type Service, slugOf } from './casaos.ts';
 import type { Rendered, Variable } from './contract.ts';
 import { errors } from './errors.ts';
+import { generatePassword, isBuiltIn, NO_PASSWORD, OWN_KEY, PASSWORD_NAME } from './passwords.ts';
 
-const PASSWORD_NAME = /(?:PASS|PASSWORD|PASSWD|PWD|SECRET|TOKEN|_KEYS?|APIKEY)$/i;
-const NO_PASSWORD = /^(?:true|false|yes|no|user_provided)$/i;
+const PLACEHOLDER = /^(?:\[[A-Z_ -]+\]|<[\w -]+>)$/;
+const HOST_PLACEHOLDER = /(?:[[<](?![\w -]*public)(?:[\w -]*[_ -])?IP[\]>]|(?<=:\/\/)<[\w -]+>)(?::(\d+))?/gi;
+/** Variables with the address at which browsers reach the app. */
+const OWN_URL = /(?:^|(?:APP|BASE|PUBLIC|ROOT|AUTH|SERVER)_)URL$/i;
+/** A default of this length is the password wherever it occurs. A shorter one may also name a user or a host. */
+const DISTINCT_WORD = /(?<![\w${/-])[\w-]{14,}/g;
 /** What precedes a password in a URL or on a command line. */
 const BEFORE_PASSWORD = /(:\/\/[\w.-]*:(?=[^@\s]+@)|--requirepass |--password[= ]| -a | -p)(\S+?)(?=@[\w-]|\s|$)/g;
 const PASSWORD_FLAGS: readonly unknown[] = ['--requirepass', '--password', '-a'];
-const REFERENCE = /\$\$|\$([a-z_]\w*)|\$\{(\w+)(?::?-([^}]*))?\}/gi;
+const REFERENCE = /\$\$|\$([a-z_]\w*)|\$\{(\w+)(?::?-([^}]*)|:?\?[^}]*)?\}/gi;
 /** TZ replaces them, and needs no grant. */
 const CLOCK_FILES = ['/etc/localtime', '/etc/timezone'];
 /** Video hardware that an app can do without. Catalogues list it for many boards, and no node has all of it. */
 const ACCELERATOR = /^\/(?:dev\/(?:dri|dvb|vchiq|vcsm|video1\d)|opt\/vc\/lib)\b/;
 const DATA_PATH = /^\/(?:DATA|ROMS|media|var\/games|var\/lib\/docker\/volumes)(?:\/|$)/;
-/** The mesh's proxy serves every name on ports 80 and 443. */
+/** The mesh's proxy serves every name on ports 80 and 443, and the nodes have SSH. */
 const MOVED_PORTS = new Map([
+  ['22', '2222'],
   ['80', '8080'],
   ['443', '8443'],
 ]);
@@ -28,6 +34,9 @@ export interface Choices {
   readonly values: Readonly<Record<string, string>>;
   /** The nodes that it must be kept to. Empty for any. */
   readonly on: readonly string[];
+  readonly takenPorts?: readonly number[];
+  /** Set if data of an earlier installation remains: the passwords that its .env has. No others are generated then. */
+  readonly earlierPasswords?: readonly string[] | undefined;
 }
 
 type Mount = NonNullable<Service['volumes']>[number];
@@ -36,6 +45,8 @@ type Port = NonNullable<Service['ports']>[number];
 const escaped = (value: string): string => value.replaceAll('$', () => '$$');
 
 export class Template {
+  /** By variable, the passwords that were not chosen. */
+  readonly generated: Record<string, string> = {};
   readonly #entry: Entry;
   readonly #choices: Choices;
   /** Places that share a key get one value, as a database's password and its client's must. */
@@ -44,12 +55,21 @@ export class Template {
   readonly #volumes = new Map<string, string>();
   readonly #privateValues = new Map<string, string>();
   readonly #services: Readonly<Record<string, unknown>>;
+  readonly #configs: unknown;
 
   constructor(entry: Entry, choices: Choices) {
     this.#entry = entry;
     this.#choices = choices;
-    // A URL may use a password before the service that sets it.
-    for (const service of Object.values(entry.services)) this.#declarePasswords(service);
+    // A URL may use a password or a port before the service that sets it.
+    const services = Object.values(entry.services);
+    for (const service of services) this.#declarePasswords(service);
+    for (const service of services) {
+      const [, preset] = /--requirepass\s+([\w-]+)(?:\s|$)/.exec([service['command']].flat().join(' ')) ?? [];
+      if (preset !== undefined)
+        this.#declarePassword(preset, { name: 'REDIS_PASSWORD', default: preset, description: '' });
+      this.#ports(service);
+    }
+    this.#configs = this.#fill(entry.sections['configs']);
     this.#services = Object.fromEntries(
       Object.entries(entry.services).map(([name, each]) => [name, this.#service(each)]),
     );
@@ -59,45 +79,68 @@ export class Template {
     return [...this.#variables.values()];
   }
 
+  /** The values of its ports, folders and devices. */
+  get layout(): Record<string, string> {
+    const chosen = [...this.#variables].filter(([key]) => /^(?:port|folder|devices)/.test(key));
+    return Object.fromEntries(chosen.map(([, each]) => [each.name, this.#valueOf(each)]));
+  }
+
+  get #webPort(): number | undefined {
+    const { web } = this.#entry;
+    const webPort = this.#variables.get(`port ${web.port}`);
+    const port = Number(webPort === undefined ? web.port : this.#valueOf(webPort));
+    const usesHostNetwork = Object.values(this.#entry.services).some((each) => each['network_mode'] === 'host');
+    return port > 0 && (webPort !== undefined || usesHostNetwork) ? port : undefined;
+  }
+
+  get model(): object {
+    const { name, on } = this.#choices;
+    const { web, sections } = this.#entry;
+    const port = this.#webPort;
+    const settings = {
+      ...(on.length > 0 && { on }),
+      ...(port !== undefined && { publish: { http: web.scheme === 'http' && port } }),
+    };
+    const volumes = {
+      ...this.#entry.volumes,
+      ...Object.fromEntries([...this.#volumes.values()].map((each) => [each, {}])),
+    };
+    return {
+      name,
+      services: this.#services,
+      volumes: unlessEmpty(volumes),
+      ...sections,
+      configs: this.#configs,
+      'x-robonet': unlessEmpty(settings),
+    };
+  }
+
   render(): Rendered {
-    const { name, values, on } = this.#choices;
-    const { web, sections, id } = this.#entry;
+    const { name, values } = this.#choices;
+    const { web, id } = this.#entry;
+    const port = this.#webPort;
     const names = this.variables.map((variable) => variable.name);
     const unknown = Object.keys(values).find((each) => !names.includes(each));
     if (unknown !== undefined)
       throw new Fault(errors['RN-CATALOG-002'], `${id} has no variable ${unknown}`, {
         next: `It has ${names.join(', ') || 'none'}.`,
       });
-    const webPort = this.#variables.get(`port ${web.port}`);
-    const port = Number(webPort === undefined ? web.port : this.#valueOf(webPort));
-    const usesHostNetwork = Object.values(this.#entry.services).some((each) => each['network_mode'] === 'host');
-    const hasWebPort = port > 0 && (webPort !== undefined || usesHostNetwork);
-    const settings = {
-      ...(on.length > 0 && { on }),
-      ...(hasWebPort && { publish: { http: web.scheme === 'http' && port } }),
-    };
-    const volumes = {
-      ...this.#entry.volumes,
-      ...Object.fromEntries([...this.#volumes.values()].map((each) => [each, {}])),
-    };
-    const model = {
-      name,
-      services: this.#services,
-      volumes: unlessEmpty(volumes),
-      ...sections,
-      'x-robonet': unlessEmpty(settings),
-    };
     const warnings = this.variables
-      .filter((each) => each.kind === 'password' && each.default !== '' && this.#valueOf(each) === each.default)
+      .filter((each) => each.kind === 'password' || each.name.endsWith('PASSWORD_HASH'))
+      .filter((each) => each.default !== '' && this.#valueOf(each) === each.default && !this.#isEarlier(each.name))
       .map((each) => `${each.name} keeps the catalogue's default password, which anyone can look up.`);
+    for (const each of this.variables)
+      if (PLACEHOLDER.test(this.#valueOf(each)))
+        warnings.push(`${each.name} is a placeholder that only you can fill in.`);
     if (/password/i.test(this.#entry.notes))
       warnings.push("The app's notes mention a password. Change it after the first login.");
-    if (hasWebPort && (web.scheme !== 'http' || web.path.length > 1))
+    if (port !== undefined && (web.scheme !== 'http' || web.path.length > 1))
       warnings.push(`Its web interface will be at ${web.scheme}://${name}.local:${port}${web.path}`);
     return {
-      compose: stringify(model, { lineWidth: 0, aliasDuplicateObjects: false, compat: 'yaml-1.1' }),
+      compose: stringify(this.model, { lineWidth: 0, aliasDuplicateObjects: false, compat: 'yaml-1.1' }),
       env: [...this.#privateValues].map(([key, value]) => `${key}="${value.replace(/["\\$]/g, '\\$&')}"\n`).join(''),
       warnings,
+      generated: this.generated,
     };
   }
 
@@ -110,7 +153,11 @@ export class Template {
 
   #valueOf({ name, default: preset }: Variable): string {
     const { values } = this.#choices;
-    return Object.hasOwn(values, name) ? (values[name] ?? preset) : preset;
+    return Object.hasOwn(values, name) ? (values[name] ?? preset) : (this.generated[name] ?? preset);
+  }
+
+  #isEarlier(name: string): boolean {
+    return this.#choices.earlierPasswords?.includes(name) === true && !Object.hasOwn(this.#choices.values, name);
   }
 
   /** Fills in the variables that CasaOS provides. Others take their default. */
@@ -127,36 +174,81 @@ export class Template {
       if (PASSWORD_NAME.test(name)) this.#settingOf(service, name);
   }
 
-  #settingOf(service: Service, name: string): Variable {
-    const preset = this.#resolve(service.environment?.[name] ?? '').replace(/^""$/, '');
-    const description = service['x-casaos']?.envs.find(({ container }) => container === name)?.description ?? '';
-    const kind = PASSWORD_NAME.test(name) && !NO_PASSWORD.test(preset) ? 'password' : 'text';
-    const key = kind === 'password' && preset !== '' ? `password ${preset}` : `setting ${name} ${preset}`;
-    return this.#declare(key, { name: name.replace(/\W/g, '_'), kind, default: preset, description });
+  #declarePassword(identity: string, given: Omit<Variable, 'kind'>): Variable {
+    const { values, earlierPasswords } = this.#choices;
+    const password = this.#declare(`password ${identity}`, { ...given, kind: 'password' });
+    const isOpen = earlierPasswords === undefined && !Object.hasOwn(values, password.name);
+    if (isOpen && !isBuiltIn(this.#entry, password)) this.generated[password.name] ??= generatePassword(password);
+    return password;
+  }
+
+  #settingOf(service: Service, key: string): Variable {
+    const typed = service.environment?.[key] ?? '';
+    const text = this.#resolve(typed).replace(/^""$/, '');
+    const name = key.replace(/\W/g, '_');
+    const description = service['x-casaos']?.envs.find(({ container }) => container === key)?.description ?? '';
+    const preset = text.replace(/^"(.*)"$/, '$1').replace(PLACEHOLDER, '');
+    if (!PASSWORD_NAME.test(key) || NO_PASSWORD.test(preset))
+      return this.#declare(`setting ${key} ${text}`, {
+        name,
+        kind: 'text',
+        default: this.#withHost(key, text),
+        description,
+      });
+    const required = key.endsWith('API_KEY') ? undefined : /^\$\{\w+(?=\}|:?\?)/.exec(typed)?.[0];
+    const identity = preset || (OWN_KEY.test(key) ? `\${${key}` : required);
+    return identity === undefined
+      ? this.#declare(`setting ${key} `, { name, kind: 'password', default: '', description })
+      : this.#declarePassword(identity, { name, default: preset, description });
+  }
+
+  /** Puts the app's name and ports where the catalogue expects the machine's. */
+  #withHost(key: string, text: string): string {
+    const address = (port: string | undefined): string => {
+      const moved = this.#variables.get(`port ${port}`);
+      return [`${this.#choices.name}.local`, moved === undefined ? port : this.#valueOf(moved)]
+        .filter(Boolean)
+        .join(':');
+    };
+    return text
+      .replace(HOST_PLACEHOLDER, (_, port?: string) => address(port))
+      .replace(/(?<=^http:\/\/)(?:localhost|0\.0\.0\.0):(\d+)/, (match, port: string) =>
+        OWN_URL.test(key) && port === this.#entry.web.port ? address(port) : match,
+      );
   }
 
   /** A chosen password goes to .env, because every member can read the Compose file. */
   #reference(password: Variable, isInUrl = false): string {
+    const urlName = `${password.name}_IN_URL`;
+    if (this.#isEarlier(password.name)) return `\${${isInUrl && this.#isEarlier(urlName) ? urlName : password.name}}`;
     const value = this.#valueOf(password);
     if (value === password.default) return escaped(value);
     const encoded = isInUrl ? encodeURIComponent(value) : value;
-    const name = encoded === value ? password.name : `${password.name}_IN_URL`;
+    const name = encoded === value ? password.name : urlName;
     this.#privateValues.set(name, encoded);
     return `\${${name}}`;
   }
 
   #withPasswords(text: string): string {
-    return escaped(text).replace(BEFORE_PASSWORD, (match, before: string, found: string) => {
-      const password = this.#variables.get(`password ${found}`);
-      return password === undefined ? match : before + this.#reference(password, before.startsWith(':'));
-    });
+    return escaped(text)
+      .replace(
+        BEFORE_PASSWORD,
+        (_, before: string, found: string) => before + (this.#inPlaceOf(found, before.startsWith(':')) ?? found),
+      )
+      .replace(DISTINCT_WORD, (word) => this.#inPlaceOf(word) ?? word);
+  }
+
+  /** Undefined if `preset` is the default of no password. */
+  #inPlaceOf(preset: string, isInUrl = false): string | undefined {
+    const password = this.#variables.get(`password ${preset}`);
+    return password && this.#reference(password, isInUrl);
   }
 
   /** `previous` is the item before it in a list. */
   #fill(value: unknown, previous?: unknown): unknown {
     if (typeof value === 'string') {
-      const password = PASSWORD_FLAGS.includes(previous) ? this.#variables.get(`password ${value}`) : undefined;
-      return password === undefined ? this.#withPasswords(this.#resolve(value)) : this.#reference(password);
+      const password = PASSWORD_FLAGS.includes(previous) ? this.#inPlaceOf(value) : undefined;
+      return password ?? this.#withPasswords(this.#resolve(value));
     }
     if (Array.isArray(value)) return value.map((item, index) => this.#fill(item, value[index - 1]));
     if (typeof value !== 'object' || value === null) return value;
@@ -167,7 +259,7 @@ export class Template {
     const {
       environment,
       volumes,
-      ports,
+      ports: _ports,
       network_mode: network,
       labels: _labels,
       'x-casaos': _about,
@@ -175,10 +267,11 @@ export class Template {
     } = service;
     const settings = Object.keys(environment ?? {}).map((name) => {
       const variable = this.#settingOf(service, name);
-      return [
-        name,
-        variable.kind === 'password' ? this.#reference(variable) : this.#withPasswords(this.#valueOf(variable)),
-      ] as const;
+      if (variable.kind === 'password') return [name, this.#reference(variable)] as const;
+      const value = this.#valueOf(variable);
+      // MinIO's clients have this name as their access key.
+      const accessKey = name === 'MINIO_ROOT_USER' ? this.#inPlaceOf(value) : undefined;
+      return [name, accessKey ?? this.#withPasswords(value)] as const;
     });
     const mounts = (volumes ?? []).filter((mount) => !CLOCK_FILES.includes(sourceOf(mount)));
     const lostClock = mounts.length < (volumes ?? []).length;
@@ -186,7 +279,7 @@ export class Template {
       ...(this.#fill(rest) as object),
       network_mode: network === 'bridge' || network === 'default' ? undefined : network,
       environment: unlessEmpty({ ...(lostClock && { TZ: this.#choices.timeZone }), ...Object.fromEntries(settings) }),
-      ports: network === 'host' ? undefined : unlessEmpty((ports ?? []).map((port) => this.#port(service, port))),
+      ports: unlessEmpty(this.#ports(service)),
       devices: unlessEmpty(this.#devices(service)),
       volumes: unlessEmpty(
         mounts.filter((mount) => !ACCELERATOR.test(sourceOf(mount))).map((mount) => this.#mount(mount)),
@@ -210,6 +303,23 @@ export class Template {
     ];
   }
 
+  #ports(service: Service): readonly Port[] {
+    return service['network_mode'] === 'host' ? [] : (service.ports ?? []).map((port) => this.#port(service, port));
+  }
+
+  /** Clients expect a well-known port, such as that of DNS, so it stays. */
+  #freePort(published: string): string {
+    const { takenPorts = [], values } = this.#choices;
+    const listed = JSON.stringify(Object.values(this.#entry.services).map(({ ports }) => ports)).match(/\d+/g) ?? [];
+    const taken = [...takenPorts, ...Object.values({ ...values, ...this.layout }).map(Number)];
+    const wanted = Number(MOVED_PORTS.get(published) ?? published);
+    if (wanted < 1_024 || !taken.includes(wanted)) return String(wanted);
+    taken.push(...listed.map(Number));
+    let port = wanted;
+    while (taken.includes(port)) port += 1;
+    return String(port);
+  }
+
   #port(service: Service, port: Port): Port {
     const isShort = typeof port === 'string';
     const typed = this.#resolve(
@@ -221,7 +331,7 @@ export class Template {
     const variable = this.#declare(`port ${published}`, {
       name: `PORT_${published}`,
       kind: 'port',
-      default: MOVED_PORTS.get(published) ?? published,
+      default: this.#freePort(published),
       description: service['x-casaos']?.ports.find(({ container }) => container === target)?.description ?? '',
     });
     const chosen = Number(this.#valueOf(variable));

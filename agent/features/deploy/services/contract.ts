@@ -347,6 +347,19 @@ export const contract = {
       input: z.strictObject({ name: serviceName }),
       output: z.array(versionView),
     },
+    'services.catalog-updates': {
+      summary: 'The apps whose catalogue has a newer version, or cannot be followed.',
+      role: 'viewer',
+      risk: 'read',
+      input: named.partial(),
+      output: z.array(
+        named.extend({
+          images: z.record(z.string(), z.string()).describe('by container, those that change'),
+          isDelegated: z.boolean().describe('the approval of its unattended updates covers it'),
+          failure: z.string().optional(),
+        }),
+      ),
+    },
     'services.delegated': {
       summary: 'The services whose unattended updates are approved.',
       role: 'viewer',
@@ -355,7 +368,8 @@ export const contract = {
       output: z.array(z.string()),
     },
     'services.delegate-updates': {
-      summary: "Let this node deploy newer images under a service's tags without further approvals.",
+      summary:
+        "Let this node deploy newer images under a service's tags, or its catalogue's, without further approvals.",
       role: 'admin',
       risk: 'high',
       safeguard: 'approval',
@@ -511,7 +525,11 @@ export const contract = {
       summary: 'Look up the tags of an unattended update, and record that they stand for these images.',
       timeline: 'confirm the new images of {name}',
       access: 'work',
-      input: z.object({ name: serviceName, pins: z.record(containerName, imagePin) }),
+      input: z.object({
+        name: serviceName,
+        pins: z.record(containerName, imagePin),
+        withCatalog: z.boolean().optional(),
+      }),
       output: z.null(),
     },
     'services.report': {

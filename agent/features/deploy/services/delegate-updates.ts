@@ -7,8 +7,10 @@ import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/cont
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { catalogUpdateOf, followingFile } from './catalog-updates.ts';
 import type { Delegation } from './delegations.ts';
 import { existingVolumes, withoutSnapshots } from './deployment-data-effects.ts';
+import { refuseOlder } from './older-agents.ts';
 import type { Parts } from './parts.ts';
 
 type Method = Api['services.delegate-updates'];
@@ -29,7 +31,7 @@ export async function delegateUpdates(
       `${platform.members.self().name} will install the new images without further approval. They get the data, grants and secrets of ${name}.`,
     );
   }
-  const writes = permissions.delegations.assign(name, spec && (await delegationFor(parts, spec)));
+  const writes = permissions.delegations.assign(name, spec && (await delegationFor(parts, name, spec)));
   if (dryRun || writes.length === 0) return { request: null, warnings };
   const { request } = await platform.store.requestApproval(
     { writes },
@@ -38,10 +40,8 @@ export async function delegateUpdates(
   return { request, warnings };
 }
 
-async function delegationFor(
-  { platform: { api, members } }: Parts,
-  { containers = {} }: ServiceSpec,
-): Promise<Delegation> {
+async function delegationFor(parts: Parts, name: string, { containers = {} }: ServiceSpec): Promise<Delegation> {
+  const { api, members } = parts.platform;
   const stored = await api.call('images.list', {});
   const pushed = Object.values(containers).filter(({ pin }) =>
     stored.some(({ digest, isPushed }) => isPushed && digest === pin?.digest),
@@ -51,16 +51,17 @@ async function delegationFor(
     node: members.self().aid,
     witnesses: witnesses.map(({ aid }) => aid).sort(),
     pushed: [...new Set(pushed.map(({ image }) => image))],
+    ...((await followingFile(parts, name)) !== undefined && { followsCatalog: true }),
     isActive: true,
   };
 }
 
 /** On the delegate, before it commits `spec`. */
-export async function confirmUpdate(
-  { platform, permissions, nodes }: Parts,
-  name: string,
-  spec: ServiceSpec,
-): Promise<void> {
+export async function confirmUpdate(parts: Parts, name: string, spec: ServiceSpec): Promise<void> {
+  const { platform, permissions, nodes, records } = parts;
+  const present = records.find(name).value.spec.containers;
+  const withCatalog = Object.entries(spec.containers ?? {}).some(([key, { image }]) => image !== present?.[key]?.image);
+  if (withCatalog) await refuseOlder(parts, platform.members.online(), `${name} gets other tags unattended`, 3);
   const witnesses = permissions.delegations.activeOf(name)?.witnesses ?? [];
   if (witnesses.length === 0 || !isPrivileged(spec)) return;
   const pins = Object.fromEntries(
@@ -69,7 +70,12 @@ export async function confirmUpdate(
   const refusals: string[] = [];
   for (const node of witnesses) {
     try {
-      await platform.rpc.call(node, 'services.witness-update', { name, pins }, { timeoutMs: LIMITS.witnessMsMax });
+      await platform.rpc.call(
+        node,
+        'services.witness-update',
+        { name, pins, withCatalog },
+        { timeoutMs: LIMITS.witnessMsMax },
+      );
       return;
     } catch (error) {
       refusals.push(`${nodes.nameOf(node)}: ${messageOf(error)}`);
@@ -86,14 +92,19 @@ export async function confirmUpdate(
 
 /** On a witness, which looks each changed tag up itself. */
 export async function witnessUpdate(
-  { platform, records, permissions }: Parts,
+  parts: Parts,
   from: string,
   name: string,
   pins: Readonly<Record<string, ImagePin>>,
+  withCatalog = false,
 ): Promise<null> {
+  const { platform, records, permissions } = parts;
   await records.definitions.get(name);
   const current = records.find(name).value.spec;
-  const containers = Object.entries(current.containers ?? {});
+  const offered = withCatalog ? (await catalogUpdateOf(parts, name))?.images : undefined;
+  const containers = Object.entries(current.containers ?? {}).map(
+    ([key, each]) => [key, { ...each, image: offered?.[key] ?? each.image }] as const,
+  );
   const updated = containers.map(([key, each]) => [key, { ...each, pin: pins[key] }] as const);
   const writes = permissions.delegatedUpdate(from, name, current, {
     ...current,

@@ -6,6 +6,7 @@ import { Permissions } from './permissions.ts';
 import { removedVersion } from './removed-version.ts';
 
 vi.mock('./rank-nodes.ts', () => ({ rankNodes: () => ['a'] }));
+vi.mock('./catalog-updates.ts', () => ({ catalogUpdateOf: () => ({ images: { web: 'web:2' } }) }));
 
 const specOf = (digit, more = {}) =>
   serviceSpec.parse({
@@ -20,7 +21,7 @@ const specOf = (digit, more = {}) =>
   });
 
 /** Version 1 is approved, and the node `a` may update it. */
-function setUp(witnesses = []) {
+function setUp(witnesses = [], followsCatalog = false) {
   const entries = new Map();
   let revision = 0;
   const write = (writes) => {
@@ -57,7 +58,7 @@ function setUp(witnesses = []) {
   };
   const permissions = new Permissions(platform, records);
   write(permissions.approve('shop', [{ spec: specOf('1'), author: {} }]));
-  write(permissions.delegations.assign('shop', { node: 'a', witnesses, pushed: [], isActive: true }));
+  write(permissions.delegations.assign('shop', { node: 'a', witnesses, pushed: [], followsCatalog, isActive: true }));
   const mayRun = (spec) => permissions.refusal('shop', spec, undefined, 1) === null;
   const claim = (node, spec) => write(permissions.delegations.record(node, 'shop', spec, specOf('1'), [specOf('2')]));
   return { platform, records, placement, permissions, definition, write, mayRun, claim };
@@ -82,6 +83,29 @@ test('it covers no other node, and no change besides the digests', () => {
   claim('b', specOf('2'));
   claim('a', specOf('2', { privileged: true }));
   expect([specOf('2'), specOf('2', { privileged: true })].map(mayRun)).toEqual([false, false]);
+});
+
+test.each([
+  ['web:2', true, true],
+  ['web:2', false, false],
+  ['web:5000/other:1', true, false],
+])('the image %s, with followsCatalog %s, is covered: %s', (image, followsCatalog, isCovered) => {
+  const { permissions, mayRun, claim } = setUp([], followsCatalog);
+  const spec = specOf('2', { image });
+  expect(permissions.delegatedUpdate('a', 'shop', specOf('1'), spec) !== undefined).toBe(isCovered);
+  claim('a', spec);
+  expect(mayRun(spec)).toBe(isCovered);
+});
+
+test('a witness confirms only the tag that the catalogue names', async () => {
+  const parts = setUp(['b'], true);
+  const { pin } = specOf('2').containers.web;
+  Object.assign(parts.platform, { use: () => ({ pusherOf: vi.fn() }), api: { call: () => pin } });
+  await witnessUpdate(parts, 'a', 'shop', { web: pin }, true);
+  for (const image of ['web:0', 'web:2']) {
+    parts.claim('a', specOf('2', { image }));
+    expect(parts.mayRun(specOf('2', { image }))).toBe(image === 'web:2');
+  }
 });
 
 test('its end leaves the running version approved, and no later one', () => {

@@ -1,6 +1,6 @@
 /**
- * A standing approval for one node to change the digests of a service's images, and nothing else. That node and a
- * witness each record such a version under their own keys, with the digests of the approved one from which it derives.
+ * A standing approval for one node to change the digests of a service's images, and a catalogue app's tags. That node and
+ * a witness each record such a version under their own keys, with the images of the approved one from which it derives.
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
@@ -20,12 +20,22 @@ export const delegation = z.object({
   witnesses: z.array(z.string()),
   /** The images for which a witness asks no registry. */
   pushed: z.array(z.string()),
+  /** Whether the tags may change too. */
+  followsCatalog: z.boolean().optional(),
   /** The only field that changes. The versions from before its end stay approved. */
   isActive: z.boolean(),
 });
 export type Delegation = z.infer<typeof delegation>;
 
-const pins = z.record(z.string(), imagePin);
+const repositoryOf = (image: string): string => image.replace(/(?::[\w.-]+)?(?:@.*)?$/, '');
+
+/** Any trusted member can write a catalogue, so no delegation covers an image from another repository. */
+export function coversImage(given: Delegation | undefined, approved: string | undefined, image: string): boolean {
+  return approved === image || (given?.followsCatalog === true && repositoryOf(approved ?? '') === repositoryOf(image));
+}
+
+/** `image` is there only if it differs, because release 0.3 cannot read it. */
+const pins = z.record(z.string(), imagePin.extend({ image: z.string().optional() }));
 const versionKeys = (node: string, name: string): string => `nodes/${node}/updates/${name}/`;
 
 export class Delegations {
@@ -67,9 +77,12 @@ export class Delegations {
       const approved = recordOf(value.node);
       const isConfirmed = value.witnesses.length === 0 || value.witnesses.some((node) => recordOf(node) !== undefined);
       if (approved === undefined || !isConfirmed) continue;
-      const containers = Object.entries(spec.containers ?? {}).map(
-        ([key, each]) => [key, { ...each, pin: approved[key] }] as const,
-      );
+      const containers = Object.entries(spec.containers ?? {}).map(([key, each]): [string, typeof each] => {
+        const recorded = approved[key];
+        if (recorded === undefined) return [key, { ...each, pin: undefined }];
+        const { image = each.image, ...pin } = recorded;
+        return [key, { ...each, pin, image: coversImage(value, image, each.image) ? image : each.image }];
+      });
       return { ...spec, containers: Object.fromEntries(containers) };
     }
     return undefined;
@@ -86,7 +99,12 @@ export class Delegations {
     const prefix = versionKeys(node, name);
     const keys = [spec, ...kept].map((each) => prefix + versionOf(each));
     const unused = this.#store.local.list(prefix).entries.filter(({ key }) => !keys.includes(key));
-    const value = Object.fromEntries(Object.entries(base.containers ?? {}).map(([key, { pin }]) => [key, pin]));
+    const value = Object.fromEntries(
+      Object.entries(base.containers ?? {}).map(([key, { pin, image }]) => [
+        key,
+        image === spec.containers?.[key]?.image ? pin : { ...pin, image },
+      ]),
+    );
     return [
       ...unused.map(({ key }) => ({ kind: 'delete', key }) as const),
       { kind: 'put', key: prefix + versionOf(spec), value },

@@ -6,8 +6,9 @@ import { errors } from './public/errors.ts';
 import type { AppSource } from './public/source.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { rolledBack, versionOf } from './public/versions.ts';
-import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { CATALOG_FILE, catalogUpdateOf, withCatalogImages } from './catalog-updates.ts';
 import { loadSource, wholeSource } from './stored-source.ts';
 import type { Draft } from './deployment-draft.ts';
 import { movedTag, planImages } from './deployment-images.ts';
@@ -30,7 +31,7 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       return { ...spec, containers: spec.containers && (await planImages(draft, spec.containers)) };
     }
     case 'update':
-      return updated(draft, present(), target.pins);
+      return updated(draft, present(), target);
     case 'rollback':
       return rollback(draft, present(), target);
     case 'place':
@@ -68,12 +69,34 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
   return editSource(source, target.files, target.variables);
 }
 
+async function catalogVersion(draft: Draft, spec: ServiceSpec, isUnattended: boolean): Promise<ServiceSpec> {
+  const { name, parts, effects } = draft;
+  const notice = (text: string): undefined =>
+    void effects.push({ kind: 'source', level: 'notice', subject: name, text });
+  const update = await catalogUpdateOf(parts, name).catch((error: unknown) =>
+    notice(`Only the present tags of ${name} were checked: ${messageOf(error)}.`),
+  );
+  if (update === undefined) return spec;
+  for (const field of update.kept) notice(`The catalogue has changed ${field}. Your value stays.`);
+  if (!update.changesSettings) return { ...spec, containers: withCatalogImages(draft, spec.containers ?? {}, update) };
+  // A standing approval covers only images.
+  if (isUnattended)
+    throw refused(`the catalogue changes more than the images of ${name}`, `Run \`robonet app update ${name}\`.`);
+  const edited = await wantedSpec(draft, {
+    kind: 'edit',
+    files: { [CATALOG_FILE]: update.compose },
+    variables: update.variables,
+  });
+  return { ...edited, replicas: spec.replicas, on: spec.on.length > 0 ? spec.on : edited.on };
+}
+
 async function updated(
   draft: Draft,
-  spec: ServiceSpec,
-  pins?: Readonly<Record<string, ImagePin>>,
+  present: ServiceSpec,
+  { pins, withCatalog = pins === undefined }: Extract<Target, { kind: 'update' }>,
 ): Promise<ServiceSpec> {
   const { name, parts, acting, effects } = draft;
+  const spec = withCatalog ? await catalogVersion(draft, present, pins !== undefined) : present;
   if (spec.containers === undefined) throw refused(`${name} has no images`, `Use \`robonet service update ${name}\`.`);
   const containers = await planImages(draft, spec.containers, Object.keys(pins ?? spec.containers));
   for (const [container, { digest }] of Object.entries(pins ?? {}))

@@ -27,7 +27,7 @@ export async function checkExec(parts: Parts, node: string, { oneOff, archive }:
   await refuseOlder(parts, [parts.platform.members.find(node)], need);
 }
 
-async function refuseOlder(
+export async function refuseOlder(
   { nodes }: Parts,
   members: readonly NodeView[],
   need: string,

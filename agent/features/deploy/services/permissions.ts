@@ -11,7 +11,7 @@ import type { ServiceSpec } from './public/spec.ts';
 import type { Definition, Records } from './records.ts';
 import { isPrivileged, reachesBeyondItself, versionOf, withdraws } from './public/versions.ts';
 import { hasVolumes } from './volume-link.ts';
-import { Delegations } from './delegations.ts';
+import { coversImage, Delegations } from './delegations.ts';
 
 /**
  * Each is followed by `NAME/VERSION`, and one approved transaction writes all three. Any trusted member can delete the `active` key,
@@ -162,7 +162,7 @@ export class Permissions {
 
   /**
    * This node's writes, as the delegate or a witness, if `node` may deploy `spec` without a new approval. Only its
-   * digests may differ from `current`'s.
+   * images may differ from `current`'s.
    */
   delegatedUpdate(
     node: string,
@@ -170,7 +170,11 @@ export class Permissions {
     current: ServiceSpec,
     spec: ServiceSpec,
   ): readonly Write<unknown>[] | undefined {
-    if (this.delegations.activeOf(name)?.node !== node || this.needsApproval(name, current)) return undefined;
+    const delegation = this.delegations.activeOf(name);
+    const isCovered = Object.entries(spec.containers ?? {}).every(([key, { image }]) =>
+      coversImage(delegation, current.containers?.[key]?.image, image),
+    );
+    if (delegation?.node !== node || !isCovered || this.needsApproval(name, current)) return undefined;
     const self = this.#platform.members.self().aid;
     return isPrivileged(spec)
       ? this.delegations.record(self, name, spec, this.#baseOf(name, current), this.#versionsInUse(name))

@@ -68,6 +68,9 @@ function explainDelegation(key: string, value: Delegation, { current, nameOf }: 
     access(
       `let ${nameOf(node)} ${who} choose new images for ${name} without further approval; they get its data, grants and secrets`,
     ),
+    ...(value.followsCatalog === true
+      ? [access("accept other tags of the same images, as the app's catalogue names them")]
+      : []),
     ...pushed.map((image) => access(`accept pushed images under the tag ${image}`)),
   ];
 }

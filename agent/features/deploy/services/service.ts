@@ -4,6 +4,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { listCatalogUpdates } from './catalog-updates.ts';
 import { Changes } from './changes.ts';
 import type { DataFolder, NodeReport } from './contract.ts';
 import { errors } from './public/errors.ts';
@@ -188,6 +189,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.dependants': (holder) => parts.permissions.dependants(holder),
       'services.list': ({ name }) => listServices(parts, name),
       'services.versions': ({ name }) => listVersions(parts, name),
+      'services.catalog-updates': ({ name }) => listCatalogUpdates(parts, name),
       'services.delegated': () =>
         parts.records
           .all()
@@ -211,7 +213,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         throw new Fault('RN-MESH-131', 'only an admin may look for paths on another node', { next: USE_ADMIN_KEY });
       },
       'services.restart-here': (target, { principal }) => restartContainer(parts, local, target, principal),
-      'services.witness-update': ({ name, pins }, { from }) => witnessUpdate(parts, from, name, pins),
+      'services.witness-update': ({ name, pins, withCatalog }, { from }) =>
+        witnessUpdate(parts, from, name, pins, withCatalog),
       'services.progress': () => {
         scheduling.wake();
         return null;

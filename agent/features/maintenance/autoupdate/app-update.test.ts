@@ -15,6 +15,7 @@ function setUp({
   const containers = { web: { image: 'web:1', pin: { digest: 'old' } } };
   const responses = {
     'services.list': [{ name: 'shop', state: 'healthy', updatedBy: 'a', spec: { replicas: 1, containers } }],
+    'services.catalog-updates': [],
     'images.inspect': { digest: 'new', createdAt },
     'services.versions': [
       { version: '2', state, wasInterrupted, snapshot: null, images: [{ container, digest: 'new' }] },
@@ -67,6 +68,18 @@ test('an update that fails later is reported once, and not tried again', async (
     await review();
   }
   await run();
+  expect(['services.deploy', 'alerts.notify'].map(count)).toEqual([1, 2]);
+});
+
+test("the catalogue's tags are installed, and a version that needs the owner is reported once", async () => {
+  const { responses, run, call, count } = setUp({});
+  responses['services.catalog-updates'] = [{ images: { web: 'web:2' }, isDelegated: true }];
+  expect((await run()).text).toContain('web to web:2');
+  expect(call.mock.calls.find(([method]) => method === 'services.deploy')[1].target.withCatalog).toBe(true);
+  responses['services.catalog-updates'][0].isDelegated = false;
+  responses['images.inspect'].digest = 'old';
+  await run();
+  expect((await run()).text).toContain('robonet app update shop');
   expect(['services.deploy', 'alerts.notify'].map(count)).toEqual([1, 2]);
 });
 

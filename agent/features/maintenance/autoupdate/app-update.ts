@@ -40,7 +40,21 @@ export async function updateApp(
     );
   if (view.spec.replicas === 0) return { text: `${name} is not running` };
   const now = await clock.agreedWall();
-  const available = await newerImages(platform, view.spec.containers ?? {}, before, now);
+  const [offer] = await api.call('services.catalog-updates', { name });
+  const tags = offer?.isDelegated === true ? offer.images : {};
+  let standing = `${name} is up to date`;
+  if (offer?.isDelegated === false) {
+    const cause = offer.failure ?? `its schedule does not cover the new version; run \`robonet app update ${name}\``;
+    standing = `${name} does not follow its catalogue: ${cause}`.slice(0, 1_000);
+    if (before.notified !== standing)
+      await api.call('alerts.notify', {
+        source: 'auto-update',
+        summary: standing,
+        severity: 'warning',
+        key: `${name} ${now}`,
+      });
+  }
+  const available = await newerImages(platform, view.spec.containers ?? {}, tags, before, now);
   const earlier = await earlierImages(platform, name);
   const obstacleOf = ({ container, digest, since }: Candidate): string | undefined => {
     if (before.failed.includes(digest)) return 'was part of a failed update';
@@ -48,12 +62,15 @@ export async function updateApp(
       return 'has run before, and was replaced';
     return now - since < minAgeMs ? 'is too young' : undefined;
   };
-  const due = available.filter((each) => obstacleOf(each) === undefined);
-  const checked = { ...before, checkedAt: now, available };
+  // The images of a catalogue's version belong together.
+  const retagged = available.filter(({ container }) => container in tags);
+  const withCatalog = retagged.length > 0 && retagged.every((each) => obstacleOf(each) === undefined);
+  const due = available.filter((each) => (retagged.includes(each) ? withCatalog : obstacleOf(each) === undefined));
+  const checked = { ...before, checkedAt: now, available, notified: standing };
   await apps.put(name, checked);
-  if (available.length === 0) return { text: `${name} is up to date` };
+  if (available.length === 0) return { text: standing };
   if (due.length === 0) {
-    const reasons = available.map((each) => `the newest ${each.image} ${obstacleOf(each) ?? ''}`);
+    const reasons = available.map((each) => `the newest ${each.image} ${obstacleOf(each) ?? 'waits for the others'}`);
     return { text: `${name} stays as it is: ${[...new Set(reasons)].join('; ')}` };
   }
   if (view.state !== 'healthy')
@@ -63,7 +80,7 @@ export async function updateApp(
     due.map(({ container, digest, architectures }) => [container, { digest, architectures }]),
   );
   const started = await api
-    .call('services.deploy', { name, target: { kind: 'update', pins }, ifRevision: view.revision })
+    .call('services.deploy', { name, target: { kind: 'update', pins, withCatalog }, ifRevision: view.revision })
     .catch((error: unknown) => (isFault(error, 'RN-SERVICE-003') ? null : Promise.reject(error)));
   if (started === null) return { text: `${name} stays as it is: its newer images have failed in another update` };
   const { id } = started;
@@ -114,11 +131,13 @@ export async function reportLateFailures({ api, clock }: Platform, { apps }: Rec
 async function newerImages(
   { api }: Platform,
   containers: Containers,
+  tags: Readonly<Record<string, string>>,
   { available }: AppRecord,
   now: number,
 ): Promise<Candidate[]> {
   const found: Candidate[] = [];
-  for (const [container, { image, pin }] of Object.entries(containers)) {
+  for (const [container, { image: present, pin }] of Object.entries(containers)) {
+    const image = tags[container] ?? present;
     const { createdAt, ...newest } = await api.call('images.inspect', { image, refresh: true });
     if (newest.digest === pin?.digest) continue;
     const seenAt = available.find(({ digest }) => digest === newest.digest)?.since ?? now;

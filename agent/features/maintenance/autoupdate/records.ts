@@ -22,6 +22,8 @@ const appRecord = appUpdates.extend({
   cron: cron.optional(),
   timezone: timezone.optional(),
   failed: z.array(z.string()),
+  /** What the last run found in the app's catalogue, so that the owner hears of it once. */
+  notified: z.string().optional(),
   /** The last update, which the mesh still undoes if it fails during its probation. */
   installed: z.object({ version: z.string(), digests: z.array(z.string()), images: z.string() }).optional(),
 });

@@ -32,6 +32,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
       .record(containerName, imagePin)
       .optional()
       .describe('only these containers; default: what all tags mean now'),
+    withCatalog: z.boolean().optional().describe("take the catalogue's version; default: unless there are `pins`"),
   }),
   z.strictObject({
     kind: z.literal('rollback'),

@@ -17,7 +17,7 @@ const addCatalog: Action = {
     {
       name: 'source',
       label: 'Address of its ZIP file',
-      hint: 'A node downloads it once, which can take some minutes.',
+      hint: 'A node downloads it now and every week, which can take some minutes.',
     },
   ],
   done: 'The catalogue is added.',
@@ -92,22 +92,28 @@ function install({ api, timeZone }: PanelRequest, app: AppDetails): Action {
   const look = {
     label: 'Install',
     primary: true,
-    fields: [{ ...NAME_FIELD, value: app.name }, ...app.variables.map(fieldOf)],
+    form: () => Promise.resolve([{ ...NAME_FIELD, value: app.name }, ...app.variables.map(fieldOf)]),
   };
-  return installAction(api, look, async (name, { [NAME_FIELD.name]: _name, ...values }) =>
-    api.call('catalog.render', { app: app.id, name, timeZone, values }),
-  );
+  return installAction(api, look, async (name, { [NAME_FIELD.name]: _name, ...typed }) => {
+    // A default may hold the app's name or a port, and must follow them.
+    const chosen = Object.entries(typed).filter(
+      ([key, value]) =>
+        !app.variables.some((each) => each.name === key && each.kind === 'text' && each.default === value),
+    );
+    return api.call('catalog.render', { app: app.id, name, timeZone, values: Object.fromEntries(chosen) });
+  });
 }
 
-function fieldOf({ name, kind, default: value, description }: Variable): Field {
-  const isDefaultPassword = kind === 'password' && value !== '';
+function fieldOf({ name, kind, default: preset, suggested, description }: Variable): Field {
+  const value = suggested ?? preset;
+  const isDefaultPassword = kind === 'password' && value !== '' && suggested === undefined;
   const isNeeded = kind === 'password' || kind === 'folder' || value === '';
   return {
     name,
     label: name,
     value,
     optional: true,
-    hint: description,
+    hint: suggested === undefined ? description : `Generated. If you sign in with it, save it now. ${description}`,
     warning: isDefaultPassword ? 'This is a default password, which anyone can look up. Choose your own.' : undefined,
     advanced: !isNeeded,
   };

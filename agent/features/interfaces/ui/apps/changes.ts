@@ -64,7 +64,7 @@ export function updateAction(api: ApiCaller, { name }: ServiceView): Action {
   const request = { name, target: { kind: 'update' } } as const;
   return deployAction(api, { label: 'Update', input: request }, () => ({
     request,
-    summary: `Update ${name} to the newest images of its tags.`,
+    summary: `Update ${name} to its newest version.`,
   }));
 }
 

@@ -22,13 +22,20 @@ const containersOf = ({ spec }: ServiceView): readonly ContainerSpec[] => Object
 /** A part that cannot be read is shown as unknown, and the apps stay listed. */
 export async function readFacts(api: ApiCaller, apps: readonly ServiceView[]): Promise<Facts> {
   const images = [...new Set(apps.flatMap(containersOf).map(({ image }) => image))];
-  const [backups, newest] = await Promise.all([
+  const [backups, newest, offers] = await Promise.all([
     api.call('backups.apps', {}).catch(() => undefined),
     images.length === 0 ? undefined : api.call('images.newest', { images }).catch(() => undefined),
+    images.length === 0 ? undefined : api.call('services.catalog-updates', {}).catch(() => undefined),
   ]);
-  const checksOf = (app: ServiceView): readonly TagCheck[] =>
-    containersOf(app).map(({ image }) => newest?.[image] ?? { state: 'failed', cause: 'the node gave no answer' });
+  const checksOf = (app: ServiceView): readonly TagCheck[] => {
+    const cause = offers?.find(({ name }) => name === app.name)?.failure;
+    if (cause !== undefined) return [{ state: 'failed', cause }];
+    return containersOf(app).map(
+      ({ image }) => newest?.[image] ?? { state: 'failed', cause: 'the node gave no answer' },
+    );
+  };
   const hasUpdate = (app: ServiceView): boolean =>
+    offers?.some(({ name, failure }) => name === app.name && failure === undefined) === true ||
     containersOf(app).some(({ image, pin }) => {
       const check = newest?.[image];
       return check?.state === 'known' && check.digest !== pin?.digest;

@@ -1,0 +1,31 @@
+/** Recognises the passwords and keys of a catalogue's app, and generates others in their place. */
+import { randomBytes } from 'node:crypto';
+import type { Entry } from './casaos.ts';
+import type { Variable } from './contract.ts';
+
+export const PASSWORD_NAME =
+  /(?:PASS|PASSWORD(?:_ADMIN)?|PASSWD|PWD|_PW|SECRET|TOKEN|SALT|_KEYS?|_KEY_(?:BASE|HASH|ENCRYPTION)|APIKEY)$/i;
+export const NO_PASSWORD = /^(?:true|false|yes|no|null|user_provided)$/i;
+/** An app needs these even if the catalogue leaves them open. */
+export const OWN_KEY = /^(?:(?:SECRET_)?ENCRYPTION_KEY|(?:\w+_AUTH_)?SECRET_KEY|JWT_SECRET)$/;
+
+/** If no client is given the database's password, that client has it built in. */
+export function isBuiltIn({ services }: Entry, { name, default: preset }: Variable): boolean {
+  const all = Object.values(services);
+  const uses = all
+    .flatMap(({ environment }) => Object.entries(environment ?? {}))
+    .filter(([key, value]) => value?.includes(PASSWORD_NAME.test(key) ? preset : `:${preset}@`));
+  return name === 'POSTGRES_PASSWORD' && all.length > 1 && uses.length === 1;
+}
+
+/** Apps check the length and encoding of a key, so those of the default are kept. */
+export function generatePassword({ name, default: preset }: Variable): string {
+  const hex = (length: number): string => randomBytes(length).toString('hex').slice(0, length);
+  if (preset.startsWith('base64:')) return `base64:${randomBytes(32).toString('base64')}`;
+  // Encoded digits are the same in both alphabets of Base64.
+  if (/^[\w+/-]{22,}=+$/.test(preset)) return btoa(hex(Buffer.from(preset, 'base64').length));
+  // Some apps demand every class of characters.
+  if (/PASS|PW|ACCESS_KEY/i.test(name) && !/SECRET/i.test(name)) return `Pw7-${randomBytes(12).toString('base64url')}`;
+  const digits = preset.replaceAll('-', '');
+  return hex(/^[\da-z]{32,}$/i.test(digits) ? digits.length : 64);
+}
