@@ -80,8 +80,9 @@ export async function runRestore(
       await systemClock.sleep(SECOND / 2);
     }
   }
-  // The person sees the failure now. If this call fails, `status` repeats it.
-  if (found.end !== null || found.report.failed.length > 0)
+  // The person sees the failure now. `status` repeats it if the backup is damaged, or if this call fails.
+  const hasFailed = found.end !== null || found.report.failed.length > 0;
+  if (hasFailed && found.report.damaged.length === 0)
     await api.call('backups.cancel-restore', { id: job.id }).catch(() => null);
   if (found.end !== null) throw found.end;
   return found.report;

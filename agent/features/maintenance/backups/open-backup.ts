@@ -150,7 +150,7 @@ export async function chooseGeneration(
     errors['RN-OBJECT-008'],
     `${folder.path} has no ${skipped.length === 0 && asOf < Infinity ? '' : 'intact '}${what}`,
     {
-      next: `List them with \`robonet backup list ${folder.path}\`.`,
+      next: `List them with \`robonet backup list ${folder.storage.name}\`.`,
     },
   );
 }

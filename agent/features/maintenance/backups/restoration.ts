@@ -57,9 +57,20 @@ export const isOfFiles = (invocation: Invocation): boolean =>
 const isWhole = ({ request, invocation }: Setup): boolean =>
   (request.app ?? request.volume) === undefined && !isOfFiles(invocation);
 
+/** Settings and volumes expire separately. An app that exists needs only its volumes. */
+async function hasOnlyVolumes({ backup, request, attempt, invocation }: Setup): Promise<boolean> {
+  const { app, as, replace, asOf } = request;
+  if (app === undefined || as !== undefined || !replace || asOf === undefined) return false;
+  if (attempt !== undefined) return attempt.stateTime === undefined;
+  if ((await chooseState(backup.folder, undefined, asOf, [])) !== undefined) return false;
+  return (await clientFor(invocation).call('services.definitions', {})).some(({ name }) => name === app);
+}
+
 /** Changes nothing. */
 export async function prepare(setup: Setup): Promise<Restoration> {
   const { backup, request, invocation, context, attempt } = setup;
+  if (await hasOnlyVolumes(setup))
+    return prepare({ ...setup, request: { ...request, app: undefined, volume: request.app } });
   const { folder } = backup;
   const failed: RestoreReport['failed'] = [];
   const volumes = new VolumeRestore(folder, invocation, context, failed);
@@ -248,7 +259,7 @@ export async function apply(
   const named = new Set(report.failed.map(({ name }) => name));
   report.failed.push(...(job.attempt?.summary.failed ?? []).filter(({ name }) => !named.has(name)));
   await record(true, [...(isConfirmed ? [] : titlesOf(plan)), ...report.failed.map(({ name }) => name)]);
-  return { ...report, volumes: volumes.restored, state };
+  return { ...report, volumes: volumes.restored, damaged: volumes.damaged, state };
 }
 
 /** An app stands for its secrets and images. */

@@ -39,6 +39,7 @@ const report = z.object({
   unchanged: z.array(z.string()),
   failed: failures,
   volumes: z.array(z.string()),
+  damaged: z.array(z.string()).describe('volumes that failed the check before their import'),
   state: z.array(z.string()),
   would: z.array(z.string()).describe('in a dry run'),
 });
@@ -49,6 +50,7 @@ export const emptyReport = (): RestoreReport => ({
   unchanged: [],
   failed: [],
   volumes: [],
+  damaged: [],
   state: [],
   would: [],
 });

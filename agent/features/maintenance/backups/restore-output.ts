@@ -34,12 +34,16 @@ export function showPlan(summary: RestoreSummary, withSteps: boolean, { output }
 }
 
 export function showResult(
-  { would, volumes, state, ...report }: RestoreReport & { unconfirmed?: string[] },
+  { would, damaged, volumes, state, ...report }: RestoreReport & { unconfirmed?: string[] },
   { at, newer }: RestoreSummary,
   isDryRun: boolean,
   context: VerbContext,
 ): number {
   if (isDryRun) return finishDryRun(context, would, 'restore', report.failed);
+  for (const volume of damaged)
+    context.output.note(
+      printable(`The backup of ${volume} is damaged. Choose another date with --as-of, or another backup with --from.`),
+    );
   const all = { ...report, volumes, ...(state.length > 0 && { state }), source: { at, newer } };
   return finish(context, all, 'restored', at === null ? '' : ` as of ${formatLocal(at).slice(0, 16)}`);
 }

@@ -30,6 +30,7 @@ const describeArchives = (archives: readonly Archive[]): { name: string; isLocal
 export class VolumeRestore {
   /** In a dry run, those that would be. */
   readonly restored: string[] = [];
+  readonly damaged: string[] = [];
   readonly #folder: BackupFolder;
   readonly #invocation: Invocation;
   readonly #context: VerbContext;
@@ -258,7 +259,12 @@ export class VolumeRestore {
   /** An import stops the service, so damage must show before it. A dry run ends here. */
   async #verify(archives: readonly Archive[], mayBeRunning: boolean): Promise<void> {
     const isDryRun = this.#invocation.flag('dryRun');
-    if (isDryRun || mayBeRunning) for (const [, entries] of archives) await verifyContent(this.#folder, entries);
+    if (isDryRun || mayBeRunning)
+      for (const [volume, entries] of archives)
+        await verifyContent(this.#folder, entries).catch((error: unknown) => {
+          if (isFault(error, 'RN-OBJECT-008')) this.damaged.push(volume);
+          throw error;
+        });
     if (isDryRun) this.restored.push(...archives.map(([volume]) => volume));
   }
 

@@ -115,6 +115,19 @@ export const scenarios: Record<string, Scenario> = {
     }
   },
 
+  async 'a restore needs no settings of that date, and status keeps the damage that it finds'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    assert(await owner.deploy(new App(0)));
+    await world.must(`backup run ${BACKUP} --system-disk`);
+    const restore = 'backup restore app1 --yes --as-of 1s';
+    await sleep(5_000);
+    rmSync(`${BACKUP}/mesh`, { recursive: true });
+    assert.match(await world.must(restore), /restored 2 volumes/);
+    rmSync(`${BACKUP}/restic/volumes/data`, { recursive: true });
+    assert.match((await world.robonet(restore)).err, /is damaged/);
+    assert.match((await world.robonet('status --json')).out, /RESTORE_STOPPED/);
+  },
+
   'a restore survives a power cut after each step': (world) => breakEachStep(world, true),
   'a restore survives a failure of each step': (world) => breakEachStep(world, false),
 
