@@ -1,7 +1,8 @@
 /** A feature is the folder agent/features/GROUP/NAME and one line in agent/features.ts (docs/internals/adding-a-feature.md). */
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import type { Log } from '#core/log/log.ts';
-import type { VerbSpec } from '#core/node/command-line/verb.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext, VerbSpec } from '#core/node/command-line/verb.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Activity, ActivityKind } from './contract/activity.ts';
 import type { Announcement } from './peers/announcer.ts';
@@ -109,6 +110,8 @@ export interface Feature {
   readonly dataMover?: (platform: Platform) => Promise<DataMover>;
   /** Merges a catalogue's changes into an app's Compose file, for the updates of an earlier feature. */
   readonly catalogUpdate?: (platform: Platform, name: string, compose: string) => Promise<CatalogUpdate | undefined>;
+  /** Tries to move a service's volumes to a standby, for the command `leave` of an earlier feature. */
+  readonly moveVolumes?: (invocation: Invocation, service: string, context: VerbContext) => Promise<void>;
   readonly undoable?: readonly UndoableKeys[];
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;

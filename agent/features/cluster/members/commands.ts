@@ -10,7 +10,7 @@ import {
   reasonOption,
   refused,
 } from '#agent/cli/options.ts';
-import type { CommandGroup } from '#agent/platform/feature.ts';
+import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
@@ -30,7 +30,7 @@ const cannot = [
   'the request is not pending, was already answered here, or this node cannot vote on it',
 ] as const;
 
-export const commands: readonly CommandGroup[] = [
+export const commands = (features: readonly Feature[]): readonly CommandGroup[] => [
   {
     topic: 'Inspect the mesh',
     commands: [
@@ -200,7 +200,8 @@ export const commands: readonly CommandGroup[] = [
           ],
         ],
         exits: [agentSilent, refused],
-        run: async (invocation, context) => (await import('./join-command.ts')).leaveMesh(invocation, context),
+        run: async (invocation, context) =>
+          (await import('./join-command.ts')).leaveMesh(features, invocation, context),
       },
       {
         name: 'invite',

@@ -5,7 +5,7 @@ import { commands } from './commands.ts';
 export const members: Feature = {
   name: 'members',
   requires: ['approvals', 'discovery', 'hardware', 'status', 'voters'],
-  commands: () => commands,
+  commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),

@@ -7,6 +7,7 @@ import { firstAdmin, recordOperator } from '#agent/features/cluster/approvals/pu
 import { confirmDeparture, onlyCopiesOn } from './public/only-copies.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { printStatus } from '#agent/features/cluster/status/public/print-status.ts';
+import type { Feature } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { installedAgent, setupSteps } from './setup.ts';
 import { describeStep } from '#agent/service/plan.ts';
@@ -230,22 +231,11 @@ async function untilMember(
   }
 }
 
-/** Volumes that cannot move are named before the departure. */
-async function moveToStandby(client: AgentClient, volume: string, { output, signal }: VerbContext): Promise<void> {
-  const [view] = await client.call('volumes.list', { volume }, { signal });
-  for (const { node: to } of view?.copies.filter(({ isOnline, isDamaged }) => isOnline && isDamaged !== true) ?? []) {
-    output.note(printable(`Moving ${volume} with its volumes to ${to}.`));
-    try {
-      await client.call('volumes.move', { volume, to }, { signal, timeoutMs: 0 });
-      return;
-    } catch (error) {
-      if (!isFault(error) || signal.aborted) throw error;
-      output.complain(printable(`${volume} did not move: ${error.message}.`));
-    }
-  }
-}
-
-export async function leaveMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function leaveMesh(
+  features: readonly Feature[],
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<undefined> {
   const client = localClient(invocation);
   const before = await client.call('status', {}, { signal: context.signal });
   const name = before.mesh?.name;
@@ -266,7 +256,9 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
   const movable = copies.flatMap(({ kind, folder, name = '' }) =>
     kind === 'volume' && folder === undefined ? [name] : [],
   );
-  if (!invocation.flag('dryRun')) for (const service of movable) await moveToStandby(client, service, context);
+  if (!invocation.flag('dryRun'))
+    for (const service of movable)
+      for (const { moveVolumes } of features) await moveVolumes?.(invocation, service, context);
   if (before.state === 'member' || before.nodes.length > 1)
     await confirmDeparture(client, before.self, invocation, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);

@@ -443,7 +443,7 @@ export const contract = {
       summary: 'Delete one file of a volume, also while its service is stopped. Earlier snapshots keep it.',
       role: 'admin',
       risk: 'write',
-      safeguard: 'undo',
+      safeguard: 'approval',
       timeline: 'delete {path} from the volume {volume}',
       input: z.strictObject({ volume: reference, path: entryPath, dryRun }),
       output: ofService.extend({ snapshot: snapshotId.nullable().describe('the first without the file') }),

@@ -16,6 +16,7 @@ export const volumes: Feature = {
   requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
+  moveVolumes: async (...args) => (await import('./move-to-standby.ts')).moveToStandby(...args),
   undoable: [
     {
       prefix: 'trusted/sets/',

@@ -24,7 +24,7 @@ import { isEmpty, KEYS, volumeSet, volumesOfKind } from './records.ts';
 import { relocationOf } from './relocation.ts';
 import { Removals } from './removals.ts';
 import { Requests } from './requests.ts';
-import { checkRights, protectImport } from './rights.ts';
+import { checkMayDeleteFiles, checkRights, protectImport } from './rights.ts';
 import { Sizes } from './sizes.ts';
 import { find, inventoryOf, listSnapshots, listVolumes, measureSnapshots, whyNoFailover, windowOn } from './views.ts';
 import { PromiseServer } from './promise-server.ts';
@@ -169,7 +169,7 @@ export function start(platform: Platform): Service<'volumes'> {
         return range === undefined ? [] : [range];
       },
       'volumes.delete-here': async (input, { principal, from }) => {
-        if (from !== members.self().aid) checkRights(parts, input.service, principal, 'delete files in');
+        if (from !== members.self().aid) checkMayDeleteFiles(parts, principal);
         const snapshot = await deleteFile(local, input);
         if (input.dryRun) return null;
         const { set } = local.get(input.service);

@@ -9,8 +9,7 @@ import type { LocalVolumes } from './local-volumes.ts';
 import { isOnline, type Parts } from './parts.ts';
 import { notFound, refused } from './public/errors.ts';
 import { KEYS } from './records.ts';
-import { checkRights } from './rights.ts';
-import { keepUndoPoint } from './undo-points.ts';
+import { checkMayDeleteFiles } from './rights.ts';
 import { allOf, find } from './views.ts';
 
 type Method = 'space' | 'set-limit' | 'delete-file' | 'prune';
@@ -40,11 +39,10 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
       return { service, description, request };
     },
     'volumes.delete-file': async ({ volume, path, dryRun }, { principal }) => {
-      checkRights(parts, volume, principal, 'delete files in');
+      checkMayDeleteFiles(parts, principal);
       const { service, record, names } = find(parts, volume);
       const [name = ''] = names;
       if (names.length > 1) throw notFound(`${service} has several volumes`, `Name one, such as ${service}/${name}.`);
-      if (!dryRun) await keepUndoPoint(parts, service, principal, 'data');
       const snapshot = await platform
         .as(principal)
         .rpc.call(

@@ -26,6 +26,8 @@ export const scenarios: Record<string, Scenario> = {
     await world.must(`volume move ${app.name} --to ${large.name}`);
     await sleep(10_000);
     assert.equal(large.programs(app.name).length, 0);
+    const deletion = { volume: 'unprotected/data', path: 'photo' };
+    await assert.rejects(small.api('volumes.delete-file', deletion), /only an admin/);
     await cleanUp(world, app);
   },
 
