@@ -4,6 +4,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { dataPathsOf, hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
+import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { renamedSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
@@ -328,10 +329,15 @@ async function lossOf(
   });
 }
 
+/** After a short import, a replica keeps its earlier state until its next check, and then until it has been started. */
 async function awaitHealthy(name: string, api: ApiCaller): Promise<void> {
+  await systemClock.sleep(SERVICE_LIMITS.checkMs);
   for (let waitedMs = 0; waitedMs < START_MS_MAX; waitedMs += SECOND) {
     const [app] = await api.call('services.list', { name });
-    if (app?.spec.replicas === 0 || app?.replicas.some(({ state }) => state === 'healthy') === true) return;
+    const started = app?.replicas.filter(
+      ({ containers }) => containers !== undefined || app.spec.containers === undefined,
+    );
+    if (app?.spec.replicas === 0 || started?.some(({ state }) => state === 'healthy') === true) return;
     await systemClock.sleep(SECOND);
   }
   throw new Error(`its data is back, but it is not healthy yet; see \`robonet service list ${name}\``);
