@@ -11,15 +11,15 @@ export async function moveToStandby(
   { output, signal }: VerbContext,
 ): Promise<void> {
   const client = localClient(invocation);
-  const [view] = await client.call('volumes.list', { volume }, { signal });
+  const warn = (error: unknown): null => {
+    if (!isFault(error) || signal.aborted) throw error;
+    output.complain(printable(`${volume} did not move: ${error.message}.`));
+    return null;
+  };
+  const [view] = (await client.call('volumes.list', { volume }, { signal }).catch(warn)) ?? [];
   for (const { node: to } of view?.copies.filter(({ isOnline, isDamaged }) => isOnline && isDamaged !== true) ?? []) {
     output.note(printable(`Moving ${volume} with its volumes to ${to}.`));
-    try {
-      await client.call('volumes.move', { volume, to }, { signal, timeoutMs: 0 });
-      return;
-    } catch (error) {
-      if (!isFault(error) || signal.aborted) throw error;
-      output.complain(printable(`${volume} did not move: ${error.message}.`));
-    }
+    const moved = await client.call('volumes.move', { volume, to }, { signal, timeoutMs: 0 }).catch(warn);
+    if (moved !== null) return;
   }
 }
