@@ -61,9 +61,9 @@ method=manual
 address1=10.77.0.${number}/24,10.77.0.1
 `;
 
-/** The first call needs the package mirror, so it must come from outside the lab. */
+/** With the standard kernel, because the cloud kernel has no USB serial drivers. The first call needs the package mirror, so it must come from outside the lab. */
 export const appMachineTree = (): Promise<string> =>
-  machineTree([...PODMAN_PACKAGES, 'apparmor', 'network-manager', 'ufw']);
+  machineTree([...PODMAN_PACKAGES, 'apparmor', 'network-manager', 'ufw'], 'linux-image');
 
 export async function makeDebianMachine(
   { name, number, bridge, authorizedKey, runsApps = false }: DebianMachineOptions,
@@ -91,7 +91,11 @@ export async function makeDebianMachine(
   await dropRoot(root, directory);
   const isArm = process.arch === 'arm64';
   const commandLine = `loglevel=4 root=/dev/nvme0n1 rootwait rw net.ifnames=0 console=${isArm ? 'ttyAMA0' : 'ttyS0'} ${FOR_EMULATION}`;
-  const linux = { kernel: join(base, 'vmlinuz'), commandLine };
+  const linux = {
+    kernel: join(base, 'vmlinuz'),
+    commandLine,
+    ...(runsApps ? { initrd: join(base, 'initrd.img') } : {}),
+  };
   const mac = `52:54:00:00:7b:${number.toString(16).padStart(2, '0')}`;
   return Machine.make(
     {

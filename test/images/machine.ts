@@ -31,8 +31,8 @@ export interface MachineOptions {
   readonly memoryMebibytes?: number;
   /** Default 2. One is cheaper to emulate. */
   readonly processors?: number;
-  /** Starts this kernel directly, without a boot loader or an initrd. The disk is then NVMe, whose driver is built into Debian's cloud kernel. */
-  readonly linux?: { readonly kernel: string; readonly commandLine: string };
+  /** Starts this kernel directly, without a boot loader. The disk is then NVMe, for which Debian's cloud kernel needs no initrd. */
+  readonly linux?: { readonly kernel: string; readonly commandLine: string; readonly initrd?: string };
 }
 
 /** Firmware for UEFI, as Debian's ovmf has it. */
@@ -228,7 +228,10 @@ export class Machine {
 
   async #firmware(): Promise<readonly string[]> {
     const { kind, disk, linux } = this.#options;
-    if (linux !== undefined) return ['-kernel', linux.kernel, '-append', linux.commandLine];
+    if (linux !== undefined) {
+      const initrd = linux.initrd === undefined ? [] : ['-initrd', linux.initrd];
+      return ['-kernel', linux.kernel, ...initrd, '-append', linux.commandLine, '-vga', 'none'];
+    }
     if (kind === 'bios') return [];
     if (kind === 'uefi') return uefiFirmware(this.#folder);
     const partition = fatOf(disk, (await partitionsOf(disk)).fatAt);

@@ -103,9 +103,9 @@ export async function engineTrees(): Promise<Readonly<Record<'docker' | 'podman5
 }
 
 /** The tree of virtual machines, which need a kernel. Like `cloudInitTree`, it must first be built outside the lab. */
-export function machineTree(extraPackages: readonly string[] = []): Promise<string> {
+export function machineTree(extraPackages: readonly string[] = [], kernel = 'linux-image-cloud'): Promise<string> {
   return baseTree(undefined, [
-    `linux-image-cloud-${process.arch === 'x64' ? 'amd64' : 'arm64'}`,
+    `${kernel}-${process.arch === 'x64' ? 'amd64' : 'arm64'}`,
     'udev',
     'zstd',
     'btrfs-progs',
