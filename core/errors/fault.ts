@@ -71,6 +71,12 @@ export function isFault(error: unknown, code?: DeclaredError['code']): error is 
   return error instanceof Error && error.name === 'Fault' && (code === undefined || (error as Fault).code === code);
 }
 
+/** For `.catch`: a fault becomes undefined, and a bug is thrown again. */
+export function ignoreFault(error: unknown): undefined {
+  if (!isFault(error)) throw error;
+  return undefined;
+}
+
 /** The fault of one step, as that of a command whose earlier steps succeeded. */
 export function afterEarlierSteps(fault: Fault): Fault {
   const effect = `The earlier steps of this command stay in effect. In the step that failed, ${fault.effect.charAt(0).toLowerCase()}${fault.effect.slice(1)}`;

@@ -30,10 +30,11 @@ export function pad(text: string, width: number, align: 'left' | 'right' = 'left
 
 /** Lines of a table, heading first; without rows only the heading. `heading` decorates the first line. */
 export function renderTable(
-  columns: readonly Column[],
+  headings: readonly (Column | string)[],
   rows: readonly (readonly string[])[],
   heading: (text: string) => string = (text) => text,
 ): readonly string[] {
+  const columns = headings.map((each): Column => (typeof each === 'string' ? { heading: each } : each));
   const widths = columns.map((column, index) =>
     rows.reduce((width, row) => Math.max(width, stringWidth(row[index] ?? '')), stringWidth(column.heading)),
   );

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { concat, textOf, utf8 } from '#core/bytes/bytes.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { appendToFile, type DiskCalls, moveAside, readWholeFile } from '#core/node/disk.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
@@ -112,13 +113,8 @@ function readEvents(bytes: Uint8Array): EventRecord[] {
 }
 
 function parseEvent(line: string): EventRecord | undefined {
-  try {
-    const value: unknown = JSON.parse(line);
-    return isEvent(value) ? value : undefined;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  const value = jsonOf(line);
+  return isEvent(value) ? value : undefined;
 }
 
 function isEvent(value: unknown): value is EventRecord {

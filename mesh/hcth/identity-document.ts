@@ -3,6 +3,7 @@
  * recovery on another device. Its contents need no trust: the log is self-certifying, and the mesh verifies membership.
  */
 import { base64url, fromBase64url, hex } from '#core/bytes/bytes.ts';
+import { isRecord } from '#core/bytes/json.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { EstablishmentEvent } from './establishment-events.ts';
@@ -114,10 +115,6 @@ function readEvent(value: unknown): EstablishmentEvent | undefined {
 function readBytes(value: unknown, bytesMax: number): Uint8Array | undefined {
   const bytes = typeof value === 'string' && value.length <= bytesMax * 2 ? fromBase64url(value) : undefined;
   return bytes !== undefined && bytes.length <= bytesMax ? bytes : undefined;
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isPeer(value: unknown): value is string {

@@ -9,6 +9,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import * as z from 'zod';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { embeddedAsset } from '#core/node/embedded-asset.ts';
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
@@ -135,16 +136,7 @@ function withZstd(image: AgentImage, source: Source): AgentImage {
 }
 
 function indexEntry(arch: AgentArch, source: Source): z.infer<typeof indexSchema>['agents'][AgentArch] {
-  return source.index === null ? undefined : indexSchema.safeParse(parseIndex(source.index)).data?.agents[arch];
-}
-
-function parseIndex(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
+  return source.index === null ? undefined : indexSchema.safeParse(jsonOf(source.index)).data?.agents[arch];
 }
 
 function* slices(bytes: Uint8Array): Generator<Buffer> {

@@ -5,7 +5,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { collectNextKey } from '#provisioner/escrow/collect.ts';
 import { escrowFolder, EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { inParallel } from '#provisioner/fleet/fleet.ts';
@@ -53,13 +53,7 @@ export async function listEscrow(_invocation: Invocation, context: VerbContext):
           printable(entry.file.host),
         ],
   );
-  output.line(
-    ...renderTable(
-      ['NAME', 'FINGERPRINT', 'MESH', 'FOR ROTATION', 'SINCE', 'HOST'].map((heading) => ({ heading })),
-      rows,
-      output.palette.dim,
-    ),
-  );
+  output.table(['NAME', 'FINGERPRINT', 'MESH', 'FOR ROTATION', 'SINCE', 'HOST'], rows);
   if (rows.length === 0) output.note(`no next keys are in escrow in ${store.folder}`);
   output.document('escrow', {
     folder: store.folder,

@@ -79,13 +79,7 @@ export function recapLines(outcomes: readonly HostOutcome[], output: Output): re
     printable(detailOf(outcome)),
   ]);
   const table = renderTable(
-    [
-      { heading: 'HOST' },
-      { heading: 'ADDRESS' },
-      { heading: 'RESULT' },
-      { heading: 'TIME', align: 'right' },
-      { heading: 'DETAILS' },
-    ],
+    ['HOST', 'ADDRESS', 'RESULT', { heading: 'TIME', align: 'right' }, 'DETAILS'],
     rows,
     (text) => paint.bold(text),
   );

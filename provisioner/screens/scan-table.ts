@@ -21,15 +21,7 @@ export function scanLines(rows: readonly HostRow[], palette: Palette): readonly 
     unreachable: palette.dim,
   };
   return renderTable(
-    [
-      { heading: 'STATE' },
-      { heading: 'NAME' },
-      { heading: 'ADDRESS' },
-      { heading: 'SYSTEM' },
-      { heading: 'ARCH' },
-      { heading: 'MAKER' },
-      { heading: 'WHY' },
-    ],
+    ['STATE', 'NAME', 'ADDRESS', 'SYSTEM', 'ARCH', 'MAKER', 'WHY'],
     rows.map((row) => [paint[row.standing](words[row.standing]), ...cells(row)]),
     (text) => palette.bold(text),
   );

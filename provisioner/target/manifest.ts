@@ -3,6 +3,7 @@
  * so an interrupted run can be undone too. Pure.
  */
 import * as z from 'zod';
+import { jsonOf } from '#core/bytes/json.ts';
 
 const manifestSchema = z.object({
   v: z.literal(1),
@@ -20,11 +21,6 @@ export type Manifest = z.infer<typeof manifestSchema>;
 
 /** Null for anything that is not a manifest of ours. */
 export function parseManifest(text: string): Manifest | null {
-  try {
-    const parsed = manifestSchema.safeParse(JSON.parse(text));
-    return parsed.success ? parsed.data : null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
+  const parsed = manifestSchema.safeParse(jsonOf(text));
+  return parsed.success ? parsed.data : null;
 }

@@ -2,6 +2,7 @@
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { MEMORY_BYTES_MAX } from './limits.ts';
 import type { Memory } from './memory.ts';
@@ -24,13 +25,8 @@ const fileSchema = z.object({
 export function readMemory(path: string): Memory | null {
   const bytes = readWholeFile(path, MEMORY_BYTES_MAX);
   if (bytes === undefined) return new Map();
-  try {
-    const file = fileSchema.safeParse(JSON.parse(textOf(bytes) ?? ''));
-    return file.success ? new Map(file.data.machines.map((machine) => [machine.key, machine])) : null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
+  const file = fileSchema.safeParse(jsonOf(textOf(bytes)));
+  return file.success ? new Map(file.data.machines.map((machine) => [machine.key, machine])) : null;
 }
 
 export function writeMemory(path: string, memory: Memory): void {

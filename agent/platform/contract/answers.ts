@@ -1,8 +1,8 @@
 /** Wording that the answers of several vocabularies share. */
 import type { Answer, TimeRange } from './vocabulary.ts';
 
-export function counted(count: number, noun: string): string {
-  return `${String(count)} ${noun}${count === 1 ? '' : 's'}`;
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${String(count)} ${count === 1 ? one : many}`;
 }
 
 /** "a, b and c", or "a, b and 7 more". */

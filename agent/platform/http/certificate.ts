@@ -1,5 +1,5 @@
 /** Makes TLS certificates. Node parses X.509 but cannot write it. */
-import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
+import { generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate, hash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { dirname } from 'node:path';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
@@ -135,10 +135,7 @@ function create(now: number, validMs: number, extensions: readonly x509.Extensio
   const signature = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
   const signer = authority === undefined ? undefined : new X509Certificate(authority);
   const idOf = (key: KeyObject): Buffer =>
-    createHash('sha256')
-      .update(key.export({ type: 'spki', format: 'der' }))
-      .digest()
-      .subarray(0, 20);
+    hash('sha256', key.export({ type: 'spki', format: 'der' }), 'buffer').subarray(0, 20);
   const keyId =
     signer === undefined
       ? extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(Uint8Array.from(idOf(publicKey))))

@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
 import { createPalette, type Palette } from '#core/terminal/palette.ts';
+import { type Column, renderTable } from '#core/terminal/table.ts';
 
 /** The half of a stream that output needs; `process.stdout` and a test's collector both fit. */
 export interface TextSink {
@@ -65,6 +66,10 @@ export class Output {
   /** Data for people on stdout; nothing with `--json`. */
   line(...lines: readonly string[]): void {
     if (!this.json) for (const text of lines) this.#stdout.write(`${text}\n`);
+  }
+
+  table(columns: readonly (Column | string)[], rows: readonly (readonly string[])[]): void {
+    for (const text of renderTable(columns, rows, this.palette.dim)) this.line(text);
   }
 
   /** Text exactly as it is on stdout, in every mode (completion scripts, a bare token). */

@@ -42,10 +42,6 @@ export class Lease {
     this.#forfeited = true;
   }
 
-  get isForfeited(): boolean {
-    return this.#forfeited;
-  }
-
   /** The remaining lease time, given the newest round that a quorum acknowledged; 0 if there is none. */
   leftMs(quorumRound: number, now: Instant): Millis {
     if (this.#forfeited || quorumRound <= this.#voidRound) return 0;

@@ -71,11 +71,6 @@ export class Prober {
     return earliest;
   }
 
-  /** Whether this member is being asked. */
-  isProbing(target: string): boolean {
-    return this.#rounds.has(target);
-  }
-
   /**
    * Starts probing a member now.
    * @param confirms another member suspects it, and has already asked helpers

@@ -34,11 +34,6 @@ export class CallTable {
   readonly #serving = new SlotTable<Serving>();
   #sweepAt: Millis = NEVER;
 
-  /** The number of unanswered outgoing calls. */
-  get outgoingCount(): number {
-    return this.#outgoing.size;
-  }
-
   /** Whether no call is under way with this peer, in either direction. */
   isIdle(peer: string): boolean {
     for (const call of this.#outgoing.values()) if (call.peer === peer) return false;

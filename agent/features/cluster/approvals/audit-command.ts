@@ -95,11 +95,7 @@ function overview(commands: readonly CommandView[], dim: (text: string) => strin
     shortened(commandText(view)),
     view.phase,
   ]);
-  return renderTable(
-    ['REQUEST', 'REQUESTED', 'BY', 'COMMAND', 'ENDED'].map((heading) => ({ heading })),
-    rows,
-    dim,
-  );
+  return renderTable(['REQUEST', 'REQUESTED', 'BY', 'COMMAND', 'ENDED'], rows, dim);
 }
 
 function shortened(text: string): string {

@@ -6,7 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { operatorSigner } from '#mesh/driver/operator-key.ts';
 import {
@@ -31,8 +31,8 @@ export async function listContexts(invocation: Invocation, { output, env }: Verb
   const rows = contexts.map(({ name, meshId, members }) =>
     [name === current ? '*' : '', name, meshId.slice(0, 16), members.join(', ')].map((cell) => printable(cell)),
   );
-  const columns = ['', 'NAME', 'MESH ID', 'MEMBERS'].map((heading) => ({ heading }));
-  if (rows.length > 0) output.line(...renderTable(columns, rows, output.palette.dim));
+  const columns = ['', 'NAME', 'MESH ID', 'MEMBERS'];
+  if (rows.length > 0) output.table(columns, rows);
   if (current === LOCAL_CONTEXT)
     output.note("Commands go to this computer's agent. To save another mesh, run `robonet context add HOST`.");
   return undefined;

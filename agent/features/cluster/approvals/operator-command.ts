@@ -4,7 +4,7 @@ import { hex } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { OPERATOR_ROLES } from '#mesh/approvals/operators.ts';
 import { ensureOperatorKey, formatPublicKey, loadOperatorKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 import { approved, dryRun } from './public/approval.ts';
@@ -19,10 +19,7 @@ export async function listOperators(invocation: Invocation, { output, signal, en
   output.document('operators', { operators });
   const rows = operators.map(({ name, role, key }) => [printable(key === ownKey ? `${name} (you)` : name), role, key]);
   if (rows.length === 0) output.note('This mesh has no operators. Add yourself with `robonet operator add NAME`.');
-  else
-    output.line(
-      ...renderTable([{ heading: 'NAME' }, { heading: 'ROLE' }, { heading: 'KEY' }], rows, output.palette.dim),
-    );
+  else output.table(['NAME', 'ROLE', 'KEY'], rows);
   return undefined;
 }
 

@@ -6,7 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { Parsed } from '#core/terminal/parsed.ts';
 import { nearest } from '#core/terminal/suggest.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { ADMIN_QUORUM, commandNameOf, LOG_QUORUM, OPERATIONS } from '#mesh/approvals/catalogue.ts';
 
@@ -29,13 +29,7 @@ export async function showPolicy(invocation: Invocation, { output, signal }: Ver
       : `${String(needed)} of ${String(voters)}${set ? ' (set)' : ''}${person ? ', one of them manual' : ''}`,
     what,
   ]);
-  output.line(
-    ...renderTable(
-      ['COMMAND', 'CLASS', 'APPROVALS', 'PURPOSE'].map((heading) => ({ heading })),
-      rows,
-      output.palette.dim,
-    ),
-  );
+  output.table(['COMMAND', 'CLASS', 'APPROVALS', 'PURPOSE'], rows);
   return undefined;
 }
 

@@ -13,13 +13,7 @@ export function settingsTable(nodes: Nodes, { output }: VerbContext): readonly s
   const rows = nodes.flatMap(({ node, settings }) =>
     settings.map(({ key, value, source }) => [node, key, showValue(value), source].map(printable)),
   );
-  return rows.length === 0
-    ? []
-    : renderTable(
-        ['NODE', 'KEY', 'VALUE', 'FROM'].map((heading) => ({ heading })),
-        rows,
-        output.palette.dim,
-      );
+  return rows.length === 0 ? [] : renderTable(['NODE', 'KEY', 'VALUE', 'FROM'], rows, output.palette.dim);
 }
 
 export function get(invocation: Invocation, context: VerbContext): Promise<number> {

@@ -1,6 +1,7 @@
 /** The identity feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { nodeNameOf } from '#mesh/admission/names.ts';
@@ -49,16 +50,7 @@ function rotationOrder({ nextKey, recovery, document, dryRun }: RotateRequest): 
   const crypto = createNodeCrypto();
   const key = nextKey === null ? null : parseNextKey(crypto, nextKey);
   if (key?.kind === 'bad') throw new Fault('RN-MESH-060', `the next key cannot be read: ${key.why}`);
-  const identity = document === null ? null : readIdentityDocument(crypto, parsedJson(document));
+  const identity = document === null ? null : readIdentityDocument(crypto, jsonOf(document));
   if (typeof identity === 'string') throw new Fault('RN-MESH-065', identity);
   return { nextKey: key?.key ?? null, recovery, document: identity, dryRun };
-}
-
-function parsedJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

@@ -6,7 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { type JsonValue, toJsonValue } from './values.ts';
@@ -64,13 +64,7 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
   else if (invocation.flag('keysOnly')) output.line(entries.map(({ key }) => key).join('\n'));
   else {
     const rows = entries.map((entry) => [printable(entry.key), String(entry.revision), preview(entry)]);
-    output.line(
-      renderTable(
-        [{ heading: 'KEY' }, { heading: 'REVISION', align: 'right' }, { heading: 'VALUE' }],
-        rows,
-        output.palette.dim,
-      ).join('\n'),
-    );
+    output.table(['KEY', { heading: 'REVISION', align: 'right' }, 'VALUE'], rows);
   }
 }
 

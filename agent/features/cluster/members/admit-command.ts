@@ -14,7 +14,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/node/state/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
@@ -63,19 +63,7 @@ export async function listInvitations(invocation: Invocation, { output, signal }
     standing === 'open' ? formatRelative(expiresAt, now) : standing,
     printable(label ?? ''),
   ]);
-  output.line(
-    ...renderTable(
-      [
-        { heading: 'ID' },
-        { heading: 'ROLE' },
-        { heading: 'USES LEFT', align: 'right' },
-        { heading: 'EXPIRES' },
-        { heading: 'LABEL' },
-      ],
-      rows,
-      output.palette.dim,
-    ),
-  );
+  output.table(['ID', 'ROLE', { heading: 'USES LEFT', align: 'right' }, 'EXPIRES', 'LABEL'], rows);
   if (rows.length === 0) output.note('No invitations. Create one with `robonet invite`.');
   return undefined;
 }
@@ -113,13 +101,7 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
     formatRelative(request.since, now),
     formatRelative(request.expiresAt, now),
   ]);
-  output.line(
-    ...renderTable(
-      ['FINGERPRINT', 'NAME', 'ADDRESS', 'MACHINE', 'WAITING SINCE', 'EXPIRES'].map((heading) => ({ heading })),
-      rows,
-      output.palette.dim,
-    ),
-  );
+  output.table(['FINGERPRINT', 'NAME', 'ADDRESS', 'MACHINE', 'WAITING SINCE', 'EXPIRES'], rows);
   if (pending.length > 0) output.line('', 'Discovered, but not requesting to join:', ...pending.map(pendingLine));
   if (cards.length > 0)
     output.line(

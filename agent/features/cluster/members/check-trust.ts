@@ -1,5 +1,6 @@
 /** `trust --verify FILE`: verifies an exported trust history offline, without an agent. A failure is reported with its file, line and path. */
 import { LineCounter, parseDocument } from 'yaml';
+import { counted } from '#agent/platform/contract/answers.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -45,10 +46,6 @@ export function checkTrustFile(file: string): TrustCheck {
   const conclusion = `Valid: ${observer} trusts ${peer} with ${scoreNumber(score).toFixed(4)} (level T${String(level)}).`;
   const counts = `Verified: the chain of ${counted(verdict.events, 'event')}, ${counted(verified.rotations, 'rotation')}, ${counted(verified.boots, 'boot event')}, ${counted(verified.statements, 'statement')} and ${counted(verified.checkpoints, 'checkpoint')} of both, ${counted(verified.proofs, 'proof')} against the peer, the observer's signature; the score was recomputed.`;
   return { score: scoreNumber(score), level, observer, peer, verified, lines: [...verdict.lines, counts, conclusion] };
-}
-
-function counted(count: number, noun: string): string {
-  return `${String(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 function readText(file: string): string {

@@ -274,13 +274,7 @@ export async function showTrust(invocation: Invocation, context: VerbContext): P
             ],
           ],
     );
-    output.line(
-      ...renderTable(
-        ['PEER', 'FINGERPRINT', 'LEVEL', 'SCORE', 'LENGTH', 'AGE', 'DEBT', 'BREAKS'].map((heading) => ({ heading })),
-        rows,
-        output.palette.dim,
-      ),
-    );
+    output.table(['PEER', 'FINGERPRINT', 'LEVEL', 'SCORE', 'LENGTH', 'AGE', 'DEBT', 'BREAKS'], rows);
     if (rows.length === 0) output.note('No peers yet.');
     return undefined;
   }
@@ -320,11 +314,7 @@ function explanationLines(
     ];
     return step.next === null ? [row] : [row, ['', '', '', '', palette.dim(`→ ${step.next}`)]];
   });
-  const table = renderTable(
-    ['UNTIL', 'DATE', 'CHANGE', 'TRUST', 'WHAT'].map((heading) => ({ heading })),
-    rows,
-    palette.dim,
-  );
+  const table = renderTable(['UNTIL', 'DATE', 'CHANGE', 'TRUST', 'WHAT'], rows, palette.dim);
   const kept = evidence.map(
     ({ name, class: breakClass, why, objects }) =>
       `Evidence evidence/${name} (${breakClass}, ${String(objects.length)} signed objects of both sides; --json shows them): ${why}.`,

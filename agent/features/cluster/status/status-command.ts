@@ -57,9 +57,7 @@ export async function showNodes(invocation: Invocation, { output, signal }: Verb
   ]);
   output.line(
     ...renderTable(
-      ['NAME', 'FINGERPRINT', 'ONLINE', 'ROLE', ...(showsTrust ? ['TRUST'] : []), 'RTT', 'MACHINE', 'CONDITION'].map(
-        (heading) => ({ heading }),
-      ),
+      ['NAME', 'FINGERPRINT', 'ONLINE', 'ROLE', ...(showsTrust ? ['TRUST'] : []), 'RTT', 'MACHINE', 'CONDITION'],
       rows,
       output.palette.dim,
     ),

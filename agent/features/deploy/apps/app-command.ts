@@ -10,11 +10,11 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { portText } from '#agent/features/deploy/services/public/difference.ts';
 import { checkContainer, containerNames, findApp, listApps } from './find-app.ts';
 
-const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS'].map((heading) => ({ heading }));
+const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS'];
 
 export async function list(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output } = context;
@@ -23,7 +23,7 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   const apps = name === undefined ? await listApps(client, context) : [await findApp(client, name, context)];
   output.document('app-list', { apps });
   if (apps.length === 0) output.note('No apps. Run `robonet app up` in a folder with a Compose file.');
-  else output.line(...renderTable(COLUMNS, apps.flatMap(rowsOf), output.palette.dim));
+  else output.table(COLUMNS, apps.flatMap(rowsOf));
   for (const app of apps) {
     const ofReplicas = app.replicas.flatMap(({ node, detail, runningVersion }) => [
       detail && `on ${node}, ${detail}`,

@@ -3,10 +3,10 @@ import { clientFor } from '#agent/cli/connection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { findApp } from './find-app.ts';
 
-const COLUMNS = ['VERSION', 'DEPLOYED', 'STATE', 'SNAPSHOT', 'DATA OF', 'IMAGES'].map((heading) => ({ heading }));
+const COLUMNS = ['VERSION', 'DEPLOYED', 'STATE', 'SNAPSHOT', 'DATA OF', 'IMAGES'];
 
 export async function showHistory(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
@@ -22,5 +22,5 @@ export async function showHistory(invocation: Invocation, context: VerbContext):
     snapshot === null ? '-' : formatTimestamp(snapshot.at),
     printable([...new Set(images.map(({ image, digest }) => `${image} (${digest?.slice(7, 14) ?? '?'})`))].join(', ')),
   ]);
-  output.line(...renderTable(COLUMNS, rows, output.palette.dim));
+  output.table(COLUMNS, rows);
 }

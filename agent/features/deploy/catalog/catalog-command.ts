@@ -7,7 +7,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { isUrl, readLocal } from './sources.ts';
 
@@ -19,14 +19,7 @@ export function printTable(
   rows: readonly (readonly string[])[],
 ): void {
   const cells = rows.map((row) => row.map((cell) => printable(cell.replace(/\s+/g, ' '))));
-  if (rows.length > 0)
-    output.line(
-      ...renderTable(
-        headings.map((heading) => ({ heading })),
-        cells,
-        output.palette.dim,
-      ),
-    );
+  if (rows.length > 0) output.table(headings, cells);
 }
 
 export async function listCatalogs(invocation: Invocation, context: VerbContext): Promise<undefined> {

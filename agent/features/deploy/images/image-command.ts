@@ -7,10 +7,10 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { pullImage } from './public/pull-progress.ts';
 
-const COLUMNS = ['IMAGE', 'DIGEST', 'ARCH', 'SIZE', 'USED BY'].map((heading) => ({ heading }));
+const COLUMNS = ['IMAGE', 'DIGEST', 'ARCH', 'SIZE', 'USED BY'];
 const short = (digest: string): string => digest.slice(0, 19);
 
 export async function setUp(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -69,7 +69,7 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
     ].map(printable),
   );
   if (rows.length === 0) output.note('No images. Fetch one with `robonet image pull IMAGE`.');
-  else output.line(...renderTable(COLUMNS, rows, output.palette.dim));
+  else output.table(COLUMNS, rows);
 }
 
 export async function prune(invocation: Invocation, context: VerbContext): Promise<number | undefined> {

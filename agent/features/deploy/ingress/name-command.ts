@@ -6,12 +6,12 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { certificateSecret } from './public/publication.ts';
 import { bareName } from './public/publish-options.ts';
 
-const COLUMNS = ['NAME', 'SERVICE', 'NODE', 'LINKS'].map((heading) => ({ heading }));
+const COLUMNS = ['NAME', 'SERVICE', 'NODE', 'LINKS'];
 const nameOf = (invocation: Invocation): string => bareName(invocation.argument(0) ?? '');
 
 export async function listNames(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -21,7 +21,7 @@ export async function listNames(invocation: Invocation, { output, signal }: Verb
     [name, service ?? '-', node ?? '(none)', links.join(' ')].map((cell) => printable(cell)),
   );
   if (rows.length === 0) output.note('No names. Publish a service with `robonet service update NAME --publish`.');
-  else output.line(...renderTable(COLUMNS, rows, output.palette.dim));
+  else output.table(COLUMNS, rows);
   for (const { name, problems } of names) for (const problem of problems) output.line(printable(`${name}: ${problem}`));
 }
 

@@ -4,10 +4,10 @@ import { diffOf } from './public/difference.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { describeProgram } from './public/containers.ts';
 
-const COLUMNS = ['SERVICE', 'TIME', 'ACTION', 'AUTHOR', 'VERSION', 'OUTCOME', 'CHANGE'].map((heading) => ({ heading }));
+const COLUMNS = ['SERVICE', 'TIME', 'ACTION', 'AUTHOR', 'VERSION', 'OUTCOME', 'CHANGE'];
 
 export async function showHistory(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const changes = await clientFor(invocation).call('services.history', { name: invocation.argument(0) }, { signal });
@@ -26,6 +26,6 @@ export async function showHistory(invocation: Invocation, { output, signal }: Ve
     ].map((cell) => printable(cell));
   });
   if (rows.length === 0) output.note('No changes are recorded.');
-  else output.line(...renderTable(COLUMNS, rows, output.palette.dim));
+  else output.table(COLUMNS, rows);
   return undefined;
 }

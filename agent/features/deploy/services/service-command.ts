@@ -7,21 +7,21 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { MAIN_CONTAINER } from './public/containers.ts';
 import type { ServiceView } from './contract.ts';
 import { conditionOfStop, stopAndWait } from './public/stop-service.ts';
 import { portsOf } from './public/versions.ts';
 
 const PORTS_SHOWN = 4;
-const COLUMNS = ['SERVICE', 'HEALTHY', 'NODE', 'PORT', 'VERSION', 'RESTARTS', 'STATE'].map((heading) => ({ heading }));
+const COLUMNS = ['SERVICE', 'HEALTHY', 'NODE', 'PORT', 'VERSION', 'RESTARTS', 'STATE'];
 
 export async function listServices(invocation: Invocation, { output, signal }: VerbContext): Promise<number> {
   const name = invocation.argument(0);
   const services = await clientFor(invocation).call('services.list', { name }, { signal });
   output.document('service-list', { services });
   if (services.length === 0) output.note('No services. Start one with `robonet service run NAME -- COMMAND`.');
-  else output.line(...renderTable(COLUMNS, services.flatMap(rowsOf), output.palette.dim));
+  else output.table(COLUMNS, services.flatMap(rowsOf));
   for (const service of services) {
     if (service.links?.[0] !== undefined) output.line(printable(`${service.name} is at ${service.links.join(', ')}`));
     if (service.stalled != null) output.line(printable(`${service.name} is stalled: ${service.stalled}`));

@@ -10,7 +10,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { printable, renderPairs } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { SnapshotView } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -35,9 +35,8 @@ const inputOf = (invocation: Invocation): { volume: string; dryRun: boolean } =>
 });
 
 function printTable({ output }: VerbContext, headings: readonly string[], rows: readonly (readonly string[])[]): void {
-  const columns = headings.map((heading) => ({ heading }));
   const cells = rows.map((row) => row.map((cell) => printable(cell)));
-  output.line(...renderTable(columns, cells, output.palette.dim));
+  output.table(headings, cells);
 }
 
 /** An agent up to 0.3 lacks the method. */

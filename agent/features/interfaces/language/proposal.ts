@@ -1,6 +1,7 @@
 /** What a language model is told, and what is taken of its answer: a graph that passes the type check, or nothing. Pure. */
 import { type Graph, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { checkedGraph } from '#agent/features/work/workflows/public/plans/graph-schema.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { describeIssue } from '#core/node/validation.ts';
 import { Lexicon, type Surroundings } from './lexicon.ts';
 import { readSentence } from './read-sentence.ts';
@@ -58,13 +59,4 @@ export function proposalOf(answer: string, sentence: string): Proposal {
       step.kind === 'query' ? { ...step, needs: step.needs.toSorted(), on: step.on.toSorted() } : step,
     ),
   };
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

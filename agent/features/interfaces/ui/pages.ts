@@ -1,6 +1,6 @@
 /** Loads the panels of all features and turns their blocks into what the browser gets. */
 import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { authorize } from '#agent/api/roles.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ApiCaller, ApiMethodSpec } from '#agent/platform/contract/contract.ts';
@@ -187,10 +187,7 @@ export class Pages {
 }
 
 function idOf({ label, method, input }: Action): string {
-  return createHash('sha256')
-    .update(JSON.stringify([label, method, input]))
-    .digest('base64url')
-    .slice(0, 22);
+  return hash('sha256', JSON.stringify([label, method, input]), 'base64url').slice(0, 22);
 }
 
 interface HasActions {

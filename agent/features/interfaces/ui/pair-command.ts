@@ -12,7 +12,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { DEVICE_ROLES, type DeviceRole, operatorRoleOf } from './device-roles.ts';
 import { errors } from './errors.ts';
@@ -89,13 +89,6 @@ export async function listDevices(invocation: Invocation, { output, signal }: Ve
   output.document('ui-status', status);
   output.line(status.url === null ? 'The page is off.' : `The page is at ${status.url}`);
   if (rows.length === 0) output.note('No device is paired. Run `robonet ui pair`.');
-  else
-    output.line(
-      ...renderTable(
-        ['NAME', 'ROLE', 'PAIRED', 'STATE'].map((heading) => ({ heading })),
-        rows,
-        output.palette.dim,
-      ),
-    );
+  else output.table(['NAME', 'ROLE', 'PAIRED', 'STATE'], rows);
   return undefined;
 }

@@ -89,7 +89,7 @@ export async function audit(invocation: Invocation, { output, signal }: VerbCont
   const rows = result.records.map(({ at, node, user, outcome, change }) =>
     [formatTimestamp(at), node, user, outcome, change].map(printable),
   );
-  const columns = ['TIME', 'NODE', 'USER', 'OUTCOME', 'CHANGE'].map((heading) => ({ heading }));
+  const columns = ['TIME', 'NODE', 'USER', 'OUTCOME', 'CHANGE'];
   if (rows.length > 0) output.line('', ...renderTable(columns, rows, output.palette.dim));
 }
 

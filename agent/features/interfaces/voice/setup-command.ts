@@ -7,7 +7,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { play, record } from './audio/alsa.ts';
 import { tone } from './audio/tones.ts';
 import { errors } from './common/errors.ts';
@@ -67,13 +67,7 @@ export async function setup(invocation: Invocation, context: VerbContext): Promi
   const checks = [speech, microphone, speaker];
   output.document('voice-setup', { installed: missing, checks });
   const rows = checks.map(({ name, ok, detail }) => [name, ok ? 'ok' : 'not ready', printable(detail)]);
-  output.line(
-    ...renderTable(
-      ['CHECK', 'RESULT', ''].map((heading) => ({ heading })),
-      rows,
-      output.palette.dim,
-    ),
-  );
+  output.table(['CHECK', 'RESULT', ''], rows);
   if (checks.every(({ ok }) => ok)) output.note('Start with `robonet voice listen`.');
   // A machine with engines needs no sound card to serve the others.
   return (hasEngines ? speech.ok : checks.every(({ ok }) => ok)) ? EXIT.ok : EXIT.unavailable;

@@ -5,6 +5,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DataFiles, NONCE_BYTES } from './data-files.ts';
 import {
@@ -86,7 +87,7 @@ export class BackupFolder {
   /** Without an intact marker, a backup is recognised by a generation that the key opens. */
   async identify(): Promise<'empty' | 'ours' | 'other-key' | 'other-files'> {
     const numbers = await this.numbers();
-    const found = marker.safeParse(parseJson((await this.#get('backup.json'))?.toString())).data;
+    const found = marker.safeParse(jsonOf((await this.#get('backup.json'))?.toString())).data;
     if (found !== undefined && found.format > FORMAT)
       throw unusable(`${this.path} was written by a newer version`, 'Upgrade with `robonet update`.');
     if (found?.key === this.#key.id) return 'ours';
@@ -323,13 +324,5 @@ export class BackupFolder {
 
   #seal(label: string, plain: Uint8Array): Uint8Array {
     return this.#key.seal(label, plain, randomBytes(NONCE_BYTES));
-  }
-}
-
-function parseJson(text = ''): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }

@@ -12,7 +12,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { fetchFiles, listFiles, normalPath } from './browse.ts';
 import type { FileListing } from './contract.ts';
 import { withBackup } from './open-backup.ts';
@@ -57,13 +57,7 @@ export function listBackedUp(invocation: Invocation, context: VerbContext): Prom
       printable(type === 'folder' ? `${name}/` : name),
     ]);
     output.note(`from ${describeTime(listing)}`);
-    output.line(
-      ...renderTable(
-        ['CHANGED', 'SIZE', 'NAME'].map((heading) => ({ heading })),
-        rows,
-        output.palette.dim,
-      ),
-    );
+    output.table(['CHANGED', 'SIZE', 'NAME'], rows);
     if (listing.more > 0) output.line(`and ${listing.more} more`);
   });
 }

@@ -7,7 +7,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { GenerationView } from './documents.ts';
 import { totalBytes } from './generations.ts';
@@ -17,12 +17,9 @@ import { lastGoodText, problemOf } from './report.ts';
 export async function list(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output } = context;
   const table = (headings: readonly string[], rows: readonly string[][]): void =>
-    output.line(
-      ...renderTable(
-        headings.map((heading) => ({ heading })),
-        rows.map((row) => row.map(printable)),
-        output.palette.dim,
-      ),
+    output.table(
+      headings,
+      rows.map((row) => row.map(printable)),
     );
   const path = invocation.argument(0);
   if (path !== undefined) {

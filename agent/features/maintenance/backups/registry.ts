@@ -1,5 +1,5 @@
 /** Schedules and the results of runs, in the replicated store, so that every node can report them. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -41,10 +41,7 @@ const restore = lastRestore.extend({ isByAdmin: z.boolean().optional() });
 
 /** A remote target is the same backup from every node. */
 export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =>
-  createHash('sha256')
-    .update(`${isRemoteAddress(path, true) ? ANY_NODE : host}\n${path}`)
-    .digest('hex')
-    .slice(0, 24);
+  hash('sha256', `${isRemoteAddress(path, true) ? ANY_NODE : host}\n${path}`, 'hex').slice(0, 24);
 const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): string =>
   `backup ${keyOf({ host, path })} ${everyMs} ${keep}`;
 

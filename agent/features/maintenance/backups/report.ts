@@ -1,5 +1,5 @@
 /** What `status` says about the backups. Pure. */
-import { counted } from '#agent/features/storage/objects/public/wording.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';

@@ -1,6 +1,6 @@
 /** Records and prints how a run has ended. */
 import { finish } from '#agent/features/storage/objects/public/transfer.ts';
-import { counted } from '#agent/features/storage/objects/public/wording.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { counted } from '#agent/features/storage/objects/public/wording.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -56,7 +56,7 @@ function show(report: NodeDisks, { output }: VerbContext): number {
   if (move !== null) output.line(printable(describeMove(move)));
   if (!report.hasImages && problem === null) output.note("Podman's images are not on it.");
   const rows = disks.map((each) => [each.device, each.name, describeContents(each), roleOf(report, each), each.id]);
-  const columns = ['DEVICE', 'DISK', 'CONTENTS', 'USE', 'ID'].map((heading) => ({ heading }));
+  const columns = ['DEVICE', 'DISK', 'CONTENTS', 'USE', 'ID'];
   const cells = rows.map((row) => row.map((cell) => printable(cell)));
   if (rows.length > 0) output.line('', ...renderTable(columns, cells, output.palette.dim));
   return problem === null ? EXIT.ok : EXIT.unavailable;

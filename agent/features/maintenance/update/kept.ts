@@ -6,6 +6,7 @@ import { closeSync, constants, createReadStream, openSync, readdirSync, readSync
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { ensureDirectory, moveAside, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
@@ -55,15 +56,10 @@ export function keptRelease(stateDirectory: string): Offer | undefined {
   const folder = join(stateDirectory, FOLDER);
   const bytes = readWholeFile(join(folder, DESCRIPTION), 2 * SIGNATURE_BYTES_MAX);
   if (bytes === undefined) return undefined;
-  try {
-    const offer = offerSchema.safeParse(JSON.parse(textOf(bytes) ?? '')).data;
-    return offer !== undefined && statSync(join(folder, FILE), { throwIfNoEntry: false })?.size === offer.bytes
-      ? offer
-      : undefined;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  const offer = offerSchema.safeParse(jsonOf(textOf(bytes))).data;
+  return offer !== undefined && statSync(join(folder, FILE), { throwIfNoEntry: false })?.size === offer.bytes
+    ? offer
+    : undefined;
 }
 
 /** The running release. Its signing time is known only if `robonet update` installed it; otherwise only the version counts. */

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { moveAside, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { PUSH_NAME } from '#provisioner/plan/gate.ts';
@@ -52,11 +53,6 @@ export function forgetPlaced(stateDirectory: string): void {
 }
 
 function readPlaced(stateDirectory: string): Pushed | undefined {
-  try {
-    const bytes = readWholeFile(join(stateDirectory, PLACED_NAME), 2 * SIGNATURE_BYTES_MAX);
-    return bytes === undefined ? undefined : pushedSchema.safeParse(JSON.parse(textOf(bytes) ?? '')).data;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  const bytes = readWholeFile(join(stateDirectory, PLACED_NAME), 2 * SIGNATURE_BYTES_MAX);
+  return bytes === undefined ? undefined : pushedSchema.safeParse(jsonOf(textOf(bytes))).data;
 }

@@ -36,7 +36,7 @@ export async function showAlerts(invocation: Invocation, { output, signal }: Ver
     formatRelative(alert.startedAt, systemClock.wall()),
     printable(alert.summary),
   ]);
-  const columns = ['ID', 'RULE', 'SEVERITY', 'STATE', 'STARTED', 'SUMMARY'].map((heading) => ({ heading }));
+  const columns = ['ID', 'RULE', 'SEVERITY', 'STATE', 'STARTED', 'SUMMARY'];
   output.line(...(rows.length === 0 ? ['No alerts are firing.'] : renderTable(columns, rows, output.palette.dim)));
   output.line(...silences.map((each) => `Silence ${printable(each.id)}: ${scopeOf(each)}`));
   if (output.json) return undefined;

@@ -108,7 +108,7 @@ function print(inEffect: OutputOf<Api['alerts.rules']>, output: Output): undefin
     rule.severity,
     rule.on === undefined ? 'all' : String(rule.on.length),
   ]);
-  const columns = ['RULE', 'WHEN', 'FOR', 'SEVERITY', 'NODES'].map((heading) => ({ heading }));
+  const columns = ['RULE', 'WHEN', 'FOR', 'SEVERITY', 'NODES'];
   output.line(...renderTable(columns, rows, output.palette.dim), '');
   output.line(
     `Receivers: ${printable(inEffect.receivers.join(', ')) || 'none'}. Alerts repeat every ${formatDuration(inEffect.repeatMs)}.`,

@@ -23,12 +23,7 @@ export async function showTrace(invocation: Invocation, { output, signal }: Verb
       slowest ? output.palette.warn(`${text}  ← slowest`) : text,
     ];
   });
-  const columns = [
-    { heading: 'START', align: 'right' },
-    { heading: 'TOOK', align: 'right' },
-    { heading: 'NODE' },
-    { heading: 'STEP' },
-  ] as const;
+  const columns = [{ heading: 'START', align: 'right' }, { heading: 'TOOK', align: 'right' }, 'NODE', 'STEP'] as const;
   output.line(
     `${printable(trace.id)}: began ${formatLocal(start)}, took ${precise(end - start)}`,
     ...renderTable(columns, rows, output.palette.dim),

@@ -102,8 +102,8 @@ function overview(history: History, names: readonly SeriesName[], output: Output
     return [printable(name), ...drawBars(values, top, 1), formatValue(name, last), formatValue(name, max)];
   });
   const columns = [
-    { heading: 'METRIC' },
-    { heading: 'HISTORY' },
+    'METRIC',
+    'HISTORY',
     { heading: 'LAST', align: 'right' },
     { heading: 'MAX', align: 'right' },
   ] as const;
@@ -145,10 +145,8 @@ async function showCost(invocation: Invocation, { output, signal }: VerbContext)
           formatDuration(cost.uptimeMs),
         ]),
   ]);
-  const columns = ['NAME', 'CPU', 'MEMORY', 'NETWORK/DAY', 'WRITTEN/DAY', 'MEASURED OVER'].map((heading) => ({
-    heading,
-  }));
-  output.line(...renderTable(columns, rows, output.palette.dim));
+  const columns = ['NAME', 'CPU', 'MEMORY', 'NETWORK/DAY', 'WRITTEN/DAY', 'MEASURED OVER'];
+  output.table(columns, rows);
   output.note(`The write budget of an idle node is ${String(LIMITS.writeBudgetBytesPerDay / 1e6)} MB a day.`);
   if (nodes.some(({ cost }) => cost !== null && cost.uptimeMs < HOUR))
     output.note("In an agent's first hour, its start inflates these figures.");

@@ -108,10 +108,10 @@ function table(nodes: readonly NodeMetrics[], paint: Palette): readonly string[]
   });
   return renderTable(
     [
-      { heading: 'NAME' },
+      'NAME',
       ...COLUMNS.map(([heading]) => ({ heading, align: 'right' as const })),
-      { heading: 'STATE' },
-      ...(isAnyRunning ? [{ heading: 'ALSO RUNNING' }] : []),
+      'STATE',
+      ...(isAnyRunning ? ['ALSO RUNNING'] : []),
     ],
     rows,
     paint.dim,

@@ -45,7 +45,7 @@ export async function runDrill(fault: FaultName, invocation: Invocation, context
     measuredMs === null ? 'not observed' : seconds(measuredMs),
     met ? output.palette.good('met') : output.palette.bad('missed'),
   ]);
-  const columns = ['CHECK', 'PROMISED', 'MEASURED', 'RESULT'].map((heading) => ({ heading }));
+  const columns = ['CHECK', 'PROMISED', 'MEASURED', 'RESULT'];
   output.line('', ...renderTable(columns, rows, output.palette.dim));
   return report.results.every(({ met }) => met) ? EXIT.ok : EXIT.failed;
 }

@@ -8,7 +8,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { nearest } from '#core/terminal/suggest.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import type { SecretView } from './contract.ts';
 import { seal } from './public/envelope.ts';
 import { errors } from './errors.ts';
@@ -56,14 +56,7 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
     printable(dependants.join(', ')) || '-',
   ]);
   if (rows.length === 0) output.line('No secrets. Store one with `robonet secret set NAME --on NODE`.');
-  else
-    output.line(
-      ...renderTable(
-        ['NAME', 'SET', 'NODES', 'USED BY'].map((heading) => ({ heading })),
-        rows,
-        output.palette.dim,
-      ),
-    );
+  else output.table(['NAME', 'SET', 'NODES', 'USED BY'], rows);
   return undefined;
 }
 

@@ -25,7 +25,7 @@ export async function status(invocation: Invocation, { output, signal }: VerbCon
       : 'Sentinel only observes: it raises alerts, but restricts nobody.',
   );
   if (view.doubt !== null) output.line(view.doubt);
-  const columns = ['NODE', 'STAGE', 'SEEN', 'REPORTED BY'].map((heading) => ({ heading }));
+  const columns = ['NODE', 'STAGE', 'SEEN', 'REPORTED BY'];
   const rows = view.peers.map((peer) =>
     [peer.name, peer.stage, seen(peer), peer.reports.map(({ observer }) => observer).join(', ')].map(printable),
   );

@@ -3,6 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -10,7 +11,6 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { errors, notFound } from './public/errors.ts';
-import { counted } from './public/wording.ts';
 import { asFolder, latestUnder } from './public/names.ts';
 import { patient } from './public/transfer.ts';
 

@@ -1,4 +1,5 @@
 /** Tells Sentinel what other nodes delete and overwrite here, and puts purges and restores in the timeline. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -6,7 +7,6 @@ import { formatBytes } from '#core/terminal/size.ts';
 import type { Change } from './engine/record-log.ts';
 import type { Unlocked } from './engine/storage-node.ts';
 import { writerOf } from './public/version.ts';
-import { counted } from './public/wording.ts';
 
 /** One author's purges, or restores, within this time make one event. */
 const BATCH_MS = 1_000;

@@ -1,4 +1,5 @@
 /** Frees old versions, purged versions and unfinished uploads, each without touching the others. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -10,7 +11,6 @@ import type { Unlocked } from './engine/storage-node.ts';
 import { SYSTEM_PREFIX } from './public/version.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { ObjectStore } from './object-store.ts';
-import { counted } from './public/wording.ts';
 
 /** Purges within this time share one request. */
 const BATCH_MS = 300;

@@ -1,4 +1,5 @@
 /** The store's status, problems and metrics. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem, Sample } from '#agent/platform/feature.ts';
@@ -6,7 +7,6 @@ import { formatBytes } from '#core/terminal/size.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
 import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
-import { counted } from './public/wording.ts';
 
 /** Damage stays a problem for this long after it was found. */
 const DAMAGE_SHOWN_MS = 7 * 86_400_000;

@@ -1,11 +1,11 @@
 /** Replaces the key for new data when a node that had it is removed from the mesh. */
 import { randomBytes } from 'node:crypto';
 import type { Platform } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { errors } from './public/errors.ts';
 import type { StorageNode } from './engine/storage-node.ts';
 import { KEY_BYTES, StoreKey } from './public/store-key.ts';
-import { ignoreFault, type StoreKeys } from './store-keys.ts';
+import { type StoreKeys } from './store-keys.ts';
 
 /** Whether a node that has been removed had this key. */
 export function isExposed({ node: mesh }: Platform, node: StorageNode, keys: StoreKeys, id: string): boolean {

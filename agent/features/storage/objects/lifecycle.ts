@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { agentEnvironment } from './agent-environment.ts';
 import { errors } from './public/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
@@ -13,7 +13,7 @@ import { StorageNode, type Unlocked } from './engine/storage-node.ts';
 import { KEY_BYTES, StoreKey } from './public/store-key.ts';
 import { storeMembers } from './layout.ts';
 import { LocalDisk } from './local-disk.ts';
-import { ignoreFault, keyId, StoreKeys } from './store-keys.ts';
+import { keyId, StoreKeys } from './store-keys.ts';
 import { StoreLocation } from './store-location.ts';
 import { KEY_RECORD } from './public/usage.ts';
 

@@ -4,7 +4,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import type { Listing } from './contract.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 import { notFound } from './public/errors.ts';
@@ -81,12 +81,6 @@ function print(
     ]),
   ];
   if (rows.length === 0) return output.note(empty);
-  const columns = [
-    { heading },
-    { heading: 'SIZE', align: 'right' } as const,
-    { heading: 'STORED' },
-    { heading: 'BY' },
-    { heading: 'REDUNDANCY' },
-  ];
-  output.line(renderTable(columns, rows, output.palette.dim).join('\n'));
+  const columns = [{ heading }, { heading: 'SIZE', align: 'right' } as const, 'STORED', 'BY', 'REDUNDANCY'];
+  output.table(columns, rows);
 }

@@ -1,11 +1,11 @@
 /** What `--mirror` deletes, and when it refuses to. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 import { errors } from './public/errors.ts';
 import { isFolderMarker } from './public/file-attributes.ts';
 import type { LocalTree } from './local-tree.ts';
 import { foldersOf } from './public/names.ts';
-import { counted } from './public/wording.ts';
 
 /** A source may lose this many files, however few it had, as long as one is left. */
 const SMALL_LOSS = 10;

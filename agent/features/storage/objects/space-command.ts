@@ -2,6 +2,7 @@
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -9,9 +10,8 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit, formatRelative, parseDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { patient } from './public/transfer.ts';
-import { counted } from './public/wording.ts';
 
 const KINDS = [
   ['oldVersions', 'old-versions', 'old version'],
@@ -99,9 +99,7 @@ export async function retention(invocation: Invocation, context: VerbContext): P
   const rows = [...folders.map((each) => [`${each.folder}/`, formatLimit(each.keepMs)]), ...rest].map((row) =>
     row.map(printable),
   );
-  output.line(
-    ...renderTable([{ heading: 'FOLDER' }, { heading: 'OLD VERSIONS ARE KEPT FOR' }], rows, output.palette.dim),
-  );
+  output.table(['FOLDER', 'OLD VERSIONS ARE KEPT FOR'], rows);
 }
 
 export async function purged(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -127,14 +125,8 @@ export async function purged(invocation: Invocation, context: VerbContext): Prom
     if (restored === 0) output.note('no purged versions are held');
     return undefined;
   }
-  const columns = [
-    { heading: 'NAME' },
-    { heading: 'VERSION' },
-    { heading: 'SIZE', align: 'right' } as const,
-    { heading: 'PURGED' },
-    { heading: 'BY' },
-  ];
-  output.line(renderTable(columns, rows, output.palette.dim).join('\n'));
+  const columns = ['NAME', 'VERSION', { heading: 'SIZE', align: 'right' } as const, 'PURGED', 'BY'];
+  output.table(columns, rows);
   output.note(
     'an admin can bring them back with `robonet store restore NAME`, or free them with `robonet store prune --purged`',
   );

@@ -1,5 +1,6 @@
 /** `store status`, `where` and `scrub`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -7,7 +8,6 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { StoreStatus } from './contract.ts';
-import { counted } from './public/wording.ts';
 import { guarantee, redundancy, refusalOfWrites, repairState, STATE_WORDS, summary } from './wording.ts';
 import { patient, progressLine } from './public/transfer.ts';
 
@@ -36,15 +36,7 @@ export async function status(invocation: Invocation, context: VerbContext): Prom
     node.disk === '' ? '' : node.hasKey ? 'yes' : 'no',
     String(node.damaged),
   ]);
-  const columns = [
-    { heading: 'NODE' },
-    { heading: 'STATE' },
-    right('USED'),
-    right('FREE'),
-    right('WRITTEN TODAY'),
-    { heading: 'KEY' },
-    right('DAMAGED'),
-  ];
+  const columns = ['NODE', 'STATE', right('USED'), right('FREE'), right('WRITTEN TODAY'), 'KEY', right('DAMAGED')];
   if (rows.length > 0) output.line('', ...renderTable(columns, rows, output.palette.dim));
   if (nodes.some(({ state }) => state === 'offline'))
     output.note('the store of a node is also offline without its data disk; `robonet status` has the cause');
@@ -78,7 +70,7 @@ export async function where(invocation: Invocation, context: VerbContext): Promi
     printable(`${object.name} (${formatBytes(object.size)}): ${redundancy(object)}; ${guarantee(object.copies)}`),
   );
   const rows = holders.map(({ name, bytes }) => [printable(name), formatBytes(bytes)]);
-  output.line(...renderTable([{ heading: 'NODE' }, right('HOLDS')], rows, output.palette.dim));
+  output.table(['NODE', right('HOLDS')], rows);
   if (unreachable.length > 0) output.line(printable(`unreachable, and not counted: ${unreachable.join(', ')}`));
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { KeyRing } from './engine/key-ring.ts';
 import { storeMembers } from './layout.ts';
@@ -101,8 +101,4 @@ export class StoreKeys {
   #pathOf(id: string): string {
     return join(this.#folder, id === this.id ? 'key' : `key-${id}`);
   }
-}
-
-export function ignoreFault(error: unknown): undefined {
-  if (!isFault(error)) throw error;
 }

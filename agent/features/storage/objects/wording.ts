@@ -1,6 +1,6 @@
 /** Phrases that commands, sentences and the panel share. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { counted } from './public/wording.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 

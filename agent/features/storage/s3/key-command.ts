@@ -3,7 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { printable, renderPairs } from '#core/terminal/table.ts';
 import type { KeyView } from './contract.ts';
 import { shellVariables } from './s3-command.ts';
 
@@ -44,13 +44,13 @@ export async function add(invocation: Invocation, { output, signal }: VerbContex
 export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const keys = await clientFor(invocation).call('s3.keys', {}, { signal });
   output.document('store-s3-keys', { keys });
-  const headings = ['NAME', 'ACCESS KEY', 'MAY', 'AUTHOR'].map((heading) => ({ heading }));
+  const headings = ['NAME', 'ACCESS KEY', 'MAY', 'AUTHOR'];
   const rows = keys.map((key) =>
     [key.name, key.accessKeyId, key.ended === null ? accessOf(key) : `nothing: ${key.ended}`, key.author].map((cell) =>
       printable(cell),
     ),
   );
-  if (keys.length > 0) output.line(...renderTable(headings, rows, output.palette.dim));
+  if (keys.length > 0) output.table(headings, rows);
   else output.note('no S3 keys; add one with `robonet store s3-key add NAME --bucket BUCKET`');
   return undefined;
 }

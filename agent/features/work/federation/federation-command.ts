@@ -45,7 +45,7 @@ export async function showFederation(invocation: Invocation, { output, signal }:
       '',
     ]),
   ]);
-  const headings = ['MESH', 'LINK', 'TRUST', 'CAPACITY', 'ALLOWED HERE', 'QUEUED'].map((heading) => ({ heading }));
+  const headings = ['MESH', 'LINK', 'TRUST', 'CAPACITY', 'ALLOWED HERE', 'QUEUED'];
   output.line('', ...renderTable(headings, rows, output.palette.dim));
   return undefined;
 }

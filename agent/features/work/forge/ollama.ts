@@ -1,12 +1,13 @@
 /** Ollama's own API. Its OpenAI API hides which models are remote and which context is loaded, and truncates long input without saying so. */
 import * as z from 'zod';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { ModelReport } from './public/model-report.ts';
 import { errors } from './public/errors.ts';
 import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 import { type ChatRequest, type EmbeddingRequest, type EmbeddingResponse, textLength } from './public/messages.ts';
 import { isRemote as isRemoteModel } from './public/models.ts';
-import { fetchIfOffered, jsonOf, type Server } from './public/server-client.ts';
+import { fetchIfOffered, type Server } from './public/server-client.ts';
 
 /** The smallest context that Ollama loads by default, unless the model was trained with less. */
 const CONTEXT_TOKENS_MIN = 2_048;

@@ -4,7 +4,7 @@ import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import * as z from 'zod';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { ModelReport } from './public/model-report.ts';
 import type { StrikerConfig } from './contract.ts';
 import { errors } from './public/errors.ts';
@@ -131,9 +131,4 @@ export function corrections(config: StrikerConfig, model: ModelReport | undefine
       ? [`claimed ${String(tokensPerSecond)} tokens/s, but measured ${speed.toFixed(0)}`]
       : []),
   ];
-}
-
-function ignoreFault(error: unknown): undefined {
-  if (isFault(error)) return undefined;
-  throw error;
 }

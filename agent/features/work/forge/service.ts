@@ -4,6 +4,7 @@ import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { requireOwnNode } from '#agent/platform/definitions/own-node.ts';
 import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { keyFor, userOfKey } from './api-keys.ts';
 import { Batches } from './batch.ts';
@@ -18,7 +19,6 @@ import { serveModelFiles } from './model-files.ts';
 import { ENDPOINT_NAME } from './public/names.ts';
 import { requestOf } from './question.ts';
 import { Router } from './router.ts';
-import { jsonOf } from './public/server-client.ts';
 import { Usage } from './usage.ts';
 
 export async function start(platform: Platform): Promise<Service<'forge'>> {

@@ -5,7 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { nameFrom, readText } from './command-input.ts';
 import type { StrikerView } from './contract.ts';
@@ -105,11 +105,8 @@ export async function usage(invocation: Invocation, context: VerbContext): Promi
 
 function printTable(columns: readonly string[], rows: readonly (readonly string[])[], { output }: VerbContext): void {
   const headings = columns.map((column) => ({ heading: column.toUpperCase() }));
-  output.line(
-    ...renderTable(
-      headings,
-      rows.map((row) => row.map((cell) => printable(cell))),
-      output.palette.dim,
-    ),
+  output.table(
+    headings,
+    rows.map((row) => row.map((cell) => printable(cell))),
   );
 }

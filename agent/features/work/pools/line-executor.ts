@@ -1,9 +1,10 @@
 /** Runs jobs in one long-lived process that reads and writes JSON lines. The next job restarts it if it has exited. */
 import { SANDBOX_LIMITS } from '#agent/platform/sandbox/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY } from '#core/time/time.ts';
-import { parseJson, readLines } from './lines.ts';
+import { readLines } from './lines.ts';
 import type { Lease } from './messages.ts';
 import type { Launch, Process } from './processes.ts';
 import type { Execution, Executor, Result } from './worker.ts';
@@ -78,7 +79,7 @@ export class LineExecutor implements Executor {
     let trouble: string | undefined;
     try {
       for await (const lines of readLines(child.stdout))
-        for (const line of lines) if (line !== '' && !settle(pending, parseJson(line))) this.#listener.stray(line);
+        for (const line of lines) if (line !== '' && !settle(pending, jsonOf(line))) this.#listener.stray(line);
     } catch (error) {
       trouble = messageOf(error);
       child.stop();

@@ -24,15 +24,6 @@ export async function* readLines(
   if (partial !== '') yield [trim(partial)];
 }
 
-/** Undefined if the text is not JSON. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
 export function jsonLines(values: readonly unknown[]): Uint8Array {
   return Buffer.from(values.map((value) => `${JSON.stringify(value)}\n`).join(''));
 }

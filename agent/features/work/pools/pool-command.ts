@@ -16,7 +16,6 @@ import { countOf, describeFailure, preview, textOf } from './job-text.ts';
 
 const DRAIN_POLL_MS = 250;
 
-const left = (...headings: readonly string[]): readonly Column[] => headings.map((heading) => ({ heading }));
 const right = (...headings: readonly string[]): readonly Column[] =>
   headings.map((heading) => ({ heading, align: 'right' }));
 
@@ -36,13 +35,7 @@ export async function status(invocation: Invocation, { output, signal }: VerbCon
       ...JOB_STATES.map((state) => counts[state]),
     ].map(String),
   ]);
-  output.line(
-    ...renderTable(
-      [...left('POOL'), ...right('WORKERS', 'CAPACITY', ...JOB_STATES.map((state) => state.toUpperCase()))],
-      rows,
-      output.palette.dim,
-    ),
-  );
+  output.table(['POOL', ...right('WORKERS', 'CAPACITY', ...JOB_STATES.map((state) => state.toUpperCase()))], rows);
   if (pool !== undefined) printWorkers(output, listing.pools[0]?.workers ?? []);
 }
 
@@ -59,7 +52,8 @@ function printWorkers(output: Output, workers: readonly WorkerView[]): void {
     ],
   );
   const columns = [
-    ...left('WORKER', 'STATE'),
+    'WORKER',
+    'STATE',
     ...right('CAPACITY', 'IN FLIGHT', 'SUCCEEDED', 'FAILED', 'JOBS/S', 'SHARE', 'HEARTBEAT'),
   ];
   output.line('', ...renderTable(columns, rows, output.palette.dim), '');
@@ -96,8 +90,7 @@ export async function jobs(invocation: Invocation, { output, signal }: VerbConte
     throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no job ${[...missing].join(', ')}`, {
       next: `Run \`robonet pool jobs ${pool}\`.`,
     });
-  if (rows.length > 0)
-    output.line(renderTable(left('JOB', 'STATE', 'WORKER', 'INPUT', 'RESULT'), rows, output.palette.dim).join('\n'));
+  if (rows.length > 0) output.table(['JOB', 'STATE', 'WORKER', 'INPUT', 'RESULT'], rows);
   else if (ids.length === 0) output.note('no such jobs');
 }
 

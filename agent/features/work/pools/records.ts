@@ -1,5 +1,5 @@
 /** What pools keep in the store besides the journal. */
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
 import { remedySchema } from '#agent/features/cluster/status/public/report.ts';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
@@ -39,9 +39,7 @@ export function deploymentsIn(
 
 /** What the author of a deployment signs. */
 export function subjectOf(pool: string, { command, env }: Deployment): string {
-  return `pool ${pool} ${createHash('sha256')
-    .update(JSON.stringify([command, env]))
-    .digest('hex')}`;
+  return `pool ${pool} ${hash('sha256', JSON.stringify([command, env]), 'hex')}`;
 }
 
 /** What a grant for a deployment covers. The token makes each approval good for one deployment. */

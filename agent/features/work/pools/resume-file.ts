@@ -2,11 +2,12 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import type { Deployment, JobView } from './contract.ts';
 import { errors } from './errors.ts';
-import { jsonLines, parseJson } from './lines.ts';
+import { jsonLines } from './lines.ts';
 
 const header = z.object({ type: z.literal('robonet-map'), command: z.array(z.string()) });
 const finished = z.object({
@@ -40,7 +41,7 @@ export class ResumeFile {
       text === '' ? `${JSON.stringify({ type: 'robonet-map', command })}\n` : text.endsWith('\n') ? '' : '\n';
     if (text === '') return;
     const [first = '', ...lines] = text.split('\n');
-    const earlier = header.safeParse(parseJson(first.trim())).data?.command;
+    const earlier = header.safeParse(jsonOf(first.trim())).data?.command;
     if (JSON.stringify(earlier) !== JSON.stringify(command))
       throw new Fault(
         errors['RN-POOL-002'],
@@ -53,7 +54,7 @@ export class ResumeFile {
       );
     // A line that a crash cut short is skipped, and its item runs again.
     for (const { input, files = '', setup = this.#setup, ...result } of lines.flatMap(
-      (line) => finished.safeParse(parseJson(line)).data ?? [],
+      (line) => finished.safeParse(jsonOf(line)).data ?? [],
     )) {
       const key = `${files}\0${input}`;
       this.#saved.set(key, [

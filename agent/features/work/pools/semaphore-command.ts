@@ -12,7 +12,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
@@ -103,11 +103,5 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
   const rows = semaphores.map(({ name, limit, holders, waiting }) =>
     [name, String(limit), holders.join(', '), waiting.join(', ')].map(printable),
   );
-  output.line(
-    ...renderTable(
-      [{ heading: 'SEMAPHORE' }, { heading: 'LIMIT', align: 'right' }, { heading: 'HOLDERS' }, { heading: 'WAITING' }],
-      rows,
-      output.palette.dim,
-    ),
-  );
+  output.table(['SEMAPHORE', { heading: 'LIMIT', align: 'right' }, 'HOLDERS', 'WAITING'], rows);
 }

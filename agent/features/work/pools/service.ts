@@ -6,6 +6,7 @@ import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { fixedName } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { listBarriers, passBarrier } from './barriers.ts';
@@ -16,7 +17,7 @@ import { serveCoordinator } from './coordinator-server.ts';
 import { Deployments } from './deployments.ts';
 import { errors } from './errors.ts';
 import { functionExecutor } from './executors.ts';
-import { parseJson, readLines } from './lines.ts';
+import { readLines } from './lines.ts';
 import { workerIdentity, type WorkerMessage, workerMessage } from './messages.ts';
 import { deploymentsIn, isTemporary, problemsIn, subjectOf, TEMPORARY_PREFIX } from './records.ts';
 import { acquire, listSemaphores } from './semaphores.ts';
@@ -184,7 +185,7 @@ function inProcess({ signal, log, workloads }: Platform, client: PoolClient, con
 
 async function* readJson<Value>(body: AsyncIterable<Uint8Array>, schema: z.ZodType<Value>): AsyncGenerator<Value[]> {
   for await (const lines of readLines(body))
-    yield lines.filter((line) => line !== '').map((line) => validate(schema, parseJson(line)));
+    yield lines.filter((line) => line !== '').map((line) => validate(schema, jsonOf(line)));
 }
 
 /** A worker drains with the node that it is connected through. */

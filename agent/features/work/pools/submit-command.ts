@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -16,7 +17,6 @@ import { errors, reusedIdFault } from './errors.ts';
 import { inputDigestOf } from './job.ts';
 import { countOf, exitCodeOf, preview } from './job-text.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
-import { parseJson } from './lines.ts';
 import { runInOrder } from './ordered-run.ts';
 
 /** All input is checked before the first job is submitted, so it is held in memory. */
@@ -132,7 +132,7 @@ async function readInput(pool: string): Promise<readonly Line[]> {
 }
 
 function inputOf({ number, text }: Line, isJson: boolean): unknown {
-  const input = isJson ? parseJson(text) : text;
+  const input = isJson ? jsonOf(text) : text;
   if (input === undefined)
     throw new Fault(errors['RN-POOL-002'], `input ${String(number)} is not JSON: ${preview(text)}`, UNCHANGED);
   const rounded = isJson

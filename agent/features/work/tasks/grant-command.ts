@@ -9,7 +9,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { GRANTED } from './grants.ts';
 import { identifyRun } from './public/run-identity.ts';
 import type { Privileges } from './public/order.ts';
@@ -124,10 +124,7 @@ export async function listGrants(invocation: Invocation, context: VerbContext): 
     [skill, node, describeGrant(grant, secrets)].map((cell) => printable(cell)),
   );
   if (rows.length === 0) output.note('No skill has a grant.');
-  else
-    output.line(
-      ...renderTable([{ heading: 'SKILL' }, { heading: 'NODE' }, { heading: 'GRANT' }], rows, output.palette.dim),
-    );
+  else output.table(['SKILL', 'NODE', 'GRANT'], rows);
   return reportUnreached(unreached, context);
 }
 

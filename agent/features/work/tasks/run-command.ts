@@ -244,9 +244,7 @@ export function whyLines(
     ...merits.map((merit) => String(points[merit] ?? 0)),
     busyPercent === null ? '-' : `${String(busyPercent)} %`,
   ]);
-  const headings = ['NODE', 'SCORE', ...merits.map((merit) => merit.toUpperCase()), 'BUSY'].map((heading) => ({
-    heading,
-  }));
+  const headings = ['NODE', 'SCORE', ...merits.map((merit) => merit.toUpperCase()), 'BUSY'];
   return [
     ...renderTable(headings, rows, dim),
     `${String(fitting)} node${fitting === 1 ? ' matches' : 's match'}; ${chosen} chosen: ${printable(deciding)}`,
@@ -315,13 +313,7 @@ export async function listTasks(invocation: Invocation, { output, signal }: Verb
     tookMs === null ? '-' : formatDuration(tookMs),
     printable(command.join(' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 60),
   ]);
-  output.line(
-    ...renderTable(
-      ['TASK', 'STATE', 'NODE', 'SUBMITTED ON', 'STARTED', 'TOOK', 'COMMAND'].map((heading) => ({ heading })),
-      rows,
-      output.palette.dim,
-    ),
-  );
+  output.table(['TASK', 'STATE', 'NODE', 'SUBMITTED ON', 'STARTED', 'TOOK', 'COMMAND'], rows);
   if (rows.length === 0) output.note('No tasks were submitted or run on this node in the last day.');
   return undefined;
 }

@@ -24,7 +24,7 @@ export async function listWorkflows(invocation: Invocation, { output, signal }: 
     rows.length === 0
       ? []
       : renderTable(
-          headings.map((heading) => ({ heading })),
+          headings,
           rows.map((row) => row.map(printable)),
           output.palette.dim,
         );

@@ -82,11 +82,11 @@ export function graphLines(
       tookMs === null ? '' : formatDuration(tookMs),
     ];
   });
-  const headings = ['STEP', 'STATE', 'NODE', 'TIME'].map((heading) => ({ heading }));
+  const headings = ['STEP', 'STATE', 'NODE', 'TIME'];
   const used = Math.max(...renderTable(headings, rows).map(visibleWidth));
   const details = steps.map((step) => clip(detailOf(step, run), Math.max(CELL_CHARACTERS_MIN, columns - used - 4)));
   return renderTable(
-    [...headings, { heading: 'RESULT' }],
+    [...headings, 'RESULT'],
     rows.map((row, index) => [...row, details[index] ?? '']),
     palette.dim,
   );

@@ -53,11 +53,7 @@ function table(schedules: readonly ScheduleView[], dim: (text: string) => string
     last === null ? '-' : `${STATES[last.state]}, ${formatRelative(last.at, systemClock.wall())}`,
     printable(sentence),
   ]);
-  return renderTable(
-    ['SCHEDULE', 'NEXT', 'LAST', 'WHAT'].map((heading) => ({ heading })),
-    rows,
-    dim,
-  );
+  return renderTable(['SCHEDULE', 'NEXT', 'LAST', 'WHAT'], rows, dim);
 }
 
 function nextWords({ running, suspended, nextAt }: ScheduleView): string {

@@ -2,7 +2,7 @@
  * The workflows whose grants and secrets the voters approved for this node: a saved one until it is replaced or removed, or one run. The origin
  * of a run can then have those steps run here as they are written, and nothing else, without a person at each attempt.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes, hash } from 'node:crypto';
 import * as z from 'zod';
 import { identifyRun } from '#agent/features/work/tasks/public/run-identity.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -35,9 +35,7 @@ type Inputs = Readonly<Record<string, string>>;
 
 function digestOf(workflow: Workflow, inputs: Inputs): string {
   const values = Object.entries({ ...defaultsOf(workflow), ...inputs }).sort(([a], [b]) => (a < b ? -1 : 1));
-  return createHash('sha256')
-    .update(JSON.stringify([workflow, values]))
-    .digest('hex');
+  return hash('sha256', JSON.stringify([workflow, values]), 'hex');
 }
 
 /** What the approvers read. Stored grants are compared with it, so its wording must not change. */

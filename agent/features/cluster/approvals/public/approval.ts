@@ -228,9 +228,5 @@ export function commandTable(commands: readonly CommandView[], dim: (text: strin
       ? formatRelative(view.expiresAt, systemClock.wall())
       : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),
   ]);
-  return renderTable(
-    ['REQUEST', 'COMMAND', 'REQUESTED BY', 'NODES', 'APPROVALS', 'EXPIRES'].map((heading) => ({ heading })),
-    rows,
-    dim,
-  );
+  return renderTable(['REQUEST', 'COMMAND', 'REQUESTED BY', 'NODES', 'APPROVALS', 'EXPIRES'], rows, dim);
 }

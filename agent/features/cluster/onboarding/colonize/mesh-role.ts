@@ -6,7 +6,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
 import { type RootUnit, startRootUnit } from '#agent/platform/workloads/root-unit.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -68,7 +68,7 @@ export class MeshRole {
     const role = this.#role();
     if (role === undefined) return null;
     const holder = holderOf(role, members.list());
-    const activity = holder && (await unlessFault(rpc.call(holder.aid, 'onboarding.activity', {})));
+    const activity = holder && (await rpc.call(holder.aid, 'onboarding.activity', {}).catch(ignoreFault));
     const standbys = candidatesOf(role, members.list()).filter(
       ({ aid, capabilities }) => aid !== holder?.aid && capabilities?.skills.includes(READY_SKILL) === true,
     );
@@ -147,7 +147,7 @@ export class MeshRole {
   async #fetchKey({ publicKey }: Assignment, sources: readonly NodeView[]): Promise<void> {
     if (this.materials.key?.public === publicKey) return;
     for (const { aid } of sources) {
-      const key = await unlessFault(this.#platform.rpc.call(aid, 'onboarding.key', {}));
+      const key = await this.#platform.rpc.call(aid, 'onboarding.key', {}).catch(ignoreFault);
       if (key?.public === publicKey) return this.materials.saveKey(key);
     }
     throw new Fault('RN-AGENT-042', 'no reachable node has the SSH key of the colonize role', {
@@ -171,9 +171,11 @@ export class MeshRole {
       ...(this.materials.has(arch) ? [] : sources),
     ];
     for (const { aid } of new Set(ordered)) {
-      const theirs = await unlessFault(this.#platform.rpc.call(aid, 'onboarding.activity', {}));
+      const theirs = await this.#platform.rpc.call(aid, 'onboarding.activity', {}).catch(ignoreFault);
       if (theirs?.architectures.includes(arch) !== true) continue;
-      await unlessFault(this.materials.write(arch, streams.open(aid, 'onboarding.agent', { arch }, { signal }), stamp));
+      await this.materials
+        .write(arch, streams.open(aid, 'onboarding.agent', { arch }, { signal }), stamp)
+        .catch(ignoreFault);
       if (this.materials.isFrom(arch, stamp)) return;
     }
   }
@@ -207,14 +209,5 @@ export class MeshRole {
   #report(line: string): void {
     const text = this.#log.add(line, this.#platform.clock.mono());
     if (text !== undefined) this.#platform.log('info', `colonize: ${text}`);
-  }
-}
-
-async function unlessFault<Value>(work: Promise<Value>): Promise<Value | undefined> {
-  try {
-    return await work;
-  } catch (error) {
-    if (isFault(error)) return undefined;
-    throw error;
   }
 }

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { FAILURE_SHOWN_MS, REPORTS_SHOWN } from '#agent/features/cluster/onboarding/public/limits.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { printable } from '#core/terminal/table.ts';
 
 const REPORT_CHARACTERS_MAX = 500;
@@ -72,13 +73,4 @@ function reportOf({ event, address, name, maker, text }: WatchEvent): string {
   const details = [address, maker].filter((detail) => detail !== null).join(', ');
   const machine = address === null ? 'this machine' : `${name ?? address} (${details})`;
   return `${machine}: ${event === 'left' ? 'not provisioned: ' : ''}${text}`;
-}
-
-function jsonOf(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

@@ -51,12 +51,5 @@ export function federatedLines(
     const { state, capacity } = federatedWords(mesh);
     return [printable(mesh.name), state, printable(capacity)];
   });
-  return [
-    '',
-    ...renderTable(
-      ['FEDERATED MESH', 'STATE', 'CAPABILITIES'].map((heading) => ({ heading })),
-      rows,
-      dim,
-    ),
-  ];
+  return ['', ...renderTable(['FEDERATED MESH', 'STATE', 'CAPABILITIES'], rows, dim)];
 }

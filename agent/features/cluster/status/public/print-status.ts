@@ -140,9 +140,7 @@ function nodeTable(status: StatusAnswer, output: Output): readonly string[] {
     healthWords(node, status, output),
   ]);
   return renderTable(
-    ['NAME', 'ONLINE', 'ROLE', ...(showsTrust ? ['TRUST'] : []), 'ADDRESS', 'CONDITION'].map((heading) => ({
-      heading,
-    })),
+    ['NAME', 'ONLINE', 'ROLE', ...(showsTrust ? ['TRUST'] : []), 'ADDRESS', 'CONDITION'],
     rows,
     output.palette.dim,
   );

@@ -1,5 +1,6 @@
 /** One request to an ACME server or a DNS provider. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { jsonOf } from '#core/bytes/json.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sendOutgoing } from '#core/node/outgoing.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -47,20 +48,12 @@ export async function webRequest(
       text += part as string;
       if (text.length > RESPONSE_BYTES_MAX) throw new Error('its response is too long');
     }
-    return { status: response.statusCode ?? 0, headers: response.headers, text, json: parseJson(text) };
+    return { status: response.statusCode ?? 0, headers: response.headers, text, json: jsonOf(text) };
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     const hint = ['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED'].includes(code) ? "; check this node's clock" : '';
     const why = timeout.aborted ? 'it did not answer in time' : messageOf(error) || code;
     throw new Error(`${host} cannot be reached: ${why}${hint}`, { cause: error });
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }
 

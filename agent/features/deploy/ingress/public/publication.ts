@@ -1,5 +1,5 @@
 /** A published name with its backends, and which node should answer for it. Pure. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { PublishSpec } from './publish-spec.ts';
 
 export interface Backend {
@@ -115,9 +115,7 @@ export function overlapOf(wanted: Publication, other: Publication): string | und
 export function chooseNode({ name, backends }: Publication, candidates: readonly Candidate[]): string | undefined {
   const keyOf = ({ node, isDraining }: Candidate): string => {
     const isHealthy = backends.some((backend) => backend.node === node && backend.state === 'healthy');
-    return `${String(Number(!isHealthy))}${String(Number(isDraining))}${createHash('sha256')
-      .update(name + node)
-      .digest('hex')}`;
+    return `${String(Number(!isHealthy))}${String(Number(isDraining))}${hash('sha256', name + node, 'hex')}`;
   };
   return candidates.map((each) => ({ node: each.node, key: keyOf(each) })).sort((a, b) => (a.key < b.key ? -1 : 1))[0]
     ?.node;

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { type Fault, isFault } from '#core/errors/fault.ts';
+import { type Fault, isFault, ignoreFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -107,7 +107,7 @@ export class Session {
   /** Picks up renamed nodes and changed settings. While the agent is away, the old ones stay. */
   async refresh(): Promise<void> {
     const loading = loadSurroundings(this.#client, userOf(this.#invocation), this.#context.signal, this.#unsaved);
-    this.surroundings = (await unlessFault(loading)) ?? this.surroundings;
+    this.surroundings = (await loading.catch(ignoreFault)) ?? this.surroundings;
   }
 
   /** An utterance that is meant for the mesh. */
@@ -149,9 +149,9 @@ export class Session {
   async accept(decoded: Heard): Promise<void> {
     const { phrasebook, settings } = this.surroundings;
     const isQuestion = async (sentence: string): Promise<boolean> => {
-      const plan = await unlessFault(
-        this.#client.call('language.plan', { sentence }, { signal: this.#context.signal }),
-      );
+      const plan = await this.#client
+        .call('language.plan', { sentence }, { signal: this.#context.signal })
+        .catch(ignoreFault);
       return plan?.kind === 'plan' && !plan.needsConfirmation && plan.ignored === undefined;
     };
     const { doubted, ...chosen } = await chooseTranscript(decoded, {
@@ -202,12 +202,12 @@ export class Session {
     const { signal } = this.#context;
     const isBusy = (): boolean => this.state.pending !== null || isAddressed();
     for (const request of this.#followed) {
-      const view = await unlessFault(this.#client.call('request', { request }, { signal }));
+      const view = await this.#client.call('request', { request }, { signal }).catch(ignoreFault);
       if (view === undefined || isPending(view) || isBusy()) continue;
       this.#followed.delete(request);
       this.announce({ kind: 'notice', parts: [inEnglish(view.what), ...progressOf(view, this.messages)] });
     }
-    const claimed = await unlessFault(this.#client.call('voice.claim-alert', {}, { signal }));
+    const claimed = await this.#client.call('voice.claim-alert', {}, { signal }).catch(ignoreFault);
     // The claim expires if the user has begun a request meanwhile.
     if (claimed == null || isBusy()) return;
     const { severity, summary } = claimed.alert;
@@ -216,7 +216,7 @@ export class Session {
       reply: { kind: severity, parts: [this.messages.severity[severity], inEnglish(summary)] },
     });
     await untilSpoken();
-    await unlessFault(this.#client.call('voice.finish-alert', { claim: claimed.claim }, { signal }));
+    await this.#client.call('voice.finish-alert', { claim: claimed.claim }, { signal }).catch(ignoreFault);
   }
 
   /** Without a synthesiser, this is only the reply's tone. */
@@ -281,7 +281,7 @@ export class Session {
           outcome: effect.outcome,
         };
         if (
-          (await unlessFault(this.#client.call('voice.record', attempt, { signal, timeoutMs: WRITE_MS_MAX }))) ===
+          (await this.#client.call('voice.record', attempt, { signal, timeoutMs: WRITE_MS_MAX }).catch(ignoreFault)) ===
           undefined
         )
           output.note(
@@ -300,7 +300,7 @@ export class Session {
     };
     const save = (): Promise<unknown> =>
       this.#client.call('voice.configure', input, { signal: this.#context.signal, timeoutMs: WRITE_MS_MAX });
-    const isSaved = !this.#invocation.flag('guest') && (await unlessFault(save())) !== undefined;
+    const isSaved = !this.#invocation.flag('guest') && (await save().catch(ignoreFault)) !== undefined;
     this.#unsaved = isSaved && !input.dryRun ? {} : input.changes;
     await this.refresh();
     const { messages, state, surroundings } = this;
@@ -339,14 +339,5 @@ export class Session {
     });
     this.#heard = undefined;
     this.#plan = undefined;
-  }
-}
-
-async function unlessFault<Value>(promise: Promise<Value>): Promise<Value | undefined> {
-  try {
-    return await promise;
-  } catch (error) {
-    if (isFault(error)) return undefined;
-    throw error;
   }
 }

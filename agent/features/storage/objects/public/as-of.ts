@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -14,7 +15,6 @@ import { versionAt } from './history.ts';
 import { removeObjects } from './remove-objects.ts';
 import { asFolder, historyUnder } from './names.ts';
 import { finish, finishDryRun, patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
-import { counted } from './wording.ts';
 
 interface State {
   readonly isFolder: boolean;

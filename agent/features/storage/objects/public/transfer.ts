@@ -1,4 +1,5 @@
 /** Runs a command over many objects, with a progress bar and one report. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -10,7 +11,6 @@ import { printable } from '#core/terminal/table.ts';
 import type { ObjectInfo } from './object-info.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { errors } from './errors.ts';
-import { counted } from './wording.ts';
 
 const FILES_AT_ONCE = 4;
 const REDRAW_MS = 200;

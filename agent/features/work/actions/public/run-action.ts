@@ -71,11 +71,7 @@ export function showPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): v
     voter ? 'voter' : '',
     printable(text),
   ]);
-  const table = renderTable(
-    ['STEP', 'NODE', '', 'NOW'].map((heading) => ({ heading })),
-    rows,
-    output.notePalette.dim,
-  );
+  const table = renderTable(['STEP', 'NODE', '', 'NOW'], rows, output.notePalette.dim);
   output.note(printable(`About to ${plan.summary}. ${plan.outlook}`), ...table);
 }
 

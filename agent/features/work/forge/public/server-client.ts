@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { createParser } from 'eventsource-parser';
 import * as z from 'zod';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { sendOutgoing } from '#core/node/outgoing.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -225,13 +226,4 @@ function asFault(error: unknown, { url }: Server, signal: AbortSignal): Fault {
       ? "the response is not in OpenAI's format"
       : messageOf(error);
   return new Fault(errors['RN-FORGE-006'], `${url}: ${why}`);
-}
-
-export function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

@@ -7,7 +7,7 @@ import { assert } from '#core/errors/assert.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { printable, renderPairs } from '#core/terminal/table.ts';
 import type { PluginView } from '../model/schemas.ts';
 import { describePlugin } from '../model/describe.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
@@ -35,9 +35,9 @@ export async function listPlugins(
     printable(nodes.map(({ node, state }) => (state === 'running' ? node : `${node} (${state})`)).join(', ')),
   ]);
   if (invocation.flag('builtIn')) rows.push(...builtIn.map((name) => [name, '-', '0', 'built in', '-', 'all']));
-  const headings = ['PLUGIN', 'VERSION', 'TIER', 'PUBLISHER', 'RATING', 'NODES'].map((heading) => ({ heading }));
+  const headings = ['PLUGIN', 'VERSION', 'TIER', 'PUBLISHER', 'RATING', 'NODES'];
   if (rows.length === 0) output.note('No plugin is installed. Create one with `robonet plugin new NAME`.');
-  else output.line(...renderTable(headings, rows, output.palette.dim));
+  else output.table(headings, rows);
   output.note(...plugins.flatMap(resumeHint));
   return undefined;
 }

@@ -6,7 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 
 export async function listAuthors(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -17,9 +17,7 @@ export async function listAuthors(invocation: Invocation, { output, signal }: Ve
     printable(key),
   ]);
   output.document('plugin-authors', { authors });
-  output.line(
-    ...renderTable([{ heading: 'AUTHOR' }, { heading: 'STATUS' }, { heading: 'KEY' }], rows, output.palette.dim),
-  );
+  output.table(['AUTHOR', 'STATUS', 'KEY'], rows);
   return undefined;
 }
 

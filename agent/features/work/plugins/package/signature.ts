@@ -2,6 +2,7 @@
 import { createPublicKey, verify } from 'node:crypto';
 import * as z from 'zod';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 import { type Files, hashesOf } from './package.ts';
@@ -45,12 +46,7 @@ export async function signFiles(
 
 /** Undefined if the file is malformed. */
 export function parseSignature(bytes: Uint8Array): Signature | undefined {
-  try {
-    return signatureSchema.safeParse(JSON.parse(textOf(bytes) ?? '')).data;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  return signatureSchema.safeParse(jsonOf(textOf(bytes))).data;
 }
 
 export function isAuthentic(signature: Signature): boolean {

@@ -31,11 +31,7 @@ export function answerLines(
     const shown = cells.length === 0 ? [question.columns.map(() => '-')] : cells;
     return shown.map((row, place) => [place === 0 ? someNames(names) : '', ...row]);
   });
-  return renderTable(
-    ['NODES', ...question.columns.map(({ name }) => name.toUpperCase())].map((heading) => ({ heading })),
-    rows,
-    dim,
-  );
+  return renderTable(['NODES', ...question.columns.map(({ name }) => name.toUpperCase())], rows, dim);
 }
 
 /** Matrix columns shown side by side; the rest continue in further tables. */

@@ -1,5 +1,6 @@
 /** The task messages between nodes (docs/internals/protocols/tasks.md §3). Read-only methods end with `?`, which lets newcomers call them. */
 import * as z from 'zod';
+import { jsonOf } from '#core/bytes/json.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { commandWords, orderFields } from './order.ts';
 import { TASK_STATES, type TaskView } from './task.ts';
@@ -69,10 +70,5 @@ export type ResponseOf<Method extends TaskMethod> = z.infer<(typeof MESSAGES)[Me
 
 /** Parses the first line of a result file. */
 export function readTaskLine(line: string): TaskView | undefined {
-  try {
-    return taskSchema.safeParse(JSON.parse(line)).data;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  return taskSchema.safeParse(jsonOf(line)).data;
 }

@@ -71,7 +71,7 @@ function foundLines(
       `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${found.map(({ name }) => printable(name)).join(', ')}`}`,
     ];
   return renderTable(
-    ['NODE', 'BECAUSE'].map((heading) => ({ heading })),
+    ['NODE', 'BECAUSE'],
     found.map(({ name, reasons }) => [printable(name), reasons.map((reason) => reasonWords(reason, verbs)).join('; ')]),
     dim,
   );

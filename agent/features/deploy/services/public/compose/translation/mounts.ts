@@ -1,5 +1,5 @@
 /** Decides what each mount becomes: a volume, files that travel with the app, a host path, a tmpfs or a text. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { basename, dirname, relative } from 'node:path';
 import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
@@ -315,10 +315,7 @@ function volumeNameOf(origin: string, prefix: string): string {
   const plain = prefix + origin.replaceAll('/', '.');
   const isFaithful =
     /^[a-z\d][\w.-]{0,62}$/i.test(plain) && (prefix === '' ? !/^(?:dir|anon)\./.test(plain) : !origin.includes('.'));
-  const digest = createHash('sha256')
-    .update(prefix + origin)
-    .digest('hex')
-    .slice(0, 8);
+  const digest = hash('sha256', prefix + origin, 'hex').slice(0, 8);
   return isFaithful ? plain : `${plain.replace(/[^\w.-]|^[_.-]/g, 'x').slice(0, 54)}-${digest}`;
 }
 
