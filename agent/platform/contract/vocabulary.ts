@@ -183,7 +183,8 @@ type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, Frame
   readonly slots?: Slots;
   /** What the change would lose. It is shown with the plan, before the confirmation. */
   warning?(slots: FrameValues<Slots>, api: ApiCaller): Promise<string | undefined>;
-  input(slots: FrameValues<Slots>, now: number): InputOf<Api[Method]>;
+  /** Required if the method has a required field. */
+  input?(slots: FrameValues<Slots>, now: number): InputOf<Api[Method]>;
   answer(
     output: Method extends StreamingMethod ? readonly OutputOf<Api[Method]>[] : OutputOf<Api[Method]>,
     slots: FrameValues<Slots>,
@@ -196,6 +197,7 @@ type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, Frame
   };
 } & NoInfer<
     (Api[Method] extends { risk: 'read' } ? { readonly verbs?: never } : { readonly verbs: string }) &
+      (Record<never, never> extends InputOf<Api[Method]> ? unknown : { readonly input: unknown }) &
       (Method extends StreamingMethod ? { readonly isStream: true } : { readonly isStream?: never })
   >;
 
@@ -221,7 +223,7 @@ export function frame<
   Method extends ApiMethod,
   const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>,
 >(declaration: Frame<Method, Slots>): AnyFrame {
-  return declaration as unknown as AnyFrame;
+  return { input: () => ({}), ...(declaration as object) } as unknown as AnyFrame;
 }
 
 /** The words for a command that needs a terminal or local files, or that makes several calls. `method` is its main method or operation. */

@@ -66,7 +66,6 @@ export const vocabulary: Vocabulary = {
       ],
       also: 'audit, recent, last, latest, entry, run, ran, executed, issued, risky, high-risk, that, action, operation, when, who, done, made, order, approved, history, full',
       slots: { node: { type: 'node' }, range: { type: 'range' } },
-      input: () => ({}),
       answer: auditAnswer,
     }),
     frame({
@@ -75,7 +74,6 @@ export const vocabulary: Vocabulary = {
       examples: ['show the audit'],
       nouns: ['show audit, show me audit, view audit, see audit, list audit, open audit, in audit, print audit'],
       precedes: true,
-      input: () => ({}),
       answer: (entries) => auditAnswer(entries, { range: undefined }),
     }),
     frame({
@@ -89,7 +87,6 @@ export const vocabulary: Vocabulary = {
         node: { type: 'node' },
         range: { type: 'range' },
       },
-      input: () => ({}),
       answer: auditAnswer,
     }),
     frame({
@@ -101,7 +98,6 @@ export const vocabulary: Vocabulary = {
         many signatures, many approvers, many operators, who can join, who may join, who is allowed to join, what approvals does, which approvals does`,
       ],
       also: 'approval, quorum, mode, needed, required, reboot need, reboot require, reboot, shutdown, security, open, closed, take, must, approve, sign, rule, current, risky, dangerous, wipe',
-      input: () => ({}),
       answer: ({ admission, voters, commands }) => ({
         text: `Admission is ${admission}, and the mesh has ${counted(voters, 'voter')}. Approvals needed: ${[
           ...Map.groupBy(commands, ({ needed }) => needed),
@@ -130,7 +126,6 @@ export const vocabulary: Vocabulary = {
       also: `role, rights, run, command, change, thing, stuff, do, user, people, access, key, account, root, system, else, allowed, registered, mesh, granted, level, kind,
         control, manage`,
       precedes: true,
-      input: () => ({}),
       answer: (operators) => ({
         text: `${listing(
           'operator',

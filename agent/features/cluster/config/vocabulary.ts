@@ -233,7 +233,6 @@ export const vocabulary: Vocabulary = {
       nouns: [CONFIG, `${CHANGES}, fiddled with, played with, edits, modification, adjusted`],
       also: `${WHEN}, who, lately`,
       slots: { range: { type: 'range' } },
-      input: () => ({}),
       answer: historyAnswer,
     }),
     frame({
@@ -243,7 +242,6 @@ export const vocabulary: Vocabulary = {
       nouns: [`${CHANGES}, who set`],
       also: `${WHEN}, who, to debug, to info, to warning, to error`,
       slots: { key, range: { type: 'range' } },
-      input: () => ({}),
       answer: historyAnswer,
     }),
     frame({

@@ -38,7 +38,6 @@ export const vocabulary: Vocabulary = {
       examples: ['show the fingerprint of this node'],
       nouns: ['fingerprint, identity'],
       also: 'key, local',
-      input: () => ({}),
       answer: ({ name, fingerprint }) => ({ text: `This node is ${name}, with the fingerprint ${fingerprint}.` }),
     }),
   ],

@@ -31,7 +31,6 @@ export const vocabulary: Vocabulary = {
       coversNegation: 'nodes',
       also: 'score, level, rating, low, peer, member, fully',
       slots: { first: { type: { choices: { lowest: 'lowest, least', highest: 'highest, most' } } } },
-      input: () => ({}),
       answer: ({ nodes }, { first: [first = 'lowest'] = [] }) => {
         const peers = nodes
           .filter(({ self }) => !self)
@@ -50,7 +49,6 @@ export const vocabulary: Vocabulary = {
       examples: ['list the invitations'],
       nouns: ['invitation, invites, join token, invite code, invite token'],
       also: 'open, pending, active, valid, outstanding, unused, expired, left, issued',
-      input: () => ({}),
       answer: (all) => ({
         text: `${counted(all.filter(({ standing }) => standing === 'open').length, 'open invitation')}, of ${String(all.length)} in all.`,
         rows: all.map(({ tokenId, standing, uses, expiresAt }) => ({

@@ -38,7 +38,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['colonize, colonise, automatic provisioning, key for imager, imager key'],
       also: 'role, status, running, enabled, ssh, public, key',
       isUnspoken: true,
-      input: () => ({}),
       answer: (role) => ({
         text:
           role === null

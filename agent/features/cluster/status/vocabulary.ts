@@ -41,7 +41,6 @@ export const vocabulary: Vocabulary = {
       also: `elected, member, ok, okay, fine, healthy, status, state, enough, pi, lose, afford, intact, up, online, act, acting, role, serving, main, currently, elect, healthy,
         majority, left, present, holds, runs, lost, can fail, may fail, can go down, before, without losing, tolerate`,
       slots: { node: { type: 'node' } },
-      input: () => ({}),
       answer: ({ nodes }, { node }) => {
         const voters = nodes.filter(({ voter }) => voter);
         const leader = voters.find((node) => node.leader)?.name;
@@ -81,7 +80,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['network split, network partition, split brain, split-brain, heal report'],
       also: 'last, latest, when, happened, during',
       coversPast: true,
-      input: () => ({}),
       answer: ({ report }) => ({
         text:
           report === null
@@ -102,7 +100,6 @@ export const vocabulary: Vocabulary = {
       also: 'since, since when, how long, long, what time, last, online, up, slow, asleep, sleeping, broken, completely, totally, for good, pi',
       isUnspoken: true,
       slots: { nodes: { type: 'nodes' } },
-      input: () => ({}),
       answer: presenceAnswer,
     }),
     frame({
@@ -112,7 +109,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['how many'],
       isUnspoken: true,
       slots: { nodes: { type: 'nodes', isRequired: true } },
-      input: () => ({}),
       answer: presenceAnswer,
     }),
   ],

@@ -167,7 +167,6 @@ export const vocabulary: Vocabulary = {
         available, off, paused, link, url, address`,
       precedes: true,
       slots: { node: { type: 'node' } },
-      input: () => ({}),
       answer: overview,
     }),
     frame({
@@ -222,7 +221,6 @@ export const vocabulary: Vocabulary = {
       verbs: 'spread, spread out, rebalance, balance, redistribute, even out',
       nouns: [`${APPS}, service`],
       also: 'again, evenly, over, across, all, node',
-      input: () => ({}),
       answer: (moves) => {
         const moved = moves.filter(({ state }) => state !== 'moving').map(({ name, to }) => `${name} moves to ${to}.`);
         return { text: moved.join(' ') || 'No move of a healthy app would even out the nodes.' };
@@ -359,7 +357,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['=installed, =set up', '=is, =have, =got'],
       isUnspoken: true,
       slots: { app: { ...app, after: 'is, have, got' } },
-      input: () => ({}),
       answer: installedAnswer,
     }),
     frame({
@@ -369,7 +366,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['=installed, =did i install', 'what, list, show'],
       precedes: APP,
       isUnspoken: true,
-      input: () => ({}),
       answer: (all, _, context) => overview(all, { node: undefined }, context),
     }),
     restatedFrame({

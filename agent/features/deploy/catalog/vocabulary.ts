@@ -84,7 +84,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['=catalogs, =catalogues, =app stores, which catalog, which catalogue'],
       also: 'app, added, configured, use, using, set up',
       isUnspoken: true,
-      input: () => ({}),
       answer: (all) => ({
         text: listing(
           'catalogue',

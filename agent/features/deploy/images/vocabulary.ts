@@ -25,7 +25,6 @@ export const vocabulary: Vocabulary = {
           },
         },
       },
-      input: () => ({}),
       answer: (all, { unused }) => {
         const idle = all.filter(({ usedBy }) => usedBy.length === 0);
         const images = (unused === undefined ? all : idle).toSorted((a, b) => b.bytes - a.bytes);

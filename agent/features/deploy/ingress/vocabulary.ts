@@ -56,7 +56,6 @@ export const vocabulary: Vocabulary = {
       ],
       coversNegation: true,
       also: ABOUT_NAMES,
-      input: () => ({}),
       answer: overview,
     }),
     frame({
@@ -69,7 +68,6 @@ export const vocabulary: Vocabulary = {
       ],
       also: `${ABOUT_NAMES}, i open`,
       precedes: HOST,
-      input: () => ({}),
       answer: overview,
     }),
     frame({
@@ -82,7 +80,6 @@ export const vocabulary: Vocabulary = {
       coversNegation: true,
       also: `${ABOUT_NAMES}, ip, open, browser, phone, work, can not, connect, access, secure`,
       slots: { host },
-      input: () => ({}),
       answer: (names, { host }) => {
         const found = names.find(({ name, hosts }) => hosts.includes(host) || `${name}.internal` === host);
         return {
@@ -131,7 +128,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['certificate, cert, https'],
       also: `${ABOUT_STATE}, when, expire, expiry, valid, run out, long, renew, renewal, set up, tls, ssl, domain, soon`,
       isUnspoken: true,
-      input: () => ({}),
       answer: ({ local, domain }) => {
         if (domain === null)
           return {

@@ -336,7 +336,6 @@ const ranking = (measure: 'memory' | 'CPU', words: string): AnyFrame =>
     precedes: SERVICE,
     isUnspoken: true,
     slots: { node: { type: 'node' } },
-    input: () => ({}),
     answer: (all, { node }) => usageAnswer(all, measure, node),
   });
 
@@ -358,7 +357,6 @@ export const vocabulary: Vocabulary = {
       coversNegation: true,
       also: `${ABOUT_STATE}, service, missing`,
       precedes: true,
-      input: () => ({}),
       answer: overviewWithStopped,
     }),
     frame({
@@ -376,7 +374,6 @@ export const vocabulary: Vocabulary = {
         run, located, placed, installed, deployed, live, available, hosted, behaving, stable`,
       precedes: SERVICE,
       slots: { node: { type: 'node' } },
-      input: () => ({}),
       answer: overviewWithStopped,
     }),
     frame({
@@ -389,7 +386,6 @@ export const vocabulary: Vocabulary = {
       precedes: SERVICE,
       isUnspoken: true,
       slots: { node: { type: 'node' } },
-      input: () => ({}),
       answer: (all, slots) => {
         const { text, ...table } = overview(all, slots);
         return {
@@ -409,7 +405,6 @@ export const vocabulary: Vocabulary = {
       precedes: SERVICE,
       isUnspoken: true,
       slots: { node: { type: 'node', isRequired: true, after: 'on' } },
-      input: () => ({}),
       answer: async (all, { node }, { api }) => servicesNotOn(node, all, await STOPPED.list(api)),
     }),
     frame({
@@ -438,7 +433,6 @@ export const vocabulary: Vocabulary = {
       also: 'was, were, when',
       coversPast: true,
       isUnspoken: true,
-      input: () => ({}),
       answer: latestChanges,
     }),
     frame({
@@ -449,7 +443,6 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, copy, safe, stored, store, kept, keep, hold, live, located, persistent, use, saved, last, when, pi, using, take up`,
       isUnspoken: true,
       slots: { app: { type: STATELESS, isRequired: true } },
-      input: () => ({}),
       answer: (_, { app }) => ({ text: `${app} uses no volume, so the mesh copies no data that it writes.` }),
     }),
     ranking('memory', 'memory, ram, most memory, most ram'),
@@ -466,7 +459,6 @@ export const vocabulary: Vocabulary = {
       coversPast: true,
       precedes: SERVICE,
       slots: { node: { type: 'node' } },
-      input: () => ({}),
       answer: async (all, slots, { api }) => {
         const { text, ...table } = overview(all, slots);
         const paused = all.filter((service) => stateWord(service) === 'stopped');
@@ -504,7 +496,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['service', '=failing, =crashing, =crashed'],
       also: 'keep',
       precedes: SERVICE,
-      input: () => ({}),
       answer: (all) => overview(all, {}),
     }),
     frame({
@@ -560,7 +551,6 @@ export const vocabulary: Vocabulary = {
       coversNegation: true,
       also: ABOUT_STATE,
       slots: { name, other: name },
-      input: () => ({}),
       answer: (all, { name, other }) => ({
         text: all.flatMap((one) => (one.name === name || one.name === other ? [stateOf(one)] : [])).join(' '),
       }),
@@ -1043,7 +1033,6 @@ export const vocabulary: Vocabulary = {
       precedes: SERVICE,
       isUnspoken: true,
       slots: { port: { type: 'number' } },
-      input: () => ({}),
       answer: (all, { port }) => (port === undefined ? portsAnswer(all) : portUsersAnswer(all, port)),
     }),
     frame({
@@ -1054,7 +1043,6 @@ export const vocabulary: Vocabulary = {
       also: 'use, using, run, listen',
       isUnspoken: true,
       slots: { port: { type: PORT, isRequired: true } },
-      input: () => ({}),
       answer: (all, { port }) => portUsersAnswer(all, Number(port)),
     }),
     frame({
@@ -1064,7 +1052,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['anything stopped, =what is stopped, anything paused, =what is not running, anything not running'],
       precedes: SERVICE,
       isUnspoken: true,
-      input: () => ({}),
       answer: (all, _, context) => overviewWithStopped(all, {}, context),
     }),
     frame({

@@ -269,7 +269,6 @@ export const vocabulary: Vocabulary = {
       also: `${LATEST_WORDS}, available, taken, made, kept, volume, app, was, often`,
       coversPast: true,
       isUnspoken: true,
-      input: () => ({}),
       answer: async (volumes, _, { api }) => {
         const sentences = [...new Set(volumes.map(({ service }) => service))].map(async (volume) => {
           const snapshots = await api.call('volumes.snapshots', { volume });

@@ -11,7 +11,6 @@ export const vocabulary: Vocabulary = {
       commands: ['voice audit'],
       examples: ['voice audit', 'what has the mesh heard'],
       nouns: ['voice audit, voice log, voice history, heard'],
-      input: () => ({}),
       answer: ({ recognizers, server, records }) => ({
         text: MESSAGES.en.privacy(recognizers, server, VOICE_LIMITS.auditRecordsMax),
         rows: records.map(({ user, outcome, change }) => ({ user, outcome, change })),

@@ -136,7 +136,6 @@ export const vocabulary: Vocabulary = {
       coversPast: true,
       isUnspoken: true,
       slots: { app: { type: APP } },
-      input: () => ({}),
       answer: (all, asked) =>
         asked.app === undefined
           ? { text: `${appsAnswer(all, asked).text} ${nodesWords(all)}` }
@@ -153,7 +152,6 @@ export const vocabulary: Vocabulary = {
       also: 'available, pending, waiting',
       precedes: APP,
       isUnspoken: true,
-      input: () => ({}),
       answer: (all) => appsAnswer(all, {}),
     }),
     frame({
@@ -167,7 +165,6 @@ export const vocabulary: Vocabulary = {
       also: 'why, when, last, latest, recent, well, ok, okay, wrong, smoothly, automatic, auto, app',
       isUnspoken: true,
       slots: { app: { type: APP }, range: { type: 'range' } },
-      input: () => ({}),
       answer: updatesAnswer,
     }),
     commandFrame({

@@ -204,7 +204,6 @@ export const vocabulary: Vocabulary = {
         will, were, right, work, run, running, go through, there, ok, recent enough, disk, drive, copy, exist, protected, photo, document, picture, weekly, daily, nightly,
         regularly, regular, stored, where, many, who, since, ago, long, age, result, take, doing, made it, safe, error, warning, automatic, automatically, target, folder, path, every day, every night, frequently`,
       slots: { range: { type: 'range' }, node },
-      input: () => ({}),
       answer: async (backups, asked, context) => withLead(await overview(backups, context), ...scopeOf(backups, asked)),
     }),
     frame({
@@ -293,7 +292,6 @@ export const vocabulary: Vocabulary = {
       also: ABOUT_APPS,
       coversNegation: true,
       slots: { app, range: { type: 'range' } },
-      input: () => ({}),
       answer: appsAnswer,
     }),
     frame({
@@ -307,7 +305,6 @@ export const vocabulary: Vocabulary = {
       also: ABOUT_APPS,
       coversNegation: true,
       coversPast: true,
-      input: () => ({}),
       answer: async (all, _, { api }) => {
         const backups = await api.call('backups.list', {});
         const files = backups.flatMap(({ path, lastGood }) =>
@@ -331,7 +328,6 @@ export const vocabulary: Vocabulary = {
       coversPast: true,
       isUnspoken: true,
       slots: { app: { type: APP } },
-      input: () => ({}),
       answer: appsAnswer,
     }),
     commandFrame({
@@ -441,7 +437,6 @@ export const vocabulary: Vocabulary = {
       coversPast: true,
       isUnspoken: true,
       slots: { path: { type: STORED, isRequired: true } },
-      input: () => ({}),
       answer: storedAnswer,
     }),
     frame({
@@ -451,7 +446,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['recovery key, backup key'],
       also: 'kept, saved, stored, set up',
       isUnspoken: true,
-      input: () => ({}),
       answer: ({ key }) => ({
         text:
           key === null

@@ -182,7 +182,6 @@ export const vocabulary: Vocabulary = {
       examples: ['(list|show) the silences', 'which alerts are silenced'],
       nouns: ['silences, muted, snoozed'],
       also: `${ALERTS}, active, until, when, long, end, expire, run out, last, left`,
-      input: () => ({}),
       answer: ({ silences }) => ({
         text: listing(
           'silence',
@@ -200,7 +199,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['firing, going off, active, status, why, triggered'],
       also: `${ALERTS}, open, cause, fire`,
       slots: { rule: { type: RULE, isRequired: true }, node: { type: 'node' } },
-      input: () => ({}),
       coversPast: true,
       answer: (list, slots, context) => alertsInTense(list, { ...slots, range: undefined }, context),
     }),
@@ -225,7 +223,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['threshold, condition, limit, definition, defined, severity, rule, at what point, when does'],
       also: `${ALERTS}, configured, trigger, set to, fire, go off, kick in`,
       slots: { rule: { type: RULE, isRequired: true } },
-      input: () => ({}),
       answer: ({ rules }, { rule }) => {
         const found = rules.find(({ name }) => name === rule);
         return {
@@ -245,7 +242,6 @@ export const vocabulary: Vocabulary = {
         'rule, threshold, receiver, configured, set up, defined, will, where, recipient, who gets, who receives, channel, destination, =what triggers, =what causes, =what sets off, condition, setting, config',
       ],
       also: 'active, effect, go, sent, notified, email, delivered, send, when, enabled, trigger, warned, something breaks, something fails, something goes wrong, there is problem',
-      input: () => ({}),
       answer: ({ rules, receivers, suspended, unsetSecrets = [] }) => ({
         text: `${listing(
           'alert rule',

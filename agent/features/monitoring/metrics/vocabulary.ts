@@ -177,7 +177,6 @@ export const vocabulary: Vocabulary = {
       examples: ['[show] [the] agent overhead'],
       nouns: ['agent, robonet', 'overhead, cost, footprint, use, using, usage'],
       also: 'itself, cpu, memory, ram, resource, own',
-      input: () => ({}),
       answer: ({ nodes }) => {
         const rows = nodes.map(({ name, cost }) => ({
           node: name,
@@ -199,7 +198,6 @@ export const vocabulary: Vocabulary = {
       examples: ['status of the prometheus endpoint'],
       nouns: [`${ENDPOINT}, exported to prometheus, prometheus scrape`],
       also: 'status, enabled, disabled, turned on, switched on, off, open, active, running, listening, up, working, url, address, port, metrics, config, configuration',
-      input: () => ({}),
       // The token stays out of an answer, which may be read aloud.
       answer: ({ enabled, urls, error }, _, { self }) => ({
         text: `The Prometheus endpoint of ${self} ${enabled ? (error === null ? `is at ${listOf(urls)}; \`robonet prometheus status\` prints its scrape configuration` : `is not listening: ${error}`) : 'is off'}.`,

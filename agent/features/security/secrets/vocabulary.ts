@@ -12,7 +12,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['secrets'],
       also: 'stored, set, defined, name, saved, configured, kept, available, access, known, read, readable, use, available to, vault',
       slots: { node: { type: 'node' } },
-      input: () => ({}),
       answer: (all, { node }) => {
         const secrets = all.filter(({ nodes }) => node === undefined || nodes.includes(node));
         const names = listing(

@@ -59,7 +59,6 @@ export const vocabulary: Vocabulary = {
         `${SUSPICION}, break in, broken in, broken into, breaking in, attacker, untrustworthy, locked out, safe, anything suspicious going on, something suspicious going on`,
       ],
       also: `${ALSO}, enforcing, observing, watching, monitoring, was, were, us, network, anyone else, tried, trying, attempt, safe from, caught, possible, potential, flag, warning, held, list, ever`,
-      input: () => ({}),
       answer: overview,
     }),
     frame({
@@ -72,7 +71,6 @@ export const vocabulary: Vocabulary = {
       ],
       also: ALSO,
       precedes: true,
-      input: () => ({}),
       answer: overview,
     }),
     frame({
