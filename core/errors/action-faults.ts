@@ -1,12 +1,11 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
-import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import { type FaultEntry, NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 
 export const actionFaults = {
   'RN-ACT-001': {
     title: 'a selected node cannot run this command',
     why: 'The node is offline, lacks the service or package manager, or refused. The message names it.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Select other nodes with --on. With --needs or --all, unsuitable nodes are skipped and listed.',
     retry: 'later',
     exit: EXIT.unavailable,
@@ -39,8 +38,7 @@ export const actionFaults = {
   'RN-ACT-005': {
     title: 'the command was not confirmed',
     why: 'A change requested with `robonet do`, or a quorum repair, needs a typed confirmation or the plan ID.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Read the plan, then add --confirm with its ID.',
     retry: 'never',
     exit: EXIT.notPermitted,

@@ -1,12 +1,11 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
-import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import { type FaultEntry, NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 
 export const agentFaults = {
   'RN-AGENT-001': {
     title: 'the agent is not running',
     why: "Nothing listens on the agent's socket: the service is stopped, was never installed, or uses another run directory. If the agent exited by itself, the message says when and why.",
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Start it with `sudo robonet agent start`. On a new machine, run `sudo robonet init NAME` or `sudo robonet join`.',
     retry: 'later',
     exit: EXIT.unavailable,
@@ -22,8 +21,7 @@ export const agentFaults = {
   'RN-AGENT-003': {
     title: "this user may not use the agent's socket",
     why: 'Only root and members of the group robonet may control the node.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Use sudo, or run `sudo robonet agent install` once, which adds you to the group robonet.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -56,8 +54,7 @@ export const agentFaults = {
   'RN-AGENT-007': {
     title: 'the state directory cannot be used',
     why: 'It cannot be created or written: the file system is read-only or full, or permissions are missing.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Make it writable for the agent, or choose another with --state-dir.',
     retry: 'later',
     exit: EXIT.unavailable,
@@ -65,8 +62,7 @@ export const agentFaults = {
   'RN-AGENT-008': {
     title: 'the request is invalid',
     why: 'A value is missing, out of range or of the wrong type, or the command line and the agent are different versions.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Correct the value (see --help). If it is correct, check that `robonet version` and `robonet status -v` show the same version.',
     retry: 'never',
     exit: EXIT.usage,
@@ -82,8 +78,7 @@ export const agentFaults = {
   'RN-AGENT-010': {
     title: 'this command needs root',
     why: "Installing, removing, starting and stopping the agent's service changes the system.",
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run the same command with sudo.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -99,8 +94,7 @@ export const agentFaults = {
   'RN-AGENT-012': {
     title: 'a file cannot be read',
     why: 'It does not exist, is not readable, is too large or has the wrong format.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Check the path.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -108,8 +102,7 @@ export const agentFaults = {
   'RN-AGENT-013': {
     title: 'unknown error code',
     why: "`robonet explain` accepts error codes (RN-…) and the protocol's refusal codes.",
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Copy the code exactly as it was printed; `robonet explain` without a code lists all.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -150,8 +143,7 @@ export const agentFaults = {
   'RN-AGENT-018': {
     title: 'no invitation was found in the input',
     why: 'The token file or standard input contains no invitation (`rnj1.…`).',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Create one with `robonet invite` on a member and copy it unchanged.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -159,8 +151,7 @@ export const agentFaults = {
   'RN-AGENT-019': {
     title: 'unknown node',
     why: 'No known node has this name, identity or fingerprint.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: '`robonet nodes` lists the nodes.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -231,8 +222,7 @@ export const agentFaults = {
   'RN-AGENT-027': {
     title: 'this agent cannot update itself',
     why: 'It was installed from a Debian package, runs from source, or has no previous release to roll back to. The message says which.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Update it the way it was installed.',
     retry: 'never',
     exit: EXIT.failed,
@@ -258,8 +248,7 @@ export const agentFaults = {
   'RN-AGENT-042': {
     title: 'the colonize role cannot be enabled on this node',
     why: 'The role runs `provision --watch` as a service. It needs systemd, the `provision` program, and options with which a first scan succeeds.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Fix the problem in the message. `provision --help` lists the options.',
     retry: 'never',
     exit: EXIT.failed,

@@ -15,3 +15,5 @@ export interface FaultEntry {
   readonly retry: 'never' | 'later' | 'now';
   readonly exit: ExitCode;
 }
+
+export const NOTHING_CHANGED = { effect: 'Nothing was changed.', changedNothing: true } as const;

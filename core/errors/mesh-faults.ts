@@ -1,5 +1,5 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
-import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import { type FaultEntry, NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 
 export const meshFaults = {
   'RN-MESH-001': {
@@ -30,8 +30,7 @@ export const meshFaults = {
   'RN-MESH-004': {
     title: 'this node already belongs to a mesh',
     why: 'A node is a member of at most one mesh.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'To move it to another mesh, run `robonet leave` first.',
     retry: 'never',
     exit: EXIT.failed,
@@ -39,8 +38,7 @@ export const meshFaults = {
   'RN-MESH-005': {
     title: 'this node belongs to no mesh',
     why: 'The command needs a mesh, and this node has not created or joined one.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet init NAME` to create a mesh, or `robonet join` to join one.',
     retry: 'never',
     exit: EXIT.failed,
@@ -120,8 +118,7 @@ export const meshFaults = {
   'RN-MESH-014': {
     title: 'too many join requests are pending',
     why: 'At most 16 machines can wait for approval at a time.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'On a member, approve or deny the pending requests (`robonet requests`), then try again.',
     retry: 'later',
     exit: EXIT.tryAgain,
@@ -137,8 +134,7 @@ export const meshFaults = {
   'RN-MESH-016': {
     title: 'the mesh is closed to new members',
     why: 'Its admission mode is closed, or does not allow this way of joining.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Ask the owner for an invitation, or to change the mode with `robonet policy admission MODE`.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -163,8 +159,7 @@ export const meshFaults = {
   'RN-MESH-019': {
     title: 'the mesh has no quorum',
     why: 'Admissions, removals and invitations are written to the mesh log, which needs a quorum of voters. Too few are reachable.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Bring a voter online (`robonet voters` lists them), then try again.',
     retry: 'later',
     exit: EXIT.tryAgain,
@@ -172,8 +167,7 @@ export const meshFaults = {
   'RN-MESH-020': {
     title: 'unknown node',
     why: 'No member has this name, identity or fingerprint.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: '`robonet nodes` lists the members.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -232,8 +226,7 @@ export const meshFaults = {
   'RN-MESH-027': {
     title: 'this change of members or voters is not possible',
     why: "The node's role or state does not allow it, or the mesh would become read-only.",
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: '`robonet status` shows the role and state of each node.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -241,8 +234,7 @@ export const meshFaults = {
   'RN-MESH-028': {
     title: 'an option is out of range',
     why: 'The message has the valid range.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Correct the value.',
     retry: 'never',
     exit: EXIT.usage,
@@ -259,8 +251,7 @@ export const meshFaults = {
   'RN-MESH-030': {
     title: 'this node is not permitted to do that',
     why: 'Its admission, role and trust level do not allow the command.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run the command that the message names, or repeat this one on a voter. `robonet node NAME` shows what a node may do.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -284,8 +275,7 @@ export const meshFaults = {
   'RN-MESH-033': {
     title: 'no invitation has this id',
     why: 'It was not created in this mesh, or it expired and was deleted.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: '`robonet invite list` lists the invitations.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -335,8 +325,7 @@ export const meshFaults = {
   'RN-MESH-047': {
     title: 'there is no identity conflict to resolve',
     why: 'No node has seen this identity on two machines, and its trust is not frozen.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: "`robonet status` lists open conflicts. `robonet trust NAME --explain` lists a member's penalties.",
     retry: 'never',
     exit: EXIT.badInput,
@@ -344,8 +333,7 @@ export const meshFaults = {
   'RN-MESH-035': {
     title: 'the peer closed the connection',
     why: 'The peer gave the reason in the message, or the handshake did not complete.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Try again. If it keeps failing, run `robonet doctor` on both machines.',
     retry: 'later',
     exit: EXIT.unavailable,
@@ -353,8 +341,7 @@ export const meshFaults = {
   'RN-MESH-053': {
     title: 'the mesh still has quorum',
     why: 'A repair while the voters have quorum would split the mesh in two.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Check `robonet voters`. To remove a single lost voter, run `robonet voters remove NODE`. If voters have only just failed, try again in a few seconds.',
     retry: 'later',
     exit: EXIT.failed,
@@ -362,8 +349,7 @@ export const meshFaults = {
   'RN-MESH-054': {
     title: 'this node cannot become the only voter',
     why: 'A repair needs a member that is allowed to vote, has no identity conflict and has the mesh log.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet voters repair` on another surviving node.',
     retry: 'never',
     exit: EXIT.failed,
@@ -371,8 +357,7 @@ export const meshFaults = {
   'RN-MESH-055': {
     title: 'this node cannot adopt that log',
     why: "A node adopts another node's log only if the two differ by a repair or cannot be compared, and the whole log passes verification.",
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: '`robonet status` shows whether this node should follow another, and which one.',
     retry: 'never',
     exit: EXIT.failed,
@@ -380,8 +365,7 @@ export const meshFaults = {
   'RN-MESH-056': {
     title: 'the plan has changed',
     why: 'The voters or the log changed after the plan was shown.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run the command again, and read the new plan.',
     retry: 'never',
     exit: EXIT.failed,
@@ -398,8 +382,7 @@ export const meshFaults = {
   'RN-MESH-061': {
     title: 'the next key is not on this device',
     why: 'It was escrowed or exported, so that it cannot be stolen with the device.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Pass it with --next-key FILE (- for standard input). Use your exported copy, or `provision escrow show NAME` on the machine that provisioned this one.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -416,8 +399,7 @@ export const meshFaults = {
   'RN-MESH-063': {
     title: 'the identity cannot be rotated any more',
     why: 'An identity has at most 63 rotations.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Join with a new identity, and replace this one with `robonet approve FINGERPRINT --replaces NAME` on a voter.',
     retry: 'never',
     exit: EXIT.failed,
@@ -425,8 +407,7 @@ export const meshFaults = {
   'RN-MESH-064': {
     title: 'this device has an identity that is in use',
     why: 'It is a member of a mesh, or is joining one. Recovering another identity would abandon the current one.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet leave` here first, then `robonet identity recover` again.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -434,8 +415,7 @@ export const meshFaults = {
   'RN-MESH-065': {
     title: 'the identity document cannot be used',
     why: 'It is corrupted, is not an identity document, or does not match the next key.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Use the unmodified escrow file, or run `robonet identity document NAME > FILE` on any member.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -469,8 +449,7 @@ export const meshFaults = {
   'RN-MESH-073': {
     title: 'unknown request',
     why: 'The id was mistyped, or the request ended so long ago that only the audit log has it.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: '`robonet requests` lists pending requests, and `robonet audit` past ones.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -478,8 +457,7 @@ export const meshFaults = {
   'RN-MESH-074': {
     title: 'this node cannot approve or deny the request',
     why: 'The request is no longer open, this node has already answered it, or this node may not vote on it.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'If `robonet requests` still lists it, answer it on another voter.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -487,8 +465,7 @@ export const meshFaults = {
   'RN-MESH-075': {
     title: 'unknown command or command class',
     why: 'A quorum can be set only for a command that needs approval, or for a class of such commands.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: '`robonet policy` lists commands and classes.',
     retry: 'never',
     exit: EXIT.usage,
@@ -505,8 +482,7 @@ export const meshFaults = {
   'RN-MESH-081': {
     title: 'the voters could not sign for this mesh',
     why: 'A majority of the voters signs messages to other meshes. All voters must be online to set up or change their signing keys.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Bring the offline voters online (`robonet voters` lists them) or remove them with `robonet voters remove NODE`, then try again.',
     retry: 'later',
     exit: EXIT.tryAgain,
@@ -523,8 +499,7 @@ export const meshFaults = {
   'RN-MESH-083': {
     title: 'the federation card is invalid',
     why: 'A card is a single word that starts with rnsite1-. This copy is incomplete or altered.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Copy it again from `robonet federation card` in the other mesh.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -549,8 +524,7 @@ export const meshFaults = {
   'RN-MESH-110': {
     title: 'the mesh version is too old for this',
     why: 'New features stay off until the members run a newer agent and the upgrade is finalized, so that a rollback remains possible.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet update --everywhere`, then `robonet update --finalize`.',
     retry: 'never',
     exit: EXIT.unavailable,
@@ -607,8 +581,7 @@ export const meshFaults = {
   'RN-MESH-105': {
     title: 'a state file cannot be read',
     why: "A disk error or the directory's permissions prevent the agent from reading it.",
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Check the owner and mode of the state directory (root, 0700) and the disk (dmesg).',
     retry: 'later',
     exit: EXIT.unavailable,
@@ -633,8 +606,7 @@ export const meshFaults = {
   'RN-MESH-131': {
     title: 'the operator is not permitted',
     why: 'The mesh does not know this operator key, or its role does not allow the command.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Send the output of `robonet operator key` to an admin, who runs `robonet operator add NAME KEY`.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -642,8 +614,7 @@ export const meshFaults = {
   'RN-MESH-132': {
     title: 'the node is not a known member',
     why: 'The client talks only to nodes whose fingerprint you gave, or that another member listed.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Compare it with `robonet nodes` on a member. If it matches, run `robonet context add HOST --fingerprint FINGERPRINT`.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -651,8 +622,7 @@ export const meshFaults = {
   'RN-MESH-133': {
     title: 'the saved contexts cannot be read or written',
     why: 'The file is damaged, or its folder is not accessible to you.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Fix the file, or delete it and run `robonet context add HOST`.',
     retry: 'never',
     exit: EXIT.badInput,

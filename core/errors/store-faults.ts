@@ -1,12 +1,11 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
-import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import { type FaultEntry, NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 
 export const storeFaults = {
   'RN-STORE-001': {
     title: 'the store request is not valid',
     why: 'A key is empty or contains control characters, a number is out of range, or a value does not have the expected type.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Correct the request as the message says.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -14,8 +13,7 @@ export const storeFaults = {
   'RN-STORE-002': {
     title: 'the key, value or transaction is too large',
     why: 'Every member keeps the whole store in memory. A key can have 512 bytes, a value 64 KiB and a transaction 120 KiB.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Keep large data in a file and store its name or hash, or split the transaction.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -32,8 +30,7 @@ export const storeFaults = {
   'RN-STORE-004': {
     title: 'this node may not write that key',
     why: 'A write rule reserves the prefix, or this node has no right to write to the store.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Write from a node that the rule allows, or use the command that requests approval.',
     retry: 'never',
     exit: EXIT.notPermitted,
@@ -41,8 +38,7 @@ export const storeFaults = {
   'RN-STORE-005': {
     title: 'the store has no quorum',
     why: 'Writes and up-to-date reads need a leader and a majority of the voters.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet status` and bring the missing voters back. `robonet kv get --local` reads the copy on this node.',
     retry: 'later',
     exit: EXIT.tryAgain,

@@ -1,5 +1,5 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
-import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import { type FaultEntry, NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 
 export const taskFaults = {
   'RN-TASK-001': {
@@ -50,8 +50,7 @@ export const taskFaults = {
   'RN-TASK-006': {
     title: 'no such task',
     why: 'Results are kept for a day on the node that submitted the task and on the node that ran it. Other nodes need the full task id.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet tasks` on the node that submitted it.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -85,8 +84,7 @@ export const taskFaults = {
   'RN-TASK-010': {
     title: 'the query cannot be answered now',
     why: 'The node lacks the data source (such as a system log), or the query needs another member and none is available. The message says which.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Fix the cause in the message, or try again when another member is online and trusts this node.',
     retry: 'later',
     exit: EXIT.unavailable,
@@ -94,8 +92,7 @@ export const taskFaults = {
   'RN-TASK-011': {
     title: 'no such schedule',
     why: 'The id is wrong, or the schedule was added on another node without a quorum and has not been replicated yet.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet schedule`.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -1,12 +1,12 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-KV-001': {
     title: 'the key does not exist',
     why: 'The key was never written, was deleted, or has expired. Keys are case-sensitive.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet kv list` to see the keys.',
     retry: 'never',
     exit: EXIT.failed,
@@ -14,8 +14,7 @@ export const errors = defineErrors({
   'RN-KV-002': {
     title: 'the key has another revision',
     why: 'With --if-revision, a write happens only if the key is at that revision. Revision 0 means that the key does not exist.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Read the value and its revision with `robonet kv get KEY --json`, then try again.',
     retry: 'never',
     exit: EXIT.failed,

@@ -1,12 +1,12 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-CATALOG-001': {
     title: 'the catalogue cannot be read',
     why: 'It is missing, too large, damaged or not in the CasaOS format.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Add a folder, a ZIP file or the URL of one, with a docker-compose.yml for each app under Apps/.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -14,8 +14,7 @@ export const errors = defineErrors({
   'RN-CATALOG-002': {
     title: 'no such catalogue, app or variable',
     why: 'The name is unknown, a value is invalid, or the app fits no node.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: '`robonet app search` lists the apps, and `robonet app catalog` the catalogues.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -1,12 +1,12 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-INGRESS-001': {
     title: 'the name, port or address cannot be used',
     why: 'Another service, program or device has it, or no node can serve it.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Choose another, or free it. `robonet name list` shows what the mesh uses.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -14,8 +14,7 @@ export const errors = defineErrors({
   'RN-INGRESS-002': {
     title: 'the name does not exist',
     why: 'No service is published under it, and it was not added.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet name list`.',
     retry: 'never',
     exit: EXIT.badInput,

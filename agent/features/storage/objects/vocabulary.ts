@@ -316,7 +316,6 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, ${DATA}, take up, taken, disk, total, much more, many more, for more, any more, enough, remaining, low, out of, nearly, almost, storing, gb, gigabytes, hold, storage, per, node,
         each node, available, occupied, spare, keep, remain, consumed, percent, disks, utilization`,
       precedes: true,
-      input: () => ({}),
       answer: statusAnswer,
     }),
     frame({
@@ -331,7 +330,6 @@ export const vocabulary: Vocabulary = {
       coversNegation: true,
       also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer than, too few, finished, done, all, saved, stored, place, more than one, second,
         extra, keep, anything, if disk died, if disk dies, if disk fails, if node died, if node dies, if node fails, was, were, risk, danger, properly`,
-      input: () => ({}),
       answer: statusAnswer,
     }),
     frame({
@@ -341,7 +339,6 @@ export const vocabulary: Vocabulary = {
       nouns: [DATA, `${STATE_WORDS}, how much, space, room, size, take up, how big, space left, room left`],
       coversNegation: true,
       also: `${STORE}, ${ABOUT_STATE}, storing, total, use, using, saved, left, free, remaining, available, much more, many more, for more, any more, fit, disk`,
-      input: () => ({}),
       answer: statusAnswer,
     }),
     frame({
@@ -350,7 +347,6 @@ export const vocabulary: Vocabulary = {
       examples: ['how much is in the store'],
       nouns: ['how much', 'in store, in object store, stored'],
       also: `${DATA}, total`,
-      input: () => ({}),
       answer: statusAnswer,
     }),
     frame({
@@ -359,7 +355,6 @@ export const vocabulary: Vocabulary = {
       examples: ['status of the storage'],
       nouns: ['storage', STATE_WORDS],
       precedes: FILE,
-      input: () => ({}),
       answer: statusAnswer,
     }),
     frame({
@@ -466,7 +461,6 @@ export const vocabulary: Vocabulary = {
       examples: ['(list|show|are there any) [store] conflicts'],
       nouns: ['conflict'],
       also: `${STORE}, ${DATA}, sync, version, storage, copy, write, unresolved, edit, was, were, conflicting, open, pending`,
-      input: () => ({}),
       answer: (copies) => ({
         text: listing(
           'conflict',
@@ -482,7 +476,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['retention, how long', 'retention, version, deleted'],
       slots: { folder: { type: FOLDER } },
       also: `${STORE}, old, file, object, kept, keep, retained, stay, around, policy, period, time, setting, will, before, gone, stick around, hang around, last, remain, trash, recoverable, days, history`,
-      input: () => ({}),
       answer: ({ keepMs, folders }) => ({
         text: `Replaced and deleted versions are kept for ${formatDuration(keepMs)}${folders.length === 0 ? '' : `, except in ${listOf(folders.map((one) => `${one.folder} (${formatDuration(one.keepMs)})`))}`}.`,
         rows: folders.map((one) => ({ folder: one.folder, kept: formatDuration(one.keepMs) })),
@@ -581,7 +574,6 @@ export const vocabulary: Vocabulary = {
       examples: ['scrub the store'],
       verbs: 'scrub, start scrub, kick off scrub, trigger scrub',
       also: `${STORE}, ${DATA}, storage, disk, all, every, everything, whole, full`,
-      input: () => ({}),
       answer: scrubAnswer,
     }),
     frame({
@@ -592,7 +584,6 @@ export const vocabulary: Vocabulary = {
       verbs: 'verify, validate, fsck',
       nouns: [`${STORE}, ${DATA}, copies, checksum`],
       also: 'all, every, whole, integrity, damage, corruption, bit rot, storage',
-      input: () => ({}),
       answer: scrubAnswer,
     }),
     frame({
@@ -606,7 +597,6 @@ export const vocabulary: Vocabulary = {
         'damage, corruption, corrupt, integrity, bit rot, bitrot, checksum, corrupted, damaged, errors, rot',
       ],
       also: 'all, every, whole',
-      input: () => ({}),
       answer: scrubAnswer,
     }),
     commandFrame({

@@ -12,7 +12,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['s3, s3 endpoint'],
       coversNegation: true,
       also: `${ABOUT_STATE}, api, gateway, server, enabled, turned on, listening, url, address, port, reach, connect, access, use, where, link, switched on, compatible`,
-      input: () => ({}),
       answer: ({ enabled, urls, error }, _, { self }) => ({
         text: `The S3 endpoint of ${self} ${enabled ? (error === null ? `is at ${listOf(urls)}` : `is not listening: ${error}`) : 'is off'}.`,
       }),
@@ -23,7 +22,6 @@ export const vocabulary: Vocabulary = {
       examples: ['list the s3 keys'],
       nouns: ['s3', 'key, access key, credential'],
       also: 'active, issued, created',
-      input: () => ({}),
       answer: (keys) => ({
         text: listing(
           'S3 key',

@@ -26,7 +26,6 @@ export const vocabulary: Vocabulary = {
       examples: ['list the federated meshes'],
       nouns: ['federation, federated, other meshes, other sites'],
       also: 'meshes, site, status, known, linked, connected',
-      input: () => ({}),
       answer: ({ sites }) => ({
         text: `${listing(
           'federated site',
@@ -43,7 +42,6 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, link`,
       coversNegation: true,
       slots: { mesh },
-      input: () => ({}),
       answer: ({ federated = [] }, { mesh }) => ({
         text: federated
           .filter(({ name }) => name === mesh)

@@ -112,7 +112,6 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, loaded, installed, use, i use, serve, served, serving, local, locally, ai, ask, server, hosted, downloaded, offer, chat, talk, large, backend, endpoint, set up,
         run, we use, we ask, chat with, talk to, answer, question, possible, gpu, pulled, supported, support`,
       slots: { node: { type: 'node' } },
-      input: () => ({}),
       answer: modelsAnswer,
     }),
     frame({
@@ -125,7 +124,6 @@ export const vocabulary: Vocabulary = {
       ],
       also: 'ai, local, locally, language, i use, available',
       precedes: true,
-      input: () => ({}),
       answer: (list) => modelsAnswer(list, {}),
     }),
     frame({
@@ -135,7 +133,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['=models', 'list, show, which, what, any, i run, we run'],
       also: 'i run, we run, choose, try',
       precedes: true,
-      input: () => ({}),
       answer: (list) => modelsAnswer(list, {}),
     }),
     frame({
@@ -148,7 +145,6 @@ export const vocabulary: Vocabulary = {
       coversNegation: true,
       also: ABOUT_STATE,
       slots: { model: { type: MODEL, isRequired: true } },
-      input: () => ({}),
       answer: modelsAnswer,
     }),
     frame({
@@ -158,7 +154,6 @@ export const vocabulary: Vocabulary = {
       nouns: [`${SPEED}, ${CONTEXT}`],
       also: 'big, large, long, size, run, answer, respond, generate, support, handle, manage, reach, produce, token, maximum, max',
       slots: { model: { type: MODEL, isRequired: true } },
-      input: () => ({}),
       answer: specsAnswer,
     }),
     frame({
@@ -168,7 +163,6 @@ export const vocabulary: Vocabulary = {
       nouns: [MODELS, `${SPEED}, ${CONTEXT}`],
       also: 'big, large, long, size, run, answer, respond, generate, support',
       precedes: true,
-      input: () => ({}),
       answer: (list) => specsAnswer(list, {}),
     }),
     frame({

@@ -101,7 +101,6 @@ export const vocabulary: Vocabulary = {
       commands: ['plugin list'],
       examples: ['any plugin errors'],
       nouns: [PLUGIN.nouns, 'error'],
-      input: () => ({}),
       answer: (all) => overview(all, { node: undefined, name: undefined }),
     }),
     frame({
@@ -154,7 +153,6 @@ export const vocabulary: Vocabulary = {
       examples: ['list the plugin authors'],
       nouns: [PLUGIN.nouns, 'author, publisher, signer, sign, signing key, we trust, i trust'],
       also: 'trust, allowed, known, revoked',
-      input: () => ({}),
       answer: (authors) => ({
         text: listing(
           'plugin author',

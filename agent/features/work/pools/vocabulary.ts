@@ -79,7 +79,6 @@ export const vocabulary: Vocabulary = {
       nouns: ['pool, queue, queued, worker, job, backlog'],
       coversNegation: true,
       also: `${JOBS}, ${ABOUT_STATE}, set up, defined, backed up, piling up, building up`,
-      input: () => ({}),
       answer: statusOf,
     }),
     frame({
@@ -195,7 +194,6 @@ export const vocabulary: Vocabulary = {
       examples: ['list the semaphores'],
       nouns: ['semaphore, locks'],
       also: 'held, holding, holds, use, waiting, taken, active, status, who, owner, locked, acquired',
-      input: () => ({}),
       answer: (all) => ({
         text: listing(
           'held semaphore',
@@ -209,7 +207,6 @@ export const vocabulary: Vocabulary = {
       examples: ['list the barriers'],
       nouns: ['barrier'],
       also: 'waiting, open',
-      input: () => ({}),
       answer: (all) => ({
         text: listing(
           'open barrier',

@@ -43,7 +43,6 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, recent, last, latest, ran, finished, done, completed, queued, waiting, pending, history, error, executing, run, executed, succeeded, cancelled,
         active, in progress, background, been`,
       slots: { node: { type: 'node' }, range: { type: 'range' } },
-      input: () => ({}),
       answer: (all, { node, range }) => {
         const tasks = all.filter(
           (task) => (node ?? task.node.name) === task.node.name && isWithin(task.startedAt, range),

@@ -108,7 +108,6 @@ export const vocabulary: Vocabulary = {
       also: `${OUTCOME}, ${ABOUT_STATE}, ${LATEST_WORDS}, saved, defined, set up, configured, history, scheduled, next, error, past, executing, in progress, available,
         installed, registered, i run, succeeded`,
       slots: { range: { type: 'range' }, topic: { type: { choices: TOPICS } } },
-      input: () => ({}),
       answer: ({ workflows, runs: all }, { range, topic = [] }) => {
         const runs = all.filter((run) => ranIn(run, range));
         const idle = workflows
@@ -156,7 +155,6 @@ export const vocabulary: Vocabulary = {
       examples: ['[show] [the] waiting workflows'],
       nouns: ['workflow', 'waiting, approval, approve, pending, paused'],
       also: 'step, run, blocked, stuck, needing, require, sign off, input',
-      input: () => ({}),
       answer: (waiting) => ({
         text:
           waiting.map(({ workflow, message }) => `${workflow} asks: ${message}`).join(' ') ||
@@ -179,7 +177,6 @@ export const vocabulary: Vocabulary = {
       ],
       also: `stuck, blocked, held up, waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command, action, change, operation, unapproved, thing, stuff, attention,
         needing, require, have to, anyone else, authorization, permission, raspberry, unanswered, undecided`,
-      input: () => ({}),
       answer: async ({ approvals, requests }, _, { api }) => {
         const rows = [
           ...approvals
@@ -378,7 +375,6 @@ export const vocabulary: Vocabulary = {
       precedes: true,
       also: `job, task, check, thing, stuff, action, run, next, set up, active, tonight, today, tomorrow, later, when, happen, reboot, will, night, day, week, due, configured,
         defined, saved, entry, rule, sentence`,
-      input: () => ({}),
       answer: async (schedules, _, { api }) => {
         const { workflows } = await api.call('workflows.list', {});
         const all = [

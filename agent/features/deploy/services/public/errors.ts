@@ -1,12 +1,12 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-SERVICE-001': {
     title: 'the service does not exist',
     why: 'No service has this name, or it was stopped.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet service list`.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -14,8 +14,7 @@ export const errors = defineErrors({
   'RN-SERVICE-002': {
     title: 'the service definition was refused',
     why: 'It is invalid, exceeds a limit, or conflicts with an existing service.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'See `robonet service run --help`.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -32,8 +31,7 @@ export const errors = defineErrors({
   'RN-SERVICE-004': {
     title: 'the service is protected',
     why: "It has had a grant, a secret or an admin's volume, so stopping it needs an admin's key or an approval.",
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet service stop NAME`, which requests the approval.',
     retry: 'never',
     exit: EXIT.notPermitted,

@@ -1,4 +1,5 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
@@ -14,8 +15,7 @@ export const errors = defineErrors({
   'RN-VOICE-002': {
     title: 'no speech was found',
     why: 'The recording holds only silence or steady noise.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Check the microphone and its level with `alsamixer`, then record again.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -23,8 +23,7 @@ export const errors = defineErrors({
   'RN-VOICE-003': {
     title: 'no speech engine is available',
     why: 'This machine has no engine, and no member that may receive audio offers one.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `sudo robonet voice setup` here. `robonet voice switch` works without an engine.',
     retry: 'never',
     exit: EXIT.unavailable,
@@ -32,8 +31,7 @@ export const errors = defineErrors({
   'RN-VOICE-004': {
     title: 'a speech engine failed',
     why: 'A speech program or a Wyoming server ended with an error or did not answer in time.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet voice setup` on that machine to check its engines.',
     retry: 'never',
     exit: EXIT.failed,
@@ -41,8 +39,7 @@ export const errors = defineErrors({
   'RN-VOICE-005': {
     title: 'an audio or input device cannot be used',
     why: 'The microphone, speaker or button is missing or busy, or this user may not open it.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'List devices with `arecord -L` and `aplay -L`, and choose them with --microphone and --speaker. The user must be in the group "audio".',
     retry: 'never',
     exit: EXIT.unavailable,
@@ -50,8 +47,7 @@ export const errors = defineErrors({
   'RN-VOICE-006': {
     title: 'the voice setting is not valid',
     why: 'The setting is unknown, its value is out of range, or a personal phrase means nothing that can be done.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet voice settings --help` for the settings and their ranges.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -1,12 +1,12 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-OBJECT-001': {
     title: 'the object does not exist',
     why: 'Nothing was stored under this name, or it was deleted. Names are case-sensitive.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet store ls` to see the names, or `robonet store versions NAME` for deleted versions.',
     retry: 'never',
     exit: EXIT.failed,
@@ -31,8 +31,7 @@ export const errors = defineErrors({
   'RN-OBJECT-004': {
     title: 'this node does not have the store key',
     why: 'Only members that may start work get the key. The others hold encrypted data that they cannot read.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Use another node, or run `robonet node verify NODE` on a verified member.',
     retry: 'later',
     exit: EXIT.notPermitted,
@@ -40,8 +39,7 @@ export const errors = defineErrors({
   'RN-OBJECT-005': {
     title: 'the request is not valid',
     why: 'A name, size, range or part is outside what the store accepts.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Correct it and try again. `robonet store --help` shows examples.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -91,8 +89,7 @@ export const errors = defineErrors({
   'RN-OBJECT-008': {
     title: 'the backup or recovery key cannot be used',
     why: 'A backup is encrypted with the key of the store that it was made from.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Pass the folder that `robonet backup run` wrote, and the key that `robonet store key` printed on that mesh.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -1,4 +1,5 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
@@ -14,8 +15,7 @@ export const errors = defineErrors({
   'RN-WORKFLOW-002': {
     title: 'no such workflow, run or step',
     why: 'The name is wrong, or the run has left the history.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet workflow list`.',
     retry: 'never',
     exit: EXIT.badInput,
@@ -23,8 +23,7 @@ export const errors = defineErrors({
   'RN-WORKFLOW-003': {
     title: 'the run is in the wrong state for this command',
     why: 'Only an unfinished run can be cancelled, a finished one retried, and a waiting step approved.',
-    effect: 'Nothing was changed.',
-    changedNothing: true,
+    ...NOTHING_CHANGED,
     next: 'Run `robonet workflow show RUN`.',
     retry: 'never',
     exit: EXIT.badInput,
