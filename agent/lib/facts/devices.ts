@@ -42,6 +42,10 @@ export function readNpu(root: FactsRoot): string | null {
   return /^DRIVER=(.+)$/m.exec(root.text(`/sys/class/accel/${accelerator}/device/uevent`) ?? '')?.[1] ?? 'accelerator';
 }
 
+/** The board's decoders, scalers and image processors are video devices too. */
+export const isCamera = (name: string): boolean =>
+  name !== '' && !/codec|isp|pispbe|hevc|vpu|decod|encod|rga|hantro|loopback/i.test(name);
+
 /** The sorted device classes found. Each backs the skill of the same name. */
 export function readDevices(root: FactsRoot): readonly string[] {
   const found = new Set<string>();
@@ -53,10 +57,7 @@ export function readDevices(root: FactsRoot): readonly string[] {
     if (/^pcmC\d+D\d+c$/.test(name)) found.add('audio-input');
     if (/^pcmC\d+D\d+p$/.test(name)) found.add('audio-output');
   }
-  for (const video of root.list('/sys/class/video4linux')) {
-    // The board's decoders, scalers and image processors are video devices too, but not cameras.
-    const name = root.text(`/sys/class/video4linux/${video}/name`) ?? '';
-    if (name !== '' && !/codec|isp|pispbe|hevc|vpu|decod|encod|rga|hantro|loopback/i.test(name)) found.add('camera');
-  }
+  for (const video of root.list('/sys/class/video4linux'))
+    if (isCamera(root.text(`/sys/class/video4linux/${video}/name`) ?? '')) found.add('camera');
   return [...found].sort();
 }

@@ -2,7 +2,7 @@
  * The source of hardware facts: the machine's `/sys`, `/proc` and `/etc`, or a staged folder that replaces them in tests. A missing or unreadable file yields
  * `null`. Reads are synchronous, because kernel files are served from memory. It never writes, and a staged root never falls back to the real machine.
  */
-import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statfsSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { limits } from './limits.ts';
 import { BackgroundReport } from './background-report.ts';
@@ -26,6 +26,7 @@ export interface FactsRoot {
   /** Names in a folder, sorted; empty where there is none. */
   list(path: string): readonly string[];
   exists(path: string): boolean;
+  inode(path: string): number | undefined;
   /** The target of a symbolic link, as a path on the described machine. */
   target(path: string): string | null;
   /** Space of the file system that holds `path`; staged in `robonet-facts/space` as "BYTES FREE". */
@@ -78,7 +79,7 @@ function clean(bytes: Buffer): string {
     .trimStart();
 }
 
-function filesUnder(prefix: string): Pick<FactsRoot, 'text' | 'bytes' | 'list' | 'exists' | 'target'> {
+function filesUnder(prefix: string): Pick<FactsRoot, 'text' | 'bytes' | 'list' | 'exists' | 'inode' | 'target'> {
   const at = (path: string): string => (prefix === '' ? path : join(prefix, path));
   return {
     text(path) {
@@ -99,6 +100,9 @@ function filesUnder(prefix: string): Pick<FactsRoot, 'text' | 'bytes' | 'list' |
     },
     exists(path) {
       return existsSync(at(path));
+    },
+    inode(path) {
+      return existsSync(at(path)) ? statSync(at(path), { throwIfNoEntry: false })?.ino : undefined;
     },
     target(path) {
       try {

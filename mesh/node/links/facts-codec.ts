@@ -13,11 +13,15 @@ import {
   type Capabilities,
   type Condition,
   type ConditionKind,
+  type Device,
+  DEVICE_KINDS,
   DRAIN_STAGES,
 } from '#mesh/node/state/views.ts';
 
 const TEXT_MAX = 256;
 const LIST_MAX = 64;
+/** For the node's name, which shares the message. */
+const NAME_BYTES = 128;
 const STORAGE_KINDS = ['sd', 'emmc', 'nvme', 'ssd', 'hdd', 'virtual', 'unknown'] as const;
 const SEVERITIES = ['notice', 'warning', 'critical'] as const;
 const CONDITION_KINDS: readonly ConditionKind[] = [
@@ -108,13 +112,24 @@ function all<T>(values: readonly RmpValue[], read: (value: RmpValue) => T | unde
 /** The leading skills that fit the list limit and a newcomer's frame. A larger message would be dropped entirely. */
 export function advertisedSkills(of: Capabilities): readonly string[] {
   const skills = of.skills.slice(0, LIST_MAX);
-  while (skills.length > 0 && encodeRmp(capabilitiesInput(of, skills)).length > LIMITS.factsBytesMax) skills.pop();
+  while (skills.length > 0 && encodeRmp(capabilitiesInput(of, skills, [])).length > LIMITS.factsBytesMax) skills.pop();
   return skills;
 }
 
-function capabilitiesInput(of: Capabilities, skills = advertisedSkills(of)): RmpInput {
+/** The leading devices that fit beside the skills. */
+export function advertisedDevices(of: Capabilities): readonly Device[] {
+  const skills = advertisedSkills(of);
+  const devices = of.devices?.slice(0, LIST_MAX) ?? [];
+  const bytesMax = LIMITS.factsBytesMax - NAME_BYTES;
+  while (devices.length > 0 && encodeRmp(capabilitiesInput(of, skills, devices)).length > bytesMax) devices.pop();
+  return devices;
+}
+
+function capabilitiesInput(of: Capabilities, skills = advertisedSkills(of), devices = advertisedDevices(of)): RmpInput {
+  const { devices: known, ...others } = of;
   return {
-    ...of,
+    ...others,
+    ...(known && { devices: devices.map((device) => ({ ...device })) }),
     cpu: { ...of.cpu },
     skills,
     storage: { ...of.storage },
@@ -128,6 +143,7 @@ function readCapabilities(map: RmpMap | undefined): Capabilities | undefined {
   const storage = mapField(map, 'storage');
   const skills = texts(map, 'skills');
   const macs = texts(map, 'macs');
+  const devices = listField(map, 'devices', LIST_MAX)?.flatMap((value) => readDevice(mapOf(value)) ?? []);
   const kind = STORAGE_KINDS.find((known) => known === storage?.get('kind')) ?? 'unknown';
   const drain = DRAIN_STAGES.find((known) => known === map.get('drain'));
   const words = ['agentVersion', 'arch', 'os', 'kernel', 'profile'].map((key) => strField(map, key, TEXT_MAX));
@@ -169,7 +185,15 @@ function readCapabilities(map: RmpMap | undefined): Capabilities | undefined {
     labels: labelsOf(mapField(map, 'labels')),
     ...(drain === undefined ? {} : { drain }),
     ...(map.get('sleeps') === true ? { sleeps: true } : {}),
+    ...(devices && { devices }),
   };
+}
+
+function readDevice(map: RmpMap | undefined): Device | undefined {
+  const kind = DEVICE_KINDS.find((known) => known === map?.get('kind'));
+  if (map === undefined || kind === undefined) return undefined;
+  const text = (key: string): string => strField(map, key, TEXT_MAX) ?? '';
+  return { kind, path: text('path'), name: text('name'), stableNames: texts(map, 'stableNames') ?? [] };
 }
 
 function labelsOf(map: RmpMap | undefined): Readonly<Record<string, string>> {

@@ -49,6 +49,20 @@ export interface Capabilities {
   readonly drain?: DrainStage;
   /** It has a battery or has been suspended, so the mesh prefers other voters. */
   readonly sleeps?: true;
+  /** Absent from agents of release 0.3. */
+  readonly devices?: readonly Device[];
+}
+
+export const DEVICE_KINDS = ['serial', 'video', 'sound', 'usb', 'gpio', 'i2c'] as const;
+
+export interface Device {
+  readonly kind: (typeof DEVICE_KINDS)[number];
+  /** Its present file, such as `/dev/ttyUSB0`. */
+  readonly path: string;
+  /** As it calls itself, or empty. */
+  readonly name: string;
+  /** The paths by which an app follows it. */
+  readonly stableNames: readonly string[];
 }
 
 /** What a draining node still has to hand over: tasks and results, then its vote. `done`: it may be unplugged. */

@@ -1,8 +1,11 @@
 /**
- * Watches this machine's hardware: conditions every few seconds, capabilities hourly, and changes since the last start. It reports changes, and the runtime
+ * Watches this machine's hardware: conditions and devices every few seconds, capabilities hourly, and changes since the last start. It reports changes, and the runtime
  * announces them (PHYS-08).
  */
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { listDeviceFiles, readAttachedDevices } from '#agent/lib/facts/attached-devices.ts';
+import { readDevices } from '#agent/lib/facts/devices.ts';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
 import { hasSlept } from '#agent/lib/facts/sleep.ts';
@@ -17,7 +20,7 @@ import type { Log } from '#core/log/log.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY, HOUR, SECOND, type Millis } from '#core/time/time.ts';
-import type { Capabilities, Condition, EventRecord } from '#mesh/node/state/views.ts';
+import type { Capabilities, Condition, Device, EventRecord } from '#mesh/node/state/views.ts';
 
 /** Well below the 10 s within which the whole mesh must know. One check takes under a millisecond (PHYS-09). */
 const CONDITIONS_MS: Millis = 2 * SECOND;
@@ -53,6 +56,9 @@ export class HardwareWatch {
   readonly #timers: Timer[] = [];
   #capabilities: Capabilities;
   #conditions: readonly Condition[];
+  /** As of the last reading of the devices. */
+  #deviceFiles: readonly string[] | undefined;
+  #deviceSkills: readonly string[];
 
   private constructor(
     options: HardwareWatchOptions,
@@ -62,6 +68,7 @@ export class HardwareWatch {
   ) {
     this.#options = options;
     this.#record = record;
+    this.#deviceSkills = record.devices;
     this.#capabilities = capabilities;
     this.#conditions = conditions;
   }
@@ -93,6 +100,26 @@ export class HardwareWatch {
     return identifyProfile(this.#record).reason;
   }
 
+  /** As they are now. It announces a change. */
+  devices(): readonly Device[] {
+    const { facts, onChange } = this.#options;
+    const { devices: known = [], skills } = this.#capabilities;
+    const files = listDeviceFiles(facts);
+    if (isDeepStrictEqual(files, this.#deviceFiles)) return known;
+    this.#deviceFiles = files;
+    const devices = readAttachedDevices(facts);
+    if (isDeepStrictEqual(devices, known)) return known;
+    const others = skills.filter((skill) => !this.#deviceSkills.includes(skill));
+    this.#deviceSkills = readDevices(facts);
+    this.#capabilities = {
+      ...this.#capabilities,
+      devices,
+      skills: [...new Set([...others, ...this.#deviceSkills])].sort(),
+    };
+    onChange(this.#capabilities, this.#conditions);
+    return devices;
+  }
+
   start(): void {
     const { loop, onLook } = this.#options;
     const repeat = (activity: string, intervalMs: Millis, work: () => Promise<void> | void): void => {
@@ -121,6 +148,7 @@ export class HardwareWatch {
   }
 
   #poll(): void {
+    this.devices();
     if (this.#capabilities.sleeps !== true && hasSlept(this.#options.facts)) {
       this.#capabilities = { ...this.#capabilities, sleeps: true };
       this.#options.onChange(this.#capabilities, this.#conditions);

@@ -104,6 +104,10 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
             ['skills', printable(capabilities.skills.join(', ')) || '-'],
             ['MAC', printable(capabilities.macs.join(', ')) || '-'],
           ] as const)),
+      ...(capabilities?.devices ?? []).flatMap(({ kind, path, name, stableNames }) => [
+        ['device', printable(`${path} (${kind}) ${name}`.trim())] as const,
+        ...stableNames.map((each) => ['', `  ${printable(each)}`] as const),
+      ]),
       ...(diskWrites ?? []).map((each) => ['writes', printable(writesWords(each))] as const),
       ['condition', conditionWords(node, output.palette)],
     ]),

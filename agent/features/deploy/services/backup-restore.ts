@@ -9,7 +9,7 @@ import { isPrivileged } from './public/versions.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Restore, RestoreStep, StateItem } from '#agent/platform/contract/backup.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
+import { localPathsOf } from './devices.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { copyOf, mapContainers, parseBlobId, type SavedService } from './saved-service.ts';
 
@@ -69,7 +69,7 @@ function chooseNode({ spec, node }: SavedService, { nodes, nodeFor }: Restore): 
 
 /** An app that starts on an empty folder may take its files for deleted. */
 async function requirePaths(spec: ServiceSpec, held: readonly string[], node: string, { api }: Restore): Promise<void> {
-  const devices = nodePathsOf(spec.containers).filter((path) => path.startsWith('/dev/'));
+  const devices = localPathsOf(spec).filter((path) => path.startsWith('/dev/'));
   const paths = [...dataPathsOf(spec).filter((path) => !held.includes(path)), ...devices];
   const missing = paths.length === 0 ? [] : await api.call('services.missing-paths', { node, paths });
   if (missing.length > 0)

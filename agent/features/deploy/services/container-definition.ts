@@ -12,11 +12,13 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { effectiveContainers, imagesOf, secretValuesOf } from './public/containers.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { errors } from './public/errors.ts';
+import { devicesOf, isTiedToNode } from './devices.ts';
+import { isUsbId } from '#agent/lib/facts/device-names.ts';
 import type { Parts } from './parts.ts';
 import { rankNodes, withoutSecret } from './rank-nodes.ts';
 import { assert } from '#core/errors/assert.ts';
 
-/** Notes the grant of raised ulimits, and ties a service with a host path or a device to its nodes. */
+/** Notes the grant of raised ulimits, and ties a service with a host path or a generic device to its nodes. */
 export function completeContainers(
   parts: Parts,
   name: string,
@@ -24,6 +26,10 @@ export function completeContainers(
   before: ServiceSpec | undefined,
   pendingSecret: string | undefined,
 ): ServiceSpec {
+  if (spec.containers === undefined && devicesOf(spec).some(isUsbId))
+    throw new Fault(errors['RN-SERVICE-002'], 'only a container can name a device by its USB identity', {
+      next: 'Use another of its paths from `robonet node NAME`.',
+    });
   if (spec.containers === undefined) return spec;
   check(spec);
   const containers: Record<string, ContainerSpec> = {};
@@ -36,7 +42,7 @@ export function completeContainers(
     containers[key] = { ...each, ...granted };
   }
   const pinned = { ...spec, containers };
-  if (spec.on.length > 0 || !isBoundToNode(effectiveContainers(spec))) return pinned;
+  if (spec.on.length > 0 || !isTiedToNode(parts.platform.members.list(), spec, before)) return pinned;
   if (before !== undefined && before.on.length > 0 && isBoundToNode(effectiveContainers(before)))
     return { ...pinned, on: before.on };
   return { ...pinned, on: chooseNodes(parts, name, withoutSecret(pinned, pendingSecret)) };

@@ -5,6 +5,8 @@ import { isBoundToNode, nodePathsOf } from '#agent/platform/workloads/container-
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { isUsbId } from '#agent/lib/facts/device-names.ts';
+import { devicesOf, isTiedToNode, whyNotFollowed } from './devices.ts';
 import type { Draft } from './deployment-draft.ts';
 
 /** The nodes that may run the app, now or after a failover. */
@@ -27,7 +29,7 @@ export function hostsFor({ acting, name }: Draft, on: readonly string[]): readon
 }
 
 /**
- * The app's `on`. One with host paths or devices stays where it or its volumes are. A new one goes to the node that has
+ * The app's `on`. One with host paths or generic devices stays where it or its volumes are. A new one goes to the node that has
  * most of the paths, since the user's computer is often not a node. In a tie, the registry chooses.
  */
 export async function nodesFor(
@@ -37,12 +39,17 @@ export async function nodesFor(
 ): Promise<readonly string[]> {
   const { current, name, effects } = draft;
   let { on } = spec;
-  if (on.length === 0 && isBoundToNode(spec.containers)) {
-    if (current !== undefined && isBoundToNode(current.containers)) on = current.on;
+  const notice = (text: string): void => void effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
+  const members = draft.acting.members.list();
+  if (on.length === 0) {
+    if (!isTiedToNode(members, spec, current)) return on;
+    const why = whyNotFollowed(members, spec, current);
+    if (why !== undefined) notice(`${name} will not follow its device to another node, because ${why}.`);
+    if (current !== undefined && current.on.length > 0 && isBoundToNode(current.containers)) on = current.on;
     else if (holder !== undefined && spec.volumes !== undefined) on = [holder];
   }
   const known = nodePathsOf(current?.containers);
-  const paths = nodePathsOf(spec.containers).filter((path) => !known.includes(path));
+  const paths = nodePathsOf(spec.containers).filter((path) => !known.includes(path) && !isUsbId(path));
   if (paths.length === 0) return on;
 
   const online = hostsFor(draft, on).filter(({ liveness }) => liveness === 'up');
@@ -54,12 +61,15 @@ export async function nodesFor(
   const isOpen = on.length === 0 && second !== undefined;
   const isChosen = isOpen && best.missing.length < second.missing.length && spec.replicas === 1;
   const isTied = isOpen && !isChosen;
-  const notice = (text: string): void => void effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
   // The translation has warned of Docker's socket.
   const missing = best.missing.filter((path) => !path.endsWith('/docker.sock'));
   const where = isTied ? 'the nodes that were asked' : best.name;
   if (missing.length > 0)
     notice(`Not found on ${where}: ${missing.join(', ')}. A missing folder is created empty, as in Docker.`);
+  const devices = isTied ? [] : (online.find((node) => node.name === best.name)?.capabilities?.devices ?? []);
+  for (const { path, stableNames } of devices)
+    if (devicesOf(spec).includes(path) && stableNames[0] !== undefined)
+      notice(`${path} can change its number. To let ${name} follow that device, write ${stableNames[0]}:${path}.`);
   if (isTied) notice(`Its host paths tie ${name} to one node. To choose it, add --on NODE.`);
   return isChosen ? [best.name] : on;
 }

@@ -18,7 +18,8 @@ export interface Placed {
   readonly plans: ReadonlyMap<string, VolumePlan>;
 }
 
-type Wanted = Pick<VolumePlan, 'use' | 'volumes' | 'on' | 'candidates' | 'allowed'> & Pick<AppVolumes, 'receivers'>;
+type Wanted = Pick<VolumePlan, 'use' | 'volumes' | 'on' | 'candidates' | 'awaitingDevice' | 'allowed'> &
+  Pick<AppVolumes, 'receivers'>;
 
 /** Leftover volumes are placed apart from a service of the same name that has none. No service's name has a slash. */
 const appNameOf = (name: string, { use }: Wanted): string => (use === 'removed' ? `${name}/` : name);
@@ -84,9 +85,16 @@ export class Layouts {
       const want = wanted.get(service) ?? this.#wantedWithoutService(state);
       wanted.set(service, want);
       const name = appNameOf(service, want);
-      const app = apps.get(name) ?? { name, memoryBytes: 0, ports: [], dataOn: [], wantsVolumes: true };
+      const app = apps.get(name) ?? {
+        name,
+        memoryBytes: 0,
+        ports: [],
+        dataOn: [],
+        wantsVolumes: true,
+        candidates: want.candidates,
+      };
       const volumes = this.#volumesOf(service, state, want);
-      apps.set(name, { ...app, candidates: want.candidates, runsOn: [state.holder], volumes });
+      apps.set(name, { ...app, runsOn: [state.holder], volumes });
     }
     for (const service of this.#unfitSince.keys()) if (!states.has(service)) this.#unfitSince.delete(service);
 
@@ -108,12 +116,14 @@ export class Layouts {
       ports: portsOf(spec),
       runsOn: replicas.map(({ node }) => node),
       candidates: idsOf(online.filter((node) => this.#nodes.misses(node, name, spec).length === 0)),
+      awaitingDevice: idsOf(online.filter((node) => this.#nodes.awaitsDevice(node, name, spec))),
       dataOn: idsOf(online).filter((node) => this.#records.hasFolder(node, name)),
       wantsVolumes: hasVolumes(spec),
     };
   }
 
-  #wantedBy(spec: ServiceSpec, { candidates }: App): Wanted {
+  #wantedBy(spec: ServiceSpec, { candidates: able, awaitingDevice = [] }: App): Wanted {
+    const candidates = [...able, ...awaitingDevice];
     const allowed = this.#allowed(spec);
     const canReceive = (node: NodeView): boolean => candidates.includes(node.aid) || this.#nodes.canStore(node, spec);
     return {
@@ -121,6 +131,7 @@ export class Layouts {
       volumes: spec.volumes ?? {},
       on: spec.on,
       candidates,
+      awaitingDevice,
       allowed: idsOf(allowed),
       receivers: idsOf(allowed.filter(canReceive)),
     };

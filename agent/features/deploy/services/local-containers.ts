@@ -31,11 +31,6 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
   const group = { containers: Object.fromEntries(containers), bundles: Object.fromEntries(bundles) };
   const [taken] = await platform.workloads.containers.takenPorts(name, group);
   if (taken !== undefined) throw new Error(`another program listens on port ${taken}`);
-  const [device] = await missingPaths(
-    platform,
-    Object.values(effectiveContainers(spec)).flatMap(({ devices = [] }) => devices.map(({ source }) => source)),
-  );
-  if (device !== undefined) throw new Error(`the device ${device} does not exist`);
   return group;
 }
 

@@ -9,6 +9,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { secretValuesOf } from './public/containers.ts';
 import type { NodeReport } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
+import { devicesOf } from './devices.ts';
 import { lacksMemory } from './memory-kills.ts';
 import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
@@ -161,6 +162,22 @@ export class LocalReplicas {
       await this.#replicas.get(name)?.expectRestart(services.stop(name));
   }
 
+  /** Stops the replicas whose device was unplugged, and starts those whose device is back. */
+  async followDevices(): Promise<void> {
+    const { devices, platform } = this.#parts;
+    for (const [name, replica] of this.#replicas) {
+      if (devicesOf(replica.assignment.spec).length === 0) continue;
+      if (await devices.hasChanged(name)) {
+        await replica.expectRestart(platform.workloads.services.stop(name).then(() => devices.forget(name)));
+      } else if (await devices.hasReturned(name)) {
+        await replica.expectRestart(Promise.resolve());
+      } else if (replica.status.state === 'healthy' && !devices.isRecorded(name)) {
+        // Release 0.3 started it.
+        await devices.record(replica.assignment);
+      }
+    }
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#replicas.values()].map(({ loop }) => loop.ended));
     await this.#supervisor.close();
@@ -179,6 +196,7 @@ export class LocalReplicas {
         this.#stoppedForDisk.add(each.name);
         throw new Error(`it was stopped, because ${stop.cause}`);
       },
+      deviceObstacle: (each) => this.#parts.devices.obstacle(each),
       lacksMemory: () => lacksMemory(this.#parts.platform),
       wasFrozenInLast: (ms) => this.#parts.platform.machine.use(FENCES).wasFrozenSince(first.name, sinceBoot() - ms),
       onFailing: (detail) => {
@@ -192,6 +210,7 @@ export class LocalReplicas {
       onProgress: () => this.#tellLeader(),
       onStopped: () => {
         this.#replicas.delete(first.name);
+        this.#parts.devices.forget(first.name);
         this.sync();
       },
     });

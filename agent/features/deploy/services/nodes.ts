@@ -5,6 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { deviceObstacles } from './devices.ts';
 import type { NodeReport } from './contract.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
@@ -82,6 +83,15 @@ export class Nodes {
 
   /** Why a node could not run the service even if it had its data. */
   misses(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
+    return [...this.#missesBesidesDevices(node, name, spec), ...deviceObstacles(node, spec)];
+  }
+
+  /** It could run the service if the devices were moved to it. */
+  awaitsDevice(node: NodeView, name: string, spec: ServiceSpec): boolean {
+    return deviceObstacles(node, spec).length > 0 && this.#missesBesidesDevices(node, name, spec).length === 0;
+  }
+
+  #missesBesidesDevices(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
     const isThere = (): boolean =>
       this.#isPlaced(node.aid, name) || this.#volumes.holderOf(name, spec)?.node === node.aid;
     // Low memory keeps new services away, but evicts none: the kernel ends it by killing the largest process.

@@ -1,4 +1,4 @@
-/** Each wanted replica must be serving. Its node confirms that by the replica's checks, and by its devices and host paths. */
+/** Each wanted replica must be serving. Its node confirms that by the replica's checks, and by its host paths. */
 import type { Filesystem } from '#agent/lib/facts/filesystems.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { type Evidence, fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
@@ -8,6 +8,7 @@ import { STAND_INS } from '#agent/platform/workloads/container-mounts.ts';
 import { nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
 import { HOUR } from '#core/time/time.ts';
 import type { NodeReport, ReplicaStatus } from './contract.ts';
+import { devicesOf } from './devices.ts';
 import { missingPaths } from './local-containers.ts';
 import type { Parts } from './parts.ts';
 import { startPeriodOf } from './public/containers.ts';
@@ -25,7 +26,7 @@ export class Obligations {
   readonly #parts: Parts;
   /** By service: when its `healthyMs` was first seen. Each passed check changes that value. */
   #checks = new Map<string, { readonly healthyMs: number | undefined; readonly at: number }>();
-  /** By service, such as "/dev/ttyUSB0 is missing". */
+  /** By service, such as "/mnt/photos is missing". */
   #pathFailures = new Map<string, string>();
 
   constructor(parts: Parts) {
@@ -60,7 +61,7 @@ export class Obligations {
     });
   }
 
-  /** A health check may pass although the device or the disk of the app is gone. */
+  /** A health check may pass although the disk of the app is gone. */
   async checkPaths({ replicas }: NodeReport): Promise<void> {
     const { platform, nodes } = this.#parts;
     const failures = new Map<string, string>();
@@ -102,8 +103,9 @@ export class Obligations {
   }
 }
 
-function requiredPathsOf({ containers }: ServiceSpec): readonly string[] {
-  return nodePathsOf(containers).filter((path) => !STAND_INS.includes(path) && !PRIVATE_TO_AGENT.test(path));
+function requiredPathsOf(spec: ServiceSpec): readonly string[] {
+  const others = [...STAND_INS, ...devicesOf(spec)];
+  return nodePathsOf(spec.containers).filter((path) => !others.includes(path) && !PRIVATE_TO_AGENT.test(path));
 }
 
 export function writtenPathsOf(spec: ServiceSpec): readonly string[] {

@@ -1,5 +1,6 @@
 /** What the components of the running feature share. */
 import type { Platform } from '#agent/platform/feature.ts';
+import type { LocalDevices } from './local-devices.ts';
 import type { Nodes } from './nodes.ts';
 import type { Permissions } from './permissions.ts';
 import type { Publisher } from './publisher.ts';
@@ -16,5 +17,6 @@ export interface Parts {
   readonly permissions: Permissions;
   readonly volumes: VolumeLink;
   readonly publisher: Publisher;
+  readonly devices: LocalDevices;
   readonly diskStops: DiskStops;
 }

@@ -36,6 +36,8 @@ export interface App {
   readonly runsOn: readonly string[];
   /** The hosts that could run it now if they had its volumes. */
   readonly candidates: readonly string[];
+  /** The hosts that lack only one of its devices. Its volumes fail over to them, so that they can still follow the device. */
+  readonly awaitingDevice?: readonly string[];
   /** The nodes with data of it outside a volume. */
   readonly dataOn: readonly string[];
   readonly wantsVolumes: boolean;
@@ -98,7 +100,10 @@ export function place(cluster: Cluster): ReadonlyMap<string, Layout> {
 /** Prefers hosts that have the app's data, then those that never sleep and can replicate, then the least loaded. */
 export function rank(hosts: readonly Host[], app: App, load: Load): readonly Host[] {
   const drawbacksOf = ({ id, sleeps, canReplicate }: Host): number =>
-    4 * Number(!app.dataOn.includes(id)) + 2 * Number(sleeps) + Number(app.wantsVolumes && !canReplicate);
+    8 * Number(lacksDevice(app, id)) +
+    4 * Number(!app.dataOn.includes(id)) +
+    2 * Number(sleeps) +
+    Number(app.wantsVolumes && !canReplicate);
   const shareOf = (host: Host): number => load.shareOf(host, app.runsOn.includes(host.id) ? 0 : app.memoryBytes);
   return hosts.toSorted((a, b) => drawbacksOf(a) - drawbacksOf(b) || shareOf(a) - shareOf(b));
 }
@@ -131,24 +136,29 @@ export const largestFirst = (apps: readonly App[]): readonly App[] =>
 
 const idsOf = (hosts: readonly Host[]): readonly string[] => hosts.map(({ id }) => id);
 
-function canContinue({ id, canReplicate }: Host, { runsOn, candidates, volumes }: App): boolean {
-  if (runsOn.includes(id) || !candidates.includes(id)) return false;
-  if (volumes === undefined) return true;
+const lacksDevice = ({ awaitingDevice = [] }: App, node: string): boolean => awaitingDevice.includes(node);
+const canHold = (app: App, node: string): boolean => app.candidates.includes(node) || lacksDevice(app, node);
+
+function canContinue({ id, canReplicate }: Host, app: App): boolean {
+  const { runsOn, candidates, volumes } = app;
+  if (runsOn.includes(id) || !canHold(app, id)) return false;
+  if (volumes === undefined) return candidates.includes(id);
   return volumes.canMove && canReplicate && [volumes.holder, ...volumes.standbys].includes(id);
 }
 
 function placeVolumes(
-  { candidates }: App,
+  app: App,
   volumes: AppVolumes,
   ranked: readonly Host[],
   successors: readonly string[],
 ): VolumeLayout {
   const { holder, canMove, allowed } = volumes;
   const others = ranked.filter(({ id, canReplicate }) => id !== holder && canReplicate);
-  const fit = others.filter(({ id }) => candidates.includes(id));
-  const [nextHolder] = canMove ? [...bestCopyFirst(successors, volumes), ...idsOf(fit)] : [];
+  const fit = others.filter(({ id }) => canHold(app, id));
+  const possible = canMove ? [...bestCopyFirst(successors, volumes), ...idsOf(fit)] : [];
+  const nextHolder = possible.find((node) => app.candidates.includes(node));
   // Only a holder that is online can hand over.
-  const mustLeave = idsOf(ranked).includes(holder) && !candidates.includes(holder);
+  const mustLeave = idsOf(ranked).includes(holder) && !app.candidates.includes(holder);
   const standbys = chooseStandbys(volumes, others, fit);
   assert(!standbys.includes(holder), 'the holder is not its own standby');
   assert(

@@ -27,7 +27,9 @@ export class Preloader {
     const self = platform.members.self();
     if (self.capabilities?.skills.includes(CONTAINERS_SKILL) !== true) return;
     const couldRun = (name: string, spec: ServiceSpec): boolean =>
-      spec.containers !== undefined && spec.replicas > 0 && nodes.obstacles(self, name, spec).length === 0;
+      spec.containers !== undefined &&
+      spec.replicas > 0 &&
+      (nodes.obstacles(self, name, spec).length === 0 || nodes.awaitsDevice(self, name, spec));
     this.#wanted = new Map(
       records.all().flatMap(({ key, value: { spec } }) => (couldRun(key, spec) ? [[key, spec]] : [])),
     );

@@ -14,6 +14,8 @@ import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Parts } from './parts.ts';
 import type { Definition } from './records.ts';
 import { isPrivileged, versionOf } from './public/versions.ts';
+import { followedDevicesOf, lackedDevices } from './devices.ts';
+import { absenceOf } from './local-devices.ts';
 import { diskStopProblem } from './disk-problems.ts';
 
 const logsOf = (name: string): Remedy =>
@@ -83,7 +85,12 @@ export class Problems {
       const { name, state } = replica;
       const ofDisk =
         diskStopProblem(this.#parts, name, roleFor(this.#parts, name)) ?? this.#obligations.pathProblem(replica);
-      const problem = ofDisk ?? failing(replica, this.#restoreOf(replica))[0] ?? this.#afterCrashLoop(replica)[0];
+      const device = replica.isBlocked === true ? this.#parts.devices.awaited.get(name) : undefined;
+      const problem =
+        missingDevice(name, device) ??
+        ofDisk ??
+        failing(replica, this.#restoreOf(replica))[0] ??
+        this.#afterCrashLoop(replica)[0];
       if (problem === undefined) return [];
       const isDown = state === 'failing' || problem.severity === 'critical';
       const links = isDown && { explains: [fact('serving', name)], dependsOn: [fact('storing', name)] };
@@ -158,6 +165,10 @@ export class Problems {
         explains: [fact('serving', name)],
         dependsOn: [fact('storing', name), ...hosts.slice(0, 4).map((node) => fact('online', node))],
       };
+      const isAbsent = (device: string): boolean =>
+        platform.members.online().every((node) => lackedDevices(node, spec).includes(device));
+      const ofDevice = missingDevice(name, followedDevicesOf(spec).find(isAbsent));
+      if (ofDevice !== undefined) return [{ ...ofDevice, severity, service: name, explains: links.explains }];
       return [
         {
           code: 'SERVICE_DEGRADED',
@@ -245,6 +256,15 @@ export class Problems {
       };
     });
   }
+}
+
+function missingDevice(name: string, device: string | undefined): Problem | undefined {
+  if (device === undefined) return undefined;
+  const summary = absenceOf(device);
+  const text = `service ${name} does not run: ${summary}`;
+  const next =
+    'Plug it in; the service then starts by itself. If you have replaced the device, name the new one in the app.';
+  return { code: 'SERVICE_FAILING', severity: 'critical', subject: name, text, summary, next };
 }
 
 function ulimits({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {

@@ -29,6 +29,7 @@ interface Host {
   admit(assignment: Assignment): void;
   readSecrets(assignment: Assignment): Promise<Record<string, string>>;
   attachVolumes(assignment: Assignment): Promise<AttachedVolumes | Wait | undefined>;
+  deviceObstacle?(assignment: Assignment): Promise<string | undefined>;
   lacksMemory?(): boolean;
   wasFrozenInLast?(ms: number): boolean;
   onFailing(detail: string): void;
@@ -252,9 +253,13 @@ export class Replica {
     }
   }
 
-  async #prepare({ assignment, health }: Round): Promise<Outcome> {
+  async #prepare({ assignment, health, facts }: Round): Promise<Outcome> {
     if (health.status.state === 'failing') await this.#host.update.admitClients('failing');
     this.#host.admit(assignment);
+    const obstacle = await this.#host.deviceObstacle?.(assignment);
+    // Only an update of a running version is at fault.
+    if (obstacle !== undefined && facts.process === 'other') throw new Error(obstacle);
+    if (obstacle !== undefined) return this.#block(health, obstacle);
     const secrets = await this.#host.readSecrets(assignment);
     await this.#host.supervisor.prepare(assignment);
     if (health === this.#health)
@@ -315,7 +320,7 @@ export class Replica {
     return LIMITS.firstCheckMs;
   }
 
-  /** Its volumes or the firewall are unavailable. */
+  /** Its volumes, its devices or the firewall are unavailable. */
   #block(health: Health, error: unknown): Outcome {
     if (health !== this.#health) return 0;
     this.#start = undefined;

@@ -15,6 +15,7 @@ import { Handover } from './handover.ts';
 import { dismiss, holdingsOn } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { execInContainer, imagesInUse, missingPaths, restartContainer } from './local-containers.ts';
+import { LocalDevices } from './local-devices.ts';
 import { LocalFolders } from './local-folders.ts';
 import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
@@ -52,6 +53,7 @@ import { DiskStops } from './disk-stops.ts';
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
   const secrets = await platform.use('secrets');
+  const hardware = await platform.use('hardware');
   const records = new Records(store);
   const volumes = new VolumeLink(platform, records);
   const nodes = new Nodes(platform, records, secrets, volumes);
@@ -64,6 +66,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     permissions: new Permissions(platform, records),
     volumes,
     publisher,
+    devices: new LocalDevices(platform, hardware),
     diskStops: new DiskStops(platform, records),
   };
   const supervisor = supervisorOf(parts);
@@ -104,7 +107,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     folders.publish(local.report()).catch(ignoreLostQuorum),
   );
   platform.loop('loading images for failover', { every: LIMITS.preloadMs, ...LONG_ROUNDS }, () => preloader.round());
-  platform.loop('checking the devices and host paths of services', { every: 2 * LIMITS.checkMs }, () =>
+  platform.loop('watching the devices of services', { every: LIMITS.deviceCheckMs }, () => local.followDevices());
+  platform.loop('checking the host paths of services', { every: 2 * LIMITS.checkMs }, () =>
     obligations.checkPaths(local.report()),
   );
   const preparation = new Preparation(parts, secrets);

@@ -32,7 +32,7 @@ export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'
 }
 
 export function supervisorOf(parts: Parts): Supervisor {
-  const { platform, publisher } = parts;
+  const { platform, publisher, devices } = parts;
   const { services } = platform.workloads;
   const peers = new PeerUpdates(parts);
   platform.loop('updating the names in containers', { every: LIMITS.checkMs }, () => peers.round());
@@ -51,8 +51,14 @@ export function supervisorOf(parts: Parts): Supervisor {
     },
     prepare: async (assignment) =>
       void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
-    start: (assignment, secrets, volumes) =>
-      services.start({ ...prepared(assignment, secrets), volumes, peers: peers.forStart(assignment) }),
+    start: async (assignment, secrets, volumes) => {
+      // An update keeps the containers that it does not change.
+      if (await devices.hasChanged(assignment.name)) await services.stop(assignment.name);
+      await devices.record(assignment);
+      const workload = prepared(assignment, secrets);
+      const group = workload.group && devices.resolve(workload.group);
+      await services.start({ ...workload, group, volumes, peers: peers.forStart(assignment) });
+    },
     stopChanged: async (assignment, secrets, keepsServing) => {
       if (!keepsServing) await publisher.drain(assignment.name);
       await services.stopChanged(prepared(assignment, secrets));

@@ -236,8 +236,9 @@ export interface VolumePlan {
   readonly use: 'running' | 'stopped' | 'removed';
   /** Identities of the only nodes that may run it; empty for all. */
   readonly on: readonly string[];
-  /** The reachable nodes that can start it now. */
+  /** The reachable nodes that can start it now, followed by those in `awaitingDevice`, which lack only its device. */
   readonly candidates: readonly string[];
+  readonly awaitingDevice?: readonly string[];
   /** The members that may ever run it, even if they are offline or draining. */
   readonly allowed: readonly string[];
   /** The layout is valid only in this epoch. Both are undefined until the volumes exist. */

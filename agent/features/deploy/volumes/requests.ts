@@ -56,6 +56,8 @@ export class Requests {
           `${service} is pinned: ${whyPinned(parts, service, record) ?? ''}`,
           'Give every volume copies, or export and import it.',
         );
+      if (servicePlanOf(parts, service)?.awaitingDevice?.includes(to) === true)
+        throw refused(`${name} lacks a device of ${service}`, `Plug it into ${name}; the app follows by itself.`);
       if (dryRun) return result;
       await keepUndoPoint(this.#parts, service, this.#principal, 'holder');
       await Array.fromAsync(

@@ -1,12 +1,14 @@
-/** The agent polls its hardware, which changes only between its runs. So each process reads each fact from the disk once. */
+/** The agent polls its hardware, which changes only between its runs. So each process reads each fact from the disk once, except those of pluggable devices. */
 import fs from 'node:fs';
 import { currentProcess, type Process } from './processes.ts';
 
 export const FACTS_FOLDER = '/facts';
 /** The agent reads one fact at a time. */
 const DESCRIPTOR = -2;
+const PLUGGABLE = /^\/facts\/(?:dev|sys\/bus\/usb|sys\/class\/tty)\b/;
 
-const isFact = (path: unknown): boolean => typeof path === 'string' && path.startsWith(FACTS_FOLDER);
+const isFact = (path: unknown): boolean =>
+  typeof path === 'string' && path.startsWith(FACTS_FOLDER) && !PLUGGABLE.test(path);
 
 function remembered<Result>(call: (path: string) => Result): (path: string) => Result {
   const known = new WeakMap<Process, Map<string, { result?: Result; error?: unknown }>>();

@@ -1,5 +1,6 @@
 import type { Capabilities } from '#mesh/node/state/views.ts';
 import { readAllowance } from '#agent/lib/facts/allowance.ts';
+import { readAttachedDevices } from '#agent/lib/facts/attached-devices.ts';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { describeMachine } from '#agent/lib/facts/machine-description.ts';
 import { readRecord } from '#agent/lib/facts/machine.ts';
@@ -17,5 +18,5 @@ export async function readCapabilities(root: FactsRoot, agentVersion: string): P
     space,
     allowance: readAllowance(root),
   });
-  return sleeps(root) ? { ...capabilities, sleeps: true } : capabilities;
+  return { ...capabilities, devices: readAttachedDevices(root), ...(sleeps(root) && { sleeps: true }) };
 }

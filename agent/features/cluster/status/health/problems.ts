@@ -7,7 +7,7 @@ import type { RepairAdvice } from '#mesh/node/state/repair-views.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { PortAnswer } from '#mesh/driver/port-probe.ts';
-import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
+import { advertisedDevices, advertisedSkills } from '#mesh/node/links/facts-codec.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 
@@ -148,15 +148,17 @@ function refusedAdvice({ mesh, self }: OwnStatusView): string {
 }
 
 function untold({ capabilities }: NodeView): readonly Problem[] {
-  const left = capabilities?.skills.slice(advertisedSkills(capabilities).length) ?? [];
+  const skills = capabilities?.skills.slice(advertisedSkills(capabilities).length) ?? [];
+  const devices = capabilities?.devices?.slice(advertisedDevices(capabilities).length) ?? [];
+  const left = [...skills, ...devices.flatMap(({ stableNames }) => stableNames.slice(0, 1))];
   if (left.length === 0) return [];
-  const text = `this node has more skills, folders and labels than it can advertise; omitted: ${left.join(', ')}`;
+  const text = `this node has more skills, folders, labels and devices than it can advertise; omitted: ${left.join(', ')}`;
   return [
     problem(
       'SKILLS_UNTOLD',
       'warning',
       text,
-      'Remove or shorten some in /etc/robonet/config.yaml, and restart the agent.',
+      'Remove or shorten some in /etc/robonet/config.yaml, and restart the agent. Or unplug a device.',
     ),
   ];
 }

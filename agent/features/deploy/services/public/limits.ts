@@ -112,6 +112,8 @@ export const SERVICE_LIMITS = {
   logLineCharactersMax: 2_000,
   /** The shortest time between looks at the free space of a disk that apps write to. */
   diskCheckMs: 2 * SECOND,
+  /** Time between checks of the devices that replicas use or wait for. */
+  deviceCheckMs: SECOND,
   /** A disk that steady growth will fill within this many days is reported. */
   diskWarningDays: 14,
 } as const;

@@ -100,6 +100,10 @@ function details(node: NodeView): Details {
       ['Trust', isRestricted(node) ? { text: trustWords(node), link: { panel: 'trust', item: name } } : null],
       ['Skills', capabilities?.skills.join(', ') || null],
       ['Labels', labels.join(', ') || null],
+      ...(capabilities?.devices ?? []).map(
+        ({ kind, path, name: model, stableNames: [text = path] }) =>
+          [`${model || kind} (${path})`, { text, code: true }] as const,
+      ),
     ],
     actions: [...verifyActions(node), drain],
   };

@@ -1,0 +1,24 @@
+/** The names that mean the same device on every node, whatever its number there. Pure. */
+import type { Device } from '#mesh/node/state/views.ts';
+
+/** udev keeps these links. */
+export const BY_ID_FOLDERS: Readonly<Record<string, string>> = {
+  serial: '/dev/serial/by-id',
+  video: '/dev/v4l/by-id',
+  sound: '/dev/snd/by-id',
+};
+
+/** Followed by `/VENDOR-PRODUCT[-SERIAL]`. No node has this folder, but a path fits wherever a device is named. */
+export const USB_ID_FOLDER = '/dev/usb-id';
+
+export const isUsbId = (path: string): boolean => path.startsWith(`${USB_ID_FOLDER}/`);
+
+export const isStableName = (path: string): boolean =>
+  isUsbId(path) || Object.values(BY_ID_FOLDERS).some((folder) => path.startsWith(`${folder}/`));
+
+/** A USB identity without a serial number matches every device of that model. */
+export function findDevice(devices: readonly Device[] | undefined, wanted: string): Device | undefined {
+  const isModel = isUsbId(wanted) && /\/[\da-f]{4}-[\da-f]{4}$/.test(wanted);
+  const matches = (name: string): boolean => name === wanted || (isModel && name.startsWith(`${wanted}-`));
+  return devices?.find(({ stableNames }) => stableNames.some(matches));
+}

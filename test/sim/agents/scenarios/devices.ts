@@ -1,0 +1,116 @@
+/** Apps that name a device. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { plugStick, stickPath } from '#test/kit/usb-stick.ts';
+import type { SimMachine } from '../machine.ts';
+import { inject } from '../faults.ts';
+import { FACTS_FOLDER } from '../os/facts.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import type { Scenario, World } from '../world.ts';
+
+const plug = (machine: SimMachine, serial: string, number = 0) =>
+  plugStick(join(machine.root, FACTS_FOLDER), serial, number);
+
+const givenDevices = (machine: SimMachine): string =>
+  machine.workloads.manager
+    .processes()
+    .flatMap(({ spec }) => spec?.devices ?? [])
+    .map(({ source, target }) => `${source}:${target}`)
+    .join();
+
+async function deployWith(world: World, owner: Owner, device: string) {
+  const app = world.addApp();
+  const compose = app.nextCompose('good').replace('    depends_on', `    devices: ['${device}:/dev/zigbee']\n$&`);
+  app.nextCompose = () => compose;
+  await sleep(4_000);
+  assert(await owner.deploy(app));
+  await sleep(5_000);
+  const runsOn = async (machine: SimMachine, withinMs = 15_000): Promise<void> =>
+    assert(await world.until(() => world.serves(app) && app.holder === machine, withinMs), `on ${machine.name}`);
+  return { app, runsOn };
+}
+
+const status = async (world: World): Promise<string> => (await world.robonet('status')).out;
+
+export const scenarios: Record<string, Scenario> = {
+  async 'an app follows its stick with all its data, and takes no other stick'(world) {
+    const owner = await Owner.setUp(world, 3, 0);
+    const [a, b, c] = world.machines;
+    plug(c, 'other');
+    let unplug = plug(b, 'mine');
+    const { app, runsOn } = await deployWith(world, owner, stickPath('mine'));
+    await runsOn(b);
+    assert.equal((await a.api('volumes.list'))[0].copies.length, 2);
+    assert.match(await world.must('node b'), /ttyUSB0.*Zigbee Dongle[^]*\/dev\/usb-id\/10c4-ea60-mine/);
+    assert.match((await world.robonet('volume move app1 --to c')).err, /c lacks a device of app1/);
+
+    unplug();
+    plug(b, 'third');
+    await sleep(20_000);
+    assert(!world.serves(app));
+    assert.match(await status(world), /Dongle_mine\S+ is missing[^]*0 of 1 service healthy/);
+    unplug = plug(b, 'mine', 1);
+    await runsOn(b, 6_000);
+    assert.equal(givenDevices(b), '/dev/ttyUSB1:/dev/zigbee');
+
+    unplug();
+    plug(c, 'mine', 2);
+    await runsOn(c);
+    assert.equal(givenDevices(c), '/dev/ttyUSB2:/dev/zigbee');
+    assert.deepEqual(app.lost, []);
+    await sleep(10_000);
+    assert.doesNotMatch(await status(world), /missing/);
+  },
+
+  async 'an app follows its stick minutes after its node has died or shut down'(world) {
+    const owner = await Owner.setUp(world, 3, 0);
+    const [a, b, c] = world.machines;
+    let unplug = plug(c, 'mine');
+    const { runsOn } = await deployWith(world, owner, '/dev/usb-id/10c4-ea60-mine');
+    const outage = inject(world, 'power-cut', c, 100_000);
+    await sleep(80_000);
+    assert.match(await status(world), /10c4-ea60-mine is missing/);
+    unplug();
+    unplug = plug(b, 'mine');
+    await runsOn(b);
+    await outage;
+    await sleep(20_000);
+    await b.shutDown();
+    await sleep(10_000);
+    unplug();
+    plug(a, 'mine');
+    await runsOn(a);
+  },
+
+  async 'a generic path, or a name that two sticks share, moves no app'(world) {
+    const owner = await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    const unplug = plug(a, 'same');
+    plug(b, 'same');
+    const apps = [await deployWith(world, owner, '/dev/ttyUSB0'), await deployWith(world, owner, stickPath('same'))];
+    unplug();
+    await sleep(30_000);
+    assert.deepEqual([...a.programs(), ...b.programs()], []);
+    plug(a, 'same');
+    for (const { runsOn } of apps) await runsOn(a);
+  },
+
+  async 'an app restarts if its stick was plugged in again while the agent was down, and only then'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    const [a] = world.machines;
+    const unplug = plug(a, 'mine');
+    const { app, runsOn } = await deployWith(world, owner, stickPath('mine'));
+    for (const isReplugged of [false, true]) {
+      await a.stopAgent();
+      if (isReplugged) {
+        unplug();
+        plug(a, 'mine');
+      }
+      a.startAgent();
+      await sleep(15_000);
+      await runsOn(a);
+      assert.equal(app.starts.length, isReplugged ? 4 : 2);
+    }
+  },
+};
