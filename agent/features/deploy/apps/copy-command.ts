@@ -1,6 +1,6 @@
 /** `robonet app cp`. */
 import { statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
@@ -13,10 +13,12 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
+import { isFolderArchive, packPath, unpackTo } from '#core/node/local-archive.ts';
+import { HAS_WINDOWS_PATHS } from '#core/node/portable-path.ts';
 import { checkContainer, findApp } from './find-app.ts';
-import { isFolderArchive, packPath, unpackTo } from './local-archive.ts';
 
-const IN_CONTAINER = /^([A-Za-z\d][\w.-]*):(.+)$/s;
+/** On Windows, a single letter is a drive. */
+const IN_CONTAINER = HAS_WINDOWS_PATHS ? /^([A-Za-z\d][\w.-]+):(.+)$/s : /^([A-Za-z\d][\w.-]*):(.+)$/s;
 
 /** Yields the container's path as a tar archive, or unpacks `body` there. */
 type Transfer = (path: string, body?: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>;
@@ -41,7 +43,7 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
   checkContainer(app, container);
 
   const transfer: Transfer = async function* (path, body) {
-    const archive = { direction: body === undefined ? 'out' : 'in', path: resolve('/', path) } as const;
+    const archive = { direction: body === undefined ? 'out' : 'in', path: posix.resolve('/', path) } as const;
     const input = { name: app.name, container, node: invocation.text('on'), command: [], archive };
     let complaint = '';
     for await (const item of client.stream('services.exec', input, { signal, ...(body && { body }) })) {
@@ -72,7 +74,7 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
 }
 
 async function download(transfer: Transfer, from: string, to: string, context: VerbContext): Promise<Copy> {
-  if (resolve('/', from) === '/') throw new Error('name a file or folder below /');
+  if (posix.resolve('/', from) === '/') throw new Error('name a file or folder below /');
   const isInto = to.endsWith('/') || statSync(to, { throwIfNoEntry: false })?.isDirectory() === true;
   const target = isInto ? join(to, basename(from)) : to;
   // Both throw for a missing path, also in a dry run.
@@ -88,7 +90,7 @@ async function upload(transfer: Transfer, from: string, to: string, context: Ver
       throw error;
     return false;
   });
-  const target = resolve('/', to, isInto ? basename(from) : '');
+  const target = posix.resolve('/', to, isInto ? basename(from) : '');
   // A mount point cannot be replaced, so a folder's contents are unpacked inside it.
   const [folder, name] = isInto ? [to, basename(from)] : [dirname(target), basename(target)];
   const run = async (): Promise<readonly string[]> => {

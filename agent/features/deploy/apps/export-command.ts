@@ -1,6 +1,6 @@
 /** `robonet app export`. */
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { editDotenv } from '#agent/features/deploy/services/public/compose/edit-source.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
@@ -14,6 +14,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
+import { escapesFolder } from '#core/node/portable-path.ts';
 
 export async function exportApp(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
@@ -86,8 +87,12 @@ function withShellFile(source: AppSource): AppSource {
 function placeIn(folder: string, source: AppSource): (path: string) => string {
   const tree = new SourceTree(source);
   let root = tree.directory;
-  for (const path of Object.keys(source.files)) while (!isWithin(root, tree.absolute(path))) root = dirname(root);
-  return (path) => join(folder, relative(root, tree.absolute(path)));
+  for (const path of Object.keys(source.files)) while (!isWithin(root, tree.absolute(path))) root = posix.dirname(root);
+  return (path) => {
+    const names = posix.relative(root, tree.absolute(path)).split('/');
+    if (names.some(escapesFolder)) throw new Fault(errors['RN-APP-003'], `${path} cannot be created in ${folder}`);
+    return join(folder, ...names);
+  };
 }
 
 /** Modes are part of a mount's version, so they are set whatever the umask. Only the user can read the other files. */

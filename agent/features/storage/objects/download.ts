@@ -8,6 +8,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { waitForLock } from '#core/node/process-lock.ts';
 import { bytesOf, ignoreUnsupported, statIfExists } from '#core/node/local-path.ts';
+import { escapesFolder } from '#core/node/portable-path.ts';
 import type { ContentCheck } from './content-check.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 import { errors } from './public/errors.ts';
@@ -26,7 +27,7 @@ const CLOCK_SKEW_MS = 60_000;
 /** Refuses a name that would lead outside the target folder. */
 export function safeParts(relative: string): string[] {
   const parts = relative.split('/');
-  if (parts.some((part) => ['', '.', '..'].includes(part) || (process.platform === 'win32' && /[\\:]/.test(part))))
+  if (parts.some((part) => ['', '.'].includes(part) || escapesFolder(part)))
     throw new Fault(errors['RN-OBJECT-005'], `"${relative}" is not a path inside the target folder`, {
       next: 'Download it by itself, with a file name of your choice: `robonet store get NAME FILE`.',
     });

@@ -1,5 +1,5 @@
 /** A deployment from a command: shows the plan, asks, uploads folders, and follows the agent. */
-import { resolve } from 'node:path';
+import { resolve } from 'node:path/posix';
 import { Readable } from 'node:stream';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
@@ -9,6 +9,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { nativePath } from '#core/node/portable-path.ts';
 import { describePrivileges } from './containers.ts';
 import type { DeploymentPlan, DeployRequest, Effect } from './deployment.ts';
 import { followDeployment, reportRollout, viewOf } from './rollout-progress.ts';
@@ -20,7 +21,7 @@ const DIFFERENCES_FROM_DOCKER =
   'Unlike in Docker, addresses are in 10.89.0.0/16, volumes are nosuid and nodev, and a container restarts when it is unhealthy or its node has rebooted.';
 
 export interface CommandRequest extends DeployRequest {
-  /** The project's folder, if the source was read on this computer. */
+  /** The project's folder in the portable form, if the source was read on this computer. */
   readonly folder?: string | undefined;
 }
 
@@ -60,7 +61,7 @@ export async function applyPlan(
   if (folder !== undefined) {
     for (const { volume, path, on } of plan.imports) {
       output.note(printable(`Copying ${path} into the volume ${volume}.`));
-      const body = withProgress(archiveOf(resolve(folder, path)), context, { bytes: 0 });
+      const body = withProgress(archiveOf(nativePath(resolve(folder, path))), context, { bytes: 0 });
       await client.call('volumes.import', { volume: `${name}/${volume}`, on }, { signal, body });
     }
   }

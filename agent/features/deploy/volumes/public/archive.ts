@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { realpath } from 'node:fs/promises';
+import { mkdir, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -13,8 +13,22 @@ import { refused } from './errors.ts';
 
 const PROGRESS_MS = 5_000;
 
-/** Throws if tar could not read everything, or a file changed meanwhile, so that the import is cancelled. */
-export async function* archiveOf(folder: string): AsyncGenerator<Uint8Array> {
+/** Throws if something could not be read, or a file changed meanwhile, so that the import is cancelled. */
+export function archiveOf(folder: string): AsyncGenerator<Uint8Array> {
+  return process.platform === 'linux' ? archiveWithOwners(folder) : archiveWithoutOwners(folder);
+}
+
+/** The users of macOS and Windows do not exist in a container, so any of its users may write what all may read. */
+async function* archiveWithoutOwners(folder: string): AsyncGenerator<Uint8Array> {
+  const { packPath } = await import('#core/node/local-archive.ts');
+  try {
+    yield* packPath(folder, '.', { mapMode: (mode) => ((mode & 0o004) === 0 ? mode : mode | 0o022) });
+  } catch (error) {
+    throw refused(printable(`cannot read all of ${folder}: ${messageOf(error)}`), 'Stop the program that uses it.');
+  }
+}
+
+async function* archiveWithOwners(folder: string): AsyncGenerator<Uint8Array> {
   const tar = spawn('tar', [...TAR_OPTIONS, '-c', '-f', '-', '-C', folder, '.'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -49,6 +63,14 @@ export async function* withProgress(
 
 /** Returns where the entry is. */
 export async function extractEntry(archive: AsyncIterable<Uint8Array>, folder: string, path: string): Promise<string> {
+  const entry = join(folder, path);
+  if (process.platform === 'win32') {
+    await mkdir(dirname(entry), { recursive: true });
+    const [skipped] = await (await import('#core/node/local-archive.ts')).unpackTo(folder, archive, 0);
+    if (skipped !== undefined) throw new Error(`${skipped} cannot be unpacked on Windows; get the other files by name`);
+    return entry;
+  }
+  // The tar of macOS has these options too.
   const tar = spawn(
     'tar',
     ['-x', '--ignore-zeros', '--no-same-owner', '--no-same-permissions', '-f', '-', '-C', folder],
@@ -56,7 +78,6 @@ export async function extractEntry(archive: AsyncIterable<Uint8Array>, folder: s
   );
   await Promise.all([once(tar, 'close'), pipeline(archive, tar.stdin)]);
   if (tar.exitCode !== 0) throw new Error('tar could not unpack it; check the free space');
-  const entry = join(folder, path);
   if ((await realpath(dirname(entry))) !== dirname(entry)) throw new Error('its path contains a link');
   return entry;
 }

@@ -1,6 +1,6 @@
 /** Reads an app from this computer's files, and collects its source. */
 import { homedir, hostname } from 'node:os';
-import { dirname, relative, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path/posix';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { CommandRequest } from '#agent/features/deploy/services/public/deploy.ts';
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
@@ -8,6 +8,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
+import { portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from './parser/limits.ts';
 import { LocalFiles } from './local-files.ts';
 import { child, Findings, textOf } from './parser/field.ts';
@@ -20,8 +21,15 @@ interface LocalReading extends Reading {
   readonly local: LocalFiles;
 }
 
-export function readApp(options: ProjectOptions): LocalReading {
-  const local = new LocalFiles(options.environment['HOME'] ?? homedir());
+export function readApp(given: ProjectOptions): LocalReading {
+  const options = {
+    ...given,
+    workingDirectory: portablePath(given.workingDirectory),
+    files: given.files.map(portablePath),
+    envFiles: given.envFiles?.map(portablePath) ?? [],
+    environment: { PWD: given.workingDirectory, ...given.environment },
+  };
+  const local = new LocalFiles(portablePath(given.environment['HOME'] ?? homedir()));
   const findings = new Findings();
   const project = loadProject(local, options, findings);
   return { options, local, findings, project, app: project && appOf(project, local, findings) };
@@ -44,9 +52,9 @@ export function collectSource(
   { output }: VerbContext,
 ): { readonly name: string; readonly source: AppSource } {
   const { workingDirectory, environment, files, envFiles = [], profiles } = options;
-  for (const warning of locate(findings.warnings, process.cwd()))
-    output.complain(printable(formatProblems('', [warning])));
-  if (project === undefined || app === undefined) throw refusal(findings.errors, process.cwd());
+  const here = portablePath(process.cwd());
+  for (const warning of locate(findings.warnings, here)) output.complain(printable(formatProblems('', [warning])));
+  if (project === undefined || app === undefined) throw refusal(findings.errors, here);
 
   const absolute = (path: string): string => resolve(workingDirectory, path);
   const first = absolute(files[0] ?? '.');
@@ -54,9 +62,9 @@ export function collectSource(
   const inProject = (path: string): string => relative(directory, absolute(path)) || '.';
   for (const { path } of app.seeds.values()) local.addOwnerFiles(path, LIMITS.ownerBytesMax / app.seeds.size);
   for (const upload of app.uploads) findings.attempt(() => local.addCopy(upload));
-  if (findings.errors.length > 0) throw refusal(findings.errors, process.cwd());
+  if (findings.errors.length > 0) throw refusal(findings.errors, here);
 
-  const shell = Object.entries<string | undefined>({ PWD: workingDirectory, ...environment });
+  const shell = Object.entries(environment);
   const source: AppSource = {
     files: Object.fromEntries([...local.files].map(([path, file]) => [inProject(path), file])),
     variables: Object.fromEntries(
@@ -72,7 +80,7 @@ export function collectSource(
     outside: local.outside([directory, ...files, ...envFiles].map(absolute)),
   };
   const problems = sizeProblems(app, source, project.model.at);
-  if (problems.length > 0) throw refusal(problems, process.cwd());
+  if (problems.length > 0) throw refusal(problems, here);
   return { name: app.name, source };
 }
 

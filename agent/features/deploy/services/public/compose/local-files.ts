@@ -1,9 +1,10 @@
 /** This computer's files as the parser's host. It keeps what is read, which becomes the app's source. */
 import { existsSync, lstatSync, opendirSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, relative } from 'node:path/posix';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
 import type { SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import { fileTrouble, readTextFile, type TextFile } from '#core/node/read-text-file.ts';
+import { nativePath, portableMode, portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from './parser/limits.ts';
 import { FieldError } from './parser/field.ts';
 import type { Host } from './parser/sources.ts';
@@ -24,15 +25,15 @@ interface Listing {
 
 /** Such a file is never opened: those in /proc have the size 0 too, and reading one may never end. */
 function isEmptyFile(path: string): boolean {
-  const status = existsSync(path) ? statSync(path) : undefined;
+  const status = existsSync(nativePath(path)) ? statSync(nativePath(path)) : undefined;
   return status?.isFile() === true && status.size === 0;
 }
 
-const base64Of = (path: string): string => (isEmptyFile(path) ? '' : readFileSync(path, 'base64'));
+const base64Of = (path: string): string => (isEmptyFile(path) ? '' : readFileSync(nativePath(path), 'base64'));
 
 export class LocalFiles implements Host {
   readonly home: string;
-  /** By absolute path. */
+  /** By absolute path. All paths of this class are in the portable form. */
   readonly files = new Map<string, SourceFile>();
 
   constructor(home: string) {
@@ -40,16 +41,18 @@ export class LocalFiles implements Host {
   }
 
   read(path: string): TextFile {
-    const file: TextFile = isEmptyFile(path) ? { kind: 'text', text: '' } : readTextFile(path, LIMITS.fileBytesMax);
+    const file: TextFile = isEmptyFile(path)
+      ? { kind: 'text', text: '' }
+      : readTextFile(nativePath(path), LIMITS.fileBytesMax);
     if (file.kind === 'text') this.files.set(path, file.text);
     return file;
   }
 
   kindOf(path: string): ReturnType<Host['kindOf']> {
     try {
-      if (!statSync(path).isDirectory()) return 'file';
+      if (!statSync(nativePath(path)).isDirectory()) return 'file';
       this.files.set(path, { content: null });
-      const folder = opendirSync(path);
+      const folder = opendirSync(nativePath(path));
       const isEmpty = folder.readSync() === null;
       folder.closeSync();
       return isEmpty ? 'empty folder' : 'folder';
@@ -65,7 +68,7 @@ export class LocalFiles implements Host {
     let bytes = 0;
     for (const path of pending) {
       try {
-        const status = statSync(path);
+        const status = statSync(nativePath(path));
         if (!status.isFile() && !status.isDirectory())
           throw new FieldError(
             at,
@@ -74,10 +77,11 @@ export class LocalFiles implements Host {
         bytes += ENTRY_BYTES + path.length - root.length + (status.isFile() ? Math.ceil(status.size / 3) * 4 : 0);
         if (bytes > IMAGE_LIMITS.bundleBytesMax) throw new FieldError(at, tooLargeToCopy(root));
         this.files.set(path, {
-          mode: status.mode & 0o777,
+          mode: portableMode(status),
           content: status.isFile() ? base64Of(path) : null,
         });
-        if (status.isDirectory()) for (const name of readdirSync(path).sort()) pending.push(join(path, name));
+        if (status.isDirectory())
+          for (const name of readdirSync(nativePath(path)).sort()) pending.push(join(path, name));
       } catch (error) {
         throw error instanceof FieldError ? error : new FieldError(at, `cannot read ${path}: ${fileTrouble(error)}`);
       }
@@ -94,10 +98,10 @@ export class LocalFiles implements Host {
     let entries = 0;
     const add = (path: string): readonly Listing[] => {
       try {
-        const status = path === root ? statSync(path) : lstatSync(path);
-        const mode = status.mode & 0o777;
+        const status = path === root ? statSync(nativePath(path)) : lstatSync(nativePath(path));
+        const mode = portableMode(status);
         if (status.isDirectory()) {
-          const names = readdirSync(path).filter((name) => name !== '.git');
+          const names = readdirSync(nativePath(path)).filter((name) => name !== '.git');
           this.files.set(path, { mode, content: null });
           return [{ path, changedAt: status.mtimeMs, names: names.sort() }];
         }
@@ -134,7 +138,8 @@ export class LocalFiles implements Host {
 
   /** The real paths of what was read outside these files and folders. A partial folder stands for its contents. */
   outside(named: readonly string[]): readonly string[] {
-    const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);
+    const real = (path: string): string =>
+      existsSync(nativePath(path)) ? portablePath(realpathSync(nativePath(path))) : path;
     const roots = named.map(real);
     const read = [...this.files]
       .filter(([, file]) => typeof file === 'string' || file.content !== null || file.isPartial === true)

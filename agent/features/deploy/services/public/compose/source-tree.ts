@@ -1,5 +1,5 @@
 /** A source as the only file system and environment that the parser sees. Pure. */
-import { dirname, relative, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path/posix';
 import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import type { TextFile } from '#core/node/read-text-file.ts';

@@ -1,6 +1,7 @@
 /** Building blocks that check a value and bring it into the one form that the model uses. */
-import { isAbsolute, join } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path/posix';
 import { nearest } from '#core/terminal/suggest.ts';
+import { fromWindows, isFromWindows } from '#core/node/portable-path.ts';
 import {
   derived,
   entriesOf,
@@ -60,6 +61,11 @@ export const oneOf = (...choices: readonly string[]): Form =>
 
 export const path: Form = (field, scope, key) => {
   const typed = textOf(text(field, scope, key));
+  // No node has a path of Windows, so even an absolute one names files that travel with the app.
+  if (isFromWindows(scope.directory) && !isAbsolute(typed)) {
+    const local = fromWindows(typed).replace(/^~/, () => scope.home);
+    return { ...derived(field, resolve(scope.directory, local)), isRelative: true };
+  }
   if (typed.startsWith('~')) return derived(field, cleanPath(join(scope.home, typed.slice(1))));
   if (isAbsolute(typed) || /^(?:[a-z]:[\\/]|\\\\)/i.test(typed)) return derived(field, typed);
   return { ...derived(field, cleanPath(join(scope.directory, typed))), isRelative: true };

@@ -1,5 +1,6 @@
 /** Finds the files of a Compose project and resolves them as `docker compose config` does. Reads only through `Host`. */
-import { basename, dirname, join, resolve as resolvePath } from 'node:path';
+import { basename, dirname, join, resolve as resolvePath } from 'node:path/posix';
+import { fromWindows, isFromWindows } from '#core/node/portable-path.ts';
 import { child, type Field, FieldError, type Findings, type Json, textOf, toJson } from './field.ts';
 import { substitute } from './interpolation.ts';
 import { resolve } from './resolve.ts';
@@ -104,7 +105,10 @@ function load(
 
 function discover({ host, lookup }: Context, folder: string): readonly string[] {
   const listed = lookup('COMPOSE_FILE');
-  if (listed) return listed.split(lookup('COMPOSE_PATH_SEPARATOR') ?? ':').map((path) => resolvePath(folder, path));
+  if (listed) {
+    const paths = listed.split(lookup('COMPOSE_PATH_SEPARATOR') ?? (isFromWindows(folder) ? ';' : ':'));
+    return paths.map((path) => resolvePath(folder, isFromWindows(folder) ? fromWindows(path) : path));
+  }
   const find = (names: readonly string[]): string | undefined =>
     names.map((name) => join(folder, name)).find((path) => host.kindOf(path) === 'file');
   const file = find(FILE_NAMES);

@@ -1,5 +1,5 @@
 /** Reads Compose files with their overrides, includes and extended services into one tree. */
-import { dirname, join } from 'node:path';
+import { dirname, join } from 'node:path/posix';
 import type { TextFile } from '#core/node/read-text-file.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { formatBytes } from '#core/terminal/size.ts';

@@ -1,5 +1,5 @@
 /** One Compose service as a container. */
-import { relative } from 'node:path';
+import { relative } from 'node:path/posix';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import {
   type ContainerSpec,

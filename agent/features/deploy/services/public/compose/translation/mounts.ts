@@ -1,6 +1,6 @@
 /** Decides what each mount becomes: a volume, files that travel with the app, a host path, a tmpfs or a text. */
 import { hash } from 'node:crypto';
-import { basename, dirname, relative } from 'node:path';
+import { basename, dirname, relative } from 'node:path/posix';
 import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import {
@@ -208,7 +208,7 @@ export class Mounts {
    */
   #rootOf(path: string): string {
     const folders = [path];
-    for (let folder = path; folder !== '/'; folder = dirname(folder)) folders.push(dirname(folder));
+    for (let folder = path; folder !== dirname(folder); folder = dirname(folder)) folders.push(dirname(folder));
     const isEstablished = (folder: string): boolean => {
       const volume = this.#folderVolume(folder);
       return this.#existing.includes(volume) || this.#settings.volumes.has(volume);

@@ -1,23 +1,35 @@
 /** A file or folder of this computer as a tar archive, and back. */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { lstat, mkdir, readdir, readlink, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Extract, pack } from 'tar-stream';
+import { escapesFolder, portableMode, portablePath } from './portable-path.ts';
+
+interface PackOptions {
+  /** Gets each path below the root, with slashes. A skipped folder is not entered. */
+  readonly skips?: (path: string) => boolean;
+  readonly mapMode?: (mode: number) => number;
+}
 
 /** The archive's top entry is `name`. Links inside a folder stay links. */
-export function packPath(root: string, name: string): AsyncIterable<Uint8Array> {
+export function packPath(root: string, name: string, { skips, mapMode }: PackOptions = {}): AsyncIterable<Uint8Array> {
   const archive = pack();
   const add = async (path: string): Promise<void> => {
+    if (path !== '' && skips?.(path) === true) return;
     const full = join(root, path);
     const status = await (path === '' ? stat(full) : lstat(full));
-    const header = { name: join(name, path), mode: status.mode & 0o777, mtime: status.mtime };
-    if (status.isFile()) await pipeline(createReadStream(full), archive.entry({ ...header, size: status.size }));
-    else if (status.isSymbolicLink()) archive.entry({ ...header, type: 'symlink', linkname: await readlink(full) });
+    const mode = portableMode(status);
+    const header = { name: posix.join(name, path), mode: mapMode?.(mode) ?? mode, mtime: status.mtime };
+    if (status.isFile()) {
+      await pipeline(createReadStream(full), archive.entry({ ...header, size: status.size }));
+      if ((await stat(full)).mtimeMs !== status.mtimeMs) throw new Error(`${full} changed while it was read`);
+    } else if (status.isSymbolicLink())
+      archive.entry({ ...header, type: 'symlink', linkname: portablePath(await readlink(full)) });
     else if (status.isDirectory()) {
       archive.entry({ ...header, type: 'directory' });
-      for (const entry of await readdir(full)) await add(join(path, entry));
+      for (const entry of await readdir(full)) await add(posix.join(path, entry));
     } else throw new Error(`${full} is a socket, pipe or device`);
   };
   add('').then(
@@ -40,16 +52,21 @@ export async function isFolderArchive(archive: AsyncIterable<Uint8Array>): Promi
 }
 
 /**
- * The archive's top entry becomes `target`. A container chose its contents, so only files and folders are created, and
- * nothing outside `target`. Returns the other entries.
+ * `target` replaces the first `stripped` parts of each name. A container chose the contents, so only files and folders
+ * are created, and nothing outside `target`. Returns the other entries.
  */
-export async function unpackTo(target: string, archive: AsyncIterable<Uint8Array>): Promise<readonly string[]> {
+export async function unpackTo(
+  target: string,
+  archive: AsyncIterable<Uint8Array>,
+  stripped = 1,
+): Promise<readonly string[]> {
   const skipped: string[] = [];
   for await (const entry of entriesOf(archive)) {
     const { name, type, mode } = entry.header;
-    const [, ...parts] = name.split('/').filter(Boolean);
+    const parts = name.split('/').filter(Boolean).slice(stripped);
+    const isPlain = (type === 'file' || type === 'directory') && !name.includes('/GNUSparseFile.');
     const path = join(target, ...parts);
-    if (parts.includes('..') || (type !== 'file' && type !== 'directory')) skipped.push(name);
+    if (parts.some(escapesFolder) || !isPlain) skipped.push(name);
     else if (type === 'directory') await mkdir(path, { recursive: true, mode: (mode & 0o777) | 0o700 });
     else await replaceWith(path, entry as AsyncIterable<Uint8Array>, mode & 0o777);
     entry.resume();
