@@ -146,6 +146,7 @@ declare module '#core/node/command-line/invocation.ts' {
     image: true;
     import: true;
     include: true;
+    invitation: true;
     key: true;
     keyFile: true;
     label: true;

@@ -103,6 +103,7 @@ const ROUTES = {
     ['images.prune', () => ({ image: `any@${spec.containers.web.mounts[0].source}` }), /is in use/],
   ],
   'private values': [
+    ['services.confirm-node', { node: 'b' }, 'waits'],
     ['secrets.set', () => sealed(Object.values(spec.secrets)[0]), 'waits'],
     ['secrets.revoke', () => ({ name: Object.values(spec.secrets)[0] }), 'waits'],
   ],

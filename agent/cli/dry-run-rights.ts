@@ -51,6 +51,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'secrets.set': 'name certificate, https domain, https local, https renew, https off',
   'sentinel.mode': 'sentinel mode',
   'sentinel.release': 'sentinel release',
+  'services.confirm-node': 'node confirm',
   'services.stop': 'service stop, app down',
   settle: 'identity settle',
   'task-cancel': 'task cancel',

@@ -17,6 +17,8 @@ export interface Credentials {
   findRemoved(reference: string): { readonly aid: string; readonly name: string } | undefined;
   /** `since` is a time of the voters' wall clocks. */
   admittedThrough(aid: string, since: number): AdmittedThrough;
+  /** The id of the invitation that a member joined with. */
+  invitationOf(aid: string): string | undefined;
   /** Empty without a mesh. */
   meshId(): string;
   /** The newest log entry that this node has applied; 0 without a mesh. */
@@ -45,6 +47,10 @@ export function createCredentials(crypto: CryptoPort, swarm: () => Swarm | null)
     admittedThrough: (aid, since) => {
       const registry = swarm()?.ledger?.registry;
       return registry === undefined ? { invitations: [], members: [] } : admittedThrough(registry, aid, since);
+    },
+    invitationOf: (aid) => {
+      const way = swarm()?.ledger?.registry.members.get(aid)?.way;
+      return way?.kind === 'token' ? hex(way.tokenId) : undefined;
     },
     meshId: () => hex(swarm()?.ledger?.registry.mesh.id ?? new Uint8Array(0)),
     commitIndex: () => swarm()?.decided?.commitIndex ?? 0,

@@ -9,7 +9,7 @@ import { mountedPartition } from '#provisioner/image/card/boot-partition.ts';
 import { changedFiles, personalise, planCard, seedOnCard } from '#provisioner/image/card/personalise.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
-import { needsInvitation, packedAgent, replacedInvitation, revokeReplaced, withInvitation } from './card-invitation.ts';
+import { admissionSteps, packedAgent, replacedInvitation, revokeReplaced, withInvitation } from './card-invitation.ts';
 import { seedsOf } from './card-seeds.ts';
 import { findSponsor } from './colonize.ts';
 import { makeRunContext } from './run-context.ts';
@@ -28,13 +28,19 @@ export async function personaliseFolder(
   const partition = await mountedPartition(folder);
   const [seed] = await seedsOf(invocation, tools.asker, output);
   const before = await seedOnCard(partition);
-  const plan = await planCard(partition, { ...before, mesh: undefined, invitation: undefined, ...seed });
+  const plan = await planCard(partition, {
+    ...before,
+    mesh: undefined,
+    invitation: undefined,
+    setup_code: undefined,
+    ...seed,
+  });
   const replaced = replacedInvitation(before, plan.seed);
   const name = plan.name ?? 'card';
   if (invocation.flag('dryRun')) {
     sayWould(
       context,
-      ...(needsInvitation(plan.seed) ? [`create an invitation for ${name}`] : []),
+      ...admissionSteps(plan.seed, name, invocation),
       ...changedFiles(plan).map((file) => `write ${join(folder, file)}`),
       ...(replaced === null ? [] : [`revoke the card's earlier invitation ${replaced}`]),
     );

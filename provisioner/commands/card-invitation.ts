@@ -1,7 +1,7 @@
 /** What personalising an image and a mounted card share: the invitation and the agent. */
 import type { Readable } from 'node:stream';
 import { hex } from '#core/bytes/bytes.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { DAY } from '#core/time/time.ts';
@@ -15,14 +15,25 @@ import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 /** A card may be stored for days before its first boot. */
 export const INVITATION_MS_DEFAULT = 7 * DAY;
 
+const CONFIRMED = "the board that starts from this card gets your apps' data and passwords";
+
 interface Inviter {
   readonly invocation: Invocation;
   readonly context: VerbContext;
   readonly sponsor: () => Promise<Sponsor>;
 }
 
-export function needsInvitation({ mesh, invitation }: Seed): boolean {
-  return mesh === undefined && invitation === undefined;
+export function needsInvitation({ mesh, invitation, setup_code: code }: Seed): boolean {
+  return mesh === undefined && invitation === undefined && code === undefined;
+}
+
+/** For a dry run. */
+export function admissionSteps(seed: Seed, name: string, invocation: Invocation): readonly string[] {
+  if (!needsInvitation(seed)) return [];
+  return [
+    `create an invitation for ${name}`,
+    ...(invocation.flag('unconfirmed') ? [] : [`confirm ${name}: ${CONFIRMED}`]),
+  ];
 }
 
 /** Adds an invitation to the plan if it needs one, and revokes it if `write` fails. */
@@ -30,12 +41,21 @@ export async function withInvitation(
   plan: CardPlan,
   { invocation, context, sponsor }: Inviter,
   write: (plan: CardPlan) => Promise<void>,
-): Promise<{ readonly mesh: string | null; readonly tokenId: string | null }> {
+): Promise<{ readonly mesh: string | null; readonly tokenId: string | null; readonly setupCode?: string }> {
   if (!needsInvitation(plan.seed)) {
     await write(plan);
-    return { mesh: plan.seed.mesh ?? null, tokenId: null };
+    const { mesh = null, invitation, setup_code: setupCode } = plan.seed;
+    if (setupCode === undefined || mesh !== null || invitation !== undefined) return { mesh, tokenId: null };
+    context.output.line(
+      `Once the board runs, open http://${plan.name ?? 'robonet'}.local and enter the set-up code ${setupCode}`,
+    );
+    return { mesh, tokenId: null, setupCode };
   }
-  const member = await sponsor();
+  const member = await sponsor().catch((error: unknown) => {
+    if (!isFault(error, 'RN-PROV-022') || invocation.text('via') !== undefined) throw error;
+    const next = 'For the first card of a mesh, add --setup. Otherwise name a running member with --via USER@HOST.';
+    throw new Fault('RN-PROV-022', error.message, { next });
+  });
   const {
     meshName: mesh,
     token,
@@ -56,6 +76,13 @@ export async function withInvitation(
     );
     throw error;
   }
+  if (invocation.flag('unconfirmed')) return { mesh, tokenId };
+  const refusal = await member.confirm(['--invitation', tokenId], context.signal);
+  context.output.note(
+    refusal === null
+      ? `${CONFIRMED}; if you lose the card before that, run: robonet invite revoke ${tokenId}`
+      : `warning: the card is not confirmed yet (${refusal}); you can also confirm the board after it has joined`,
+  );
   return { mesh, tokenId };
 }
 

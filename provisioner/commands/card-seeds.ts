@@ -1,4 +1,5 @@
 /** Builds the seeds from a command line: a seed file, overridden by options, once per name. */
+import { randomInt } from 'node:crypto';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
@@ -20,6 +21,11 @@ export const seedOptions: readonly OptionSpec[] = [
   { flags: '--ssh-key <file>', text: 'public key that may log in over SSH; without one, SSH stays off' },
   { flags: '--time-zone <zone>', text: 'time zone, such as Europe/Berlin' },
   { flags: '--mesh <name>', text: 'join this mesh by approval instead of by invitation', conflicts: ['via'] },
+  {
+    flags: '--setup',
+    text: 'write a set-up code instead of an invitation, to start or join a mesh from a phone',
+    conflicts: ['via', 'mesh'],
+  },
   { flags: '--seed <file>', text: `read the other settings from this ${SEED_NAME}` },
 ];
 
@@ -39,7 +45,13 @@ export async function seedsOf(
   const names = invocation.texts('name');
   const twice = names.find((name, index) => names.indexOf(name) !== index);
   if (twice !== undefined) throw new Fault('RN-PROV-077', `two boards have the name ${twice}`);
-  return (names.length === 0 ? [wanted] : names.map((name): Seed => ({ ...wanted, name }))).map(judged);
+  const seeds = names.length === 0 ? [wanted] : names.map((name): Seed => ({ ...wanted, name }));
+  return (invocation.flag('setup') ? seeds.map(withSetupCode) : seeds).map(judged);
+}
+
+function withSetupCode(seed: Seed): Seed {
+  const code = Array.from({ length: 3 }, () => randomInt(1_000, 10_000)).join('-');
+  return { ...seed, mesh: undefined, invitation: undefined, setup_code: seed.setup_code ?? code };
 }
 
 function plainOf(invocation: Invocation): Seed {

@@ -16,7 +16,7 @@ import type { Seed } from '#provisioner/seed/seed.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { personaliseFolder } from './card-folder.ts';
-import { INVITATION_MS_DEFAULT, needsInvitation, packedAgent, withInvitation } from './card-invitation.ts';
+import { admissionSteps, INVITATION_MS_DEFAULT, packedAgent, withInvitation } from './card-invitation.ts';
 import { seedOptions, seedsOf } from './card-seeds.ts';
 import { TOO_SMALL, writeCard, writeOptions } from './card-writing.ts';
 import { findSponsor } from './colonize.ts';
@@ -34,6 +34,7 @@ export const cardOptions: readonly OptionSpec[] = [
   },
   ...seedOptions,
   viaOption,
+  { flags: '--unconfirmed', text: 'the board joins, but gets no apps or passwords until you confirm it' },
   {
     flags: '--expires <duration>',
     text: 'how long the invitations are valid',
@@ -76,7 +77,7 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   const placeOf = ({ name }: Seed): string =>
     device ?? join(folder, `${basename(image).replace(/\.img(\.\w+)?$/, '')}-${name ?? 'card'}.img`);
   if (invocation.flag('dryRun')) {
-    const invited = seeds.filter(needsInvitation).map(({ name }) => `create an invitation for ${name ?? 'this card'}`);
+    const invited = seeds.flatMap((seed) => admissionSteps(seed, seed.name ?? 'this card', invocation));
     const would = [
       ...invited,
       ...seeds.map((seed) => (device === undefined ? `write ${placeOf(seed)}` : `erase ${device} and write the card`)),

@@ -50,6 +50,7 @@ export const imageVerb: VerbSpec = {
       'provision image --personalise /media/me/bootfs',
       'a card that Raspberry Pi Imager wrote; the board joins your mesh when it starts',
     ],
+    ['provision image --personalise /media/me/bootfs --setup', 'the first card; start the mesh from a phone'],
     ['provision image raspberry-pi', 'build the image, once'],
     [
       'provision image --personalise robonet-raspberry-pi.img.xz --name attic --write /dev/sdb',

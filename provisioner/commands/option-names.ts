@@ -20,7 +20,9 @@ declare module '#core/node/command-line/invocation.ts' {
     quiet: true;
     replace: true;
     scan: true;
+    setup: true;
     sweep: true;
+    unconfirmed: true;
     undo: true;
     upgrade: true;
     verbose: true;

@@ -180,6 +180,13 @@ class Watch {
       return;
     }
     this.#memory = adopted(this.#memory, key);
+    // The approval of the mesh's role covers its machines.
+    const needsConfirmation =
+      this.#invocation.flag('verify') && this.#context.env['ROBONET_COLONIZE_ROLE'] === undefined;
+    if (outcome.kind === 'joined' && needsConfirmation) {
+      const refusal = await sponsor.confirm([outcome.fingerprint], this.#context.signal);
+      if (refusal !== null) this.#say(key, row, 'adopting', `is not confirmed yet: ${refusal}`);
+    }
     if (!(await this.#removeKey(host)))
       this.#say(key, row, 'adopting', 'still accepts the SSH key; remove it from ~/.ssh/authorized_keys there');
     this.#say(

@@ -69,7 +69,7 @@ export function imagerManifest({ summary, date, devices }: Recipe, image: Omit<P
     os_list: [
       {
         name: 'roboNet',
-        description: `A member of your mesh as soon as it is plugged in. For ${summary}. Edit robonet.yaml on the card first.`,
+        description: `For ${summary}. Switch the board on, and open http://robonet.local.`,
         icon: '',
         url: pathToFileURL(image.image).href,
         extract_size: image.diskBytes,

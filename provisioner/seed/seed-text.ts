@@ -14,6 +14,11 @@ const TOPICS: readonly (readonly [key: keyof Seed, meaning: string, example: str
     'From `robonet invite` on a member. Valid for one board, and erased from the card once the board has read it.',
     'invitation: rnj1.…',
   ],
+  [
+    'setup_code',
+    'Without a mesh or an invitation, set the board up at http://robonet.local. That page asks for this code, if there is one.',
+    "setup_code: 'choose your own'",
+  ],
   ['name', 'The name of the board.', 'name: attic-pi'],
   [
     'wifi',

@@ -38,6 +38,11 @@ export const seedSchema = z.strictObject({
     .refine((text) => parseToken(text).kind === 'token')
     .optional()
     .describe('an invitation, whole, as `robonet invite` prints it (rnj1.…)'),
+  setup_code: z
+    .string()
+    .refine((code) => code.replace(/[\s-]/g, '').length >= 8 && code.length <= 64)
+    .optional()
+    .describe('a code of 8 to 64 characters for the set-up page; spaces and dashes do not count'),
   name: z
     .string()
     .refine(isNodeName)

@@ -166,6 +166,17 @@ export class Sponsor {
     return reply.kind === 'refused' ? reply.message : null;
   }
 
+  /** Runs `node confirm` with these arguments. Returns why the machine is not confirmed yet, or null. */
+  async confirm(target: readonly string[], signal: AbortSignal): Promise<string | null> {
+    const confirmed = z.object({ request: z.string(), isPending: z.boolean() });
+    const reply = await this.#ask(['node', 'confirm', ...target, '--no-wait'], confirmed, signal).catch(
+      (error: unknown) =>
+        isFault(error) ? ({ kind: 'refused', message: error.message } as const) : Promise.reject(error),
+    );
+    if (reply.kind === 'refused') return reply.message;
+    return reply.value.isPending ? `request ${reply.value.request.slice(0, 8)} waits for an admin's approval` : null;
+  }
+
   /** Lets a member read the private values and certificates of the apps that it can run. Returns their names, or null if that failed. */
   async prepare(fingerprint: string, signal: AbortSignal): Promise<readonly string[] | null> {
     const prepared = z.object({ secrets: z.array(z.object({ name: z.string() })) });

@@ -164,6 +164,7 @@ export const WAITING: readonly Call[] = [
   ['unbar', { node: identity(1) }],
   ['federation-add', site('hill', 4)],
   ['federation-remove', { site: 'valley' }],
+  ['services.confirm-node', { node: 'a' }],
   ['onboarding.set-role', { role: null }],
   ['approvals.request', { name: 'tasks.revoke-skill', input: { skill: 'camera' }, nodes: ['a'] }],
   ['push-agent', { nodes: ['a'], release: { version: '9.0.0', build: 'none' } }],

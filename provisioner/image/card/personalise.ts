@@ -30,11 +30,11 @@ export async function planCard(partition: BootPartition, seed: Seed): Promise<Ca
     });
   if (CLOUD_INIT_FILES.every((name) => names.includes(name))) {
     const { files, hostname } = await raspberryPiOsChanges(partition, seed);
-    const { invitation, mesh, name, labels, peers } = seed;
+    const { invitation, mesh, setup_code, name, labels, peers } = seed;
     return {
       machine,
       name: name ?? hostname,
-      seed: { invitation, mesh, name, labels, peers },
+      seed: { invitation, mesh, setup_code, name, labels, peers },
       needsAgent: true,
       files,
     };

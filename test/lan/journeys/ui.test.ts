@@ -77,10 +77,10 @@ test('from a laptop without an agent, waiting machines are approved by their fin
   await go('Nodes');
   const joins = PIS.slice(1).map((name) => sh(name, `robonet join --peer ${lan.host(PIS[0]).address} --wait 120`));
   for (const name of PIS.slice(1)) {
-    await page.getByRole('button', { name: `Approve ${name}` }).click();
+    await page.getByRole('button', { name: `Confirm ${name}` }).click();
     const dialog = page.getByRole('dialog');
     expect(await dialog.textContent()).toContain(await fingerprintOf(lan.host(name)));
-    await dialog.getByRole('button', { name: 'Approve' }).click();
+    await dialog.getByRole('button', { name: 'Confirm' }).click();
   }
   await Promise.all(joins);
   await shows('4 of 4');

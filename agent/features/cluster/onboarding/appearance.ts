@@ -11,7 +11,7 @@ const MEBIBYTE = 1024 ** 2;
 
 /** The sources of the machine's state. */
 export interface Appearance {
-  readonly newcomer: Pick<SeedJoiner, 'hasSeed' | 'reason'>;
+  readonly newcomer: Pick<SeedJoiner, 'hasSeed' | 'awaitsSetup' | 'reason'>;
   readonly hardware: Pick<HardwareWatch, 'capabilities' | 'conditions'>;
   readonly status: () => OwnStatusView;
   readonly interfaces: () => readonly InterfaceVerdict[];
@@ -35,7 +35,8 @@ export function faceFacts({
   const { self, mesh, state } = status();
   const addresses = addressesOf(interfaces());
   const reason = reasonOf(newcomer.reason(), addresses);
-  const mood = mesh !== null ? 'fine' : state === 'joining' ? 'looking' : state === 'lobby' ? 'waiting' : 'trouble';
+  const isWaiting = state === 'lobby' || newcomer.awaitsSetup;
+  const mood = mesh !== null ? 'fine' : state === 'joining' ? 'looking' : isWaiting ? 'waiting' : 'trouble';
   const conditions = hardware.conditions.filter(({ until }) => until === null).map(({ text }) => text);
   return {
     name: self.name,

@@ -6,6 +6,8 @@ import { SUBJECTS } from './reports/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 
+export { isConfirmedByRole } from './colonize/assignment.ts';
+
 export const contract = {
   rpc: {
     'onboarding.activity': {

@@ -2,10 +2,13 @@ import { access, change, onDelete, onPut, type WriteRule } from '#agent/platform
 import { assignment, ROLE_KEY } from './colonize/assignment.ts';
 
 export const rules: readonly WriteRule[] = [
-  onPut(ROLE_KEY, assignment, (_name, { node, origin, options }, { nameOf }) => [
+  onPut(ROLE_KEY, assignment, (_name, { node, origin, options, confirms }, { nameOf }) => [
     access(
       `let ${nameOf(node)} or a voter add machines to the mesh, with agents from ${nameOf(origin)}: provision --watch ${options.join(' ')}`,
     ),
+    ...(confirms === true
+      ? [access("give those machines the private values and certificates of all apps, and the backups' credentials")]
+      : []),
   ]),
   onDelete(ROLE_KEY, () => [change('stop adding new machines to the mesh')]),
 ];

@@ -5,7 +5,8 @@ import { Light } from './face/light.ts';
 import { CardWatch } from './reports/card-watch.ts';
 import { shareReports } from './reports/reports.ts';
 import { SeedJoiner } from './seed/seed-joiner.ts';
-import { seedReport } from '#agent/platform/host/seed-report.ts';
+import { followed, seedReport } from '#agent/platform/host/seed-report.ts';
+import { setupOffer } from '#agent/platform/host/setup-offer.ts';
 import { destroyWish, openWish } from './seed/wish.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
@@ -22,9 +23,12 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
   const role = new ColonizeRole(platform);
   hardware.onPoll(() => role.check());
 
+  const offersSetup = (): boolean => setupOffer(stateDirectory) !== undefined;
   const newcomer = new SeedJoiner({
     node,
-    report: seedReport(runDirectory),
+    // Raspberry Pi OS reads the seed only at its first boot.
+    report: seedReport(runDirectory) ?? (offersSetup() ? followed() : null),
+    offersSetup,
     wish: openWish(stateDirectory),
     destroyWish: () => destroyWish(stateDirectory),
     onChange: () => presence.refreshAdvertisement(),

@@ -176,6 +176,20 @@ export const commands: readonly CommandGroup[] = [
     parent: 'node',
     commands: [
       {
+        name: 'confirm',
+        summary: 'admit, verify and prepare a machine of yours in one step',
+        description: "The machine gets the apps' data and passwords, and installs the packages that they need.",
+        arguments: [{ form: '[node]', text: 'a member, or the fingerprint of a waiting machine' }],
+        options: [
+          { flags: '--invitation <id>', text: 'confirm the machine that will join with this invitation' },
+          { flags: '--no-wait', text: 'return at once if someone else must approve' },
+          dryRunOption,
+        ],
+        examples: [['robonet node confirm XSB4-D6YP-OYGC-MKVQ', 'a machine that `robonet requests` lists']],
+        exits: [[EXIT.badInput, 'no such node or invitation'], agentSilent, notApproved],
+        run: async (invocation, context) => (await import('./prepare-command.ts')).confirmNode(invocation, context),
+      },
+      {
         name: 'prepare',
         summary: 'give a new node the packages, secrets and certificates that the services need',
         arguments: [nodeArgument],

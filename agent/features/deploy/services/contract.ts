@@ -396,6 +396,23 @@ export const contract = {
       input: z.strictObject({ node: nodeReference, appsOnly: z.boolean().default(false) }),
       output: nodeNeeds,
     },
+    'services.confirm-node': {
+      summary: 'Admit and verify a machine, and keep it prepared to run every app.',
+      role: 'admin',
+      risk: 'high',
+      safeguard: 'approval',
+      timeline: 'confirm a machine',
+      input: z
+        .strictObject({
+          node: nodeReference.optional().describe('a member, or the fingerprint of a waiting machine'),
+          invitation: z.string().max(64).optional().describe('the id of the invitation that it will join with'),
+        })
+        .refine(
+          ({ node, invitation }) => (node === undefined) !== (invitation === undefined),
+          'name a node or an invitation',
+        ),
+      output: z.object({ request: z.string() }),
+    },
     'services.dismiss': {
       summary: 'Stop reporting the data that a service left on a node. Deletes nothing.',
       role: 'admin',
@@ -622,7 +639,8 @@ export const contract = {
     SERVICES_UNEVEN: 'the apps use far more of the memory of one node than of another, as after a failover',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',
     SERVICE_ULIMITS_UNAPPROVED: 'a service from release 0.2 has raised ulimits, which now need approval',
-    NODE_UNPREPARED: 'a node lacks the private values or the certificate of an app that it may run',
+    NODE_PREPARED: 'this node has shared secrets with a node that the owner confirmed',
+    NODE_UNPREPARED: 'a node lacks the packages, the private values or the certificate of an app that it may run',
     OUT_OF_MEMORY: 'a container or another process was killed for lack of memory',
     SERVICE_FAILING:
       'a replica on this node cannot start, has exited, fails its health check, or fails again and again',

@@ -12,6 +12,9 @@ export const documents = {
   'service-dismiss': documentOf('service-dismiss', { name: z.string(), node: z.string(), path: z.string() }).describe(
     '`service dismiss`',
   ),
+  'node-confirmed': documentOf('node-confirmed', { request: z.string(), isPending: z.boolean() }).describe(
+    '`node confirm`',
+  ),
   'node-prepared': documentOf('node-prepared', nodeNeeds.shape).describe('`node prepare`'),
   'service-log': documentOf('service-log', nodeLogLine.shape).describe('`service logs`, one for each line'),
   'service-stop': documentOf('service-stop', {

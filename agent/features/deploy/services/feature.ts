@@ -6,7 +6,18 @@ import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts
 
 export const services: Feature = {
   name: 'services',
-  requires: ['approvals', 'secrets', 'images', 'ingress', 'volumes', 'hardware', 'status', 'logs'],
+  requires: [
+    'approvals',
+    'secrets',
+    'images',
+    'ingress',
+    'volumes',
+    'hardware',
+    'status',
+    'logs',
+    'members',
+    'onboarding',
+  ],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
@@ -24,8 +35,13 @@ export const services: Feature = {
   ],
   service: () => import('./service.ts'),
   background: ({ store, directory }, wake) => {
-    // This feature also places the volumes that have no service.
-    const prefixes = ['services/trusted/definitions/', VOLUME_RECORDS];
+    // This feature also places the volumes that have no service, and prepares confirmed nodes.
+    const prefixes = [
+      'services/trusted/definitions/',
+      VOLUME_RECORDS,
+      'services/approved/confirmed/',
+      'onboarding/nodes/',
+    ];
     const check = (): void => {
       const hasRecords = prefixes.some((prefix) => store.raw.local.list(prefix, { limit: 1 }).entries.length > 0);
       if (hasRecords || existsSync(directory)) wake();

@@ -17,6 +17,8 @@ import {
   type WriteRule,
 } from '#agent/platform/contract/request-text.ts';
 import { PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
+import { parseAid } from '#mesh/hcth/identity-text.ts';
+import { confirmation, CONFIRMATION_KEYS } from './confirmations.ts';
 import { APPROVAL_KEYS } from './permissions.ts';
 import { definition, type Definition, deployments, KEYS, placement, type Placement } from './records.ts';
 import { delegation, type Delegation, DELEGATION_KEYS } from './delegations.ts';
@@ -109,6 +111,16 @@ function explainDefinition(
 }
 
 export const rules: readonly WriteRule[] = [
+  onPut(CONFIRMATION_KEYS, confirmation, (key, { secrets }, { nameOf }) => {
+    const who = parseAid(key) === undefined ? `each machine that joins with the invitation ${key}` : nameOf(key);
+    return [
+      access(
+        `verify ${who}, and give it the data, private values and certificates of all apps, and the backups' credentials`,
+      ),
+      ...Object.keys(secrets).map((name) => access(`let it read the secret ${name}`)),
+      change('install Podman, btrfs-progs and restic on it'),
+    ];
+  }),
   onPut(KEYS.definitions, definition, explainDefinition),
   onDelete(KEYS.definitions, (name) => [loss(`stop the service ${name} and remove its definition`)]),
   onPut(KEYS.deployments, deployments, (name, { sources }, context) => {

@@ -38,6 +38,7 @@ import { listHistory, listServices } from './views.ts';
 import { VolumeLink } from './volume-link.ts';
 import { availabilityOf } from './availability.ts';
 import { MemoryKills } from './memory-kills.ts';
+import { Confirmations } from './confirmations.ts';
 import { Preparation } from './preparation.ts';
 import { listVersions } from './version-history.ts';
 import { delegateUpdates, witnessUpdate } from './delegate-updates.ts';
@@ -112,6 +113,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     obligations.checkPaths(local.report()),
   );
   const preparation = new Preparation(parts, secrets);
+  const confirmations = new Confirmations(parts, secrets, preparation);
   const drills = new Drills(parts);
   health.loop('removing the copy of an interrupted drill').runUntilDone(() => drills.removeLeftovers());
   const kills = new MemoryKills(platform);
@@ -185,6 +187,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         unconfirmed: await registry.awaitStop(name, hosts, signal),
       }),
       'services.node-needs': ({ node, appsOnly }) => preparation.needsOf(members.find(node), appsOnly),
+      'services.confirm-node': async ({ node = '', invitation }, { principal }) => ({
+        request: await (invitation === undefined
+          ? confirmations.confirmNode(node, principal)
+          : confirmations.confirmInvitation(invitation, principal)),
+      }),
       'services.dismiss': async ({ name, node, dryRun }, { principal }) => {
         checkRights(name, principal, 'dismiss the warning about its data');
         return { path: await dismiss(parts, name, node, principal, dryRun) };

@@ -30,6 +30,7 @@ export function start(platform: Platform): Service<'secrets'> {
     return entry === undefined ? [] : shares.nodesOf(name, entry.value);
   };
   const readers = (name: string): readonly string[] => [...approvedReaders(name), ...sharedWith(name)];
+  const setAt: Secrets['setAt'] = (name) => secrets.local.get(name)?.value.setAt;
   const readingMembers = (name: string): ReturnType<typeof members.list> =>
     members.list().filter(({ aid }) => approvedReaders(name).includes(aid));
   const dependants = (name: string): readonly string[] =>
@@ -79,7 +80,7 @@ export function start(platform: Platform): Service<'secrets'> {
   };
 
   return {
-    provides: { open: (label, sealed) => unseal(label, sealed, nodeKey(platform.state)), read, share, readers },
+    provides: { open: (label, sealed) => unseal(label, sealed, nodeKey(platform.state)), read, share, readers, setAt },
     stop: unsubscribe,
     problems: () =>
       secrets.local.list('').entries.flatMap(({ key }): Problem[] => {

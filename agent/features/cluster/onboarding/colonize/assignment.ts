@@ -1,5 +1,7 @@
-/** The colonize role of the mesh, and which node holds it. Pure. */
+/** The colonize role of the mesh, and which node holds it. */
 import * as z from 'zod';
+import { unpack } from '#agent/platform/codec/payload.ts';
+import type { Platform } from '#agent/platform/feature.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 export const ROLE_KEY = 'approved/colonize';
@@ -20,6 +22,8 @@ export const assignment = z.object({
   origin: z.string(),
   options: watchOptions,
   publicKey: z.string().max(200),
+  /** Its machines get the apps' secrets. Absent from a role that release 0.3 approved. */
+  confirms: z.boolean().optional(),
 });
 export type Assignment = z.infer<typeof assignment>;
 
@@ -28,6 +32,20 @@ export function candidatesOf({ node }: Assignment, members: readonly NodeView[])
   return members
     .filter(({ aid, voter, access }) => (aid === node || voter) && access?.suspended == null)
     .toSorted((a, b) => Number(b.aid === node) - Number(a.aid === node) || (a.aid < b.aid ? -1 : 1));
+}
+
+/** Only the holder can write this key. */
+export const adoptionKey = (holder: string, fingerprint: string): string => `nodes/${holder}/adopted/${fingerprint}`;
+
+/** Whether a node that may hold the role has added this member, under a policy that confirms its machines. */
+export function isConfirmedByRole({ store, members }: Platform, { aid, fingerprint }: NodeView): boolean {
+  const read = (key: string): Uint8Array | undefined => store.raw.local.get(`onboarding/${key}`)?.value;
+  const stored = read(ROLE_KEY);
+  const role = stored && assignment.safeParse(unpack(stored.subarray())).data;
+  if (role?.confirms !== true) return false;
+  return candidatesOf(role, members.list()).some(
+    (holder) => holder.aid !== aid && read(adoptionKey(holder.aid, fingerprint)) !== undefined,
+  );
 }
 
 /** Nodes may disagree for a moment. That is safe, because two provisioners make a machine a member once. */

@@ -11,6 +11,7 @@ import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import {
+  adoptionKey,
   type Architecture,
   ARCHITECTURES,
   type Assignment,
@@ -59,6 +60,7 @@ export class MeshRole {
       origin: members.self().aid,
       options: role.options,
       publicKey,
+      confirms: role.options.includes('--verify'),
     };
     return (await store.requestApproval({ writes: [{ kind: 'put', key: ROLE_KEY, value }] }, 'colonize on')).request;
   }
@@ -141,6 +143,10 @@ export class MeshRole {
     if (!isHolder || failure !== undefined || this.#watcher?.revision !== role.revision) await this.#stopWatcher();
     if (isHolder && this.#watcher === undefined) await this.#startWatcher(role, role.revision);
     this.#announce(isHolder && failure === undefined ? [READY_SKILL, COLONIZE] : [READY_SKILL]);
+    for (const fingerprint of this.#log.joined) {
+      if (role.confirms === true) await this.#platform.store.put(adoptionKey(members.self().aid, fingerprint), true);
+      this.#log.joined.delete(fingerprint);
+    }
     if (failure !== undefined) throw failure;
   }
 
@@ -184,7 +190,13 @@ export class MeshRole {
     const { materials } = this;
     for (const arch of ARCHITECTURES) await materials.packIfOwn(arch);
     const command = [
-      ...['/usr/bin/env', 'ROBONET_PROGRAM=provision', `HOME=${this.#platform.directory}`, ...selfCommand()],
+      ...[
+        '/usr/bin/env',
+        'ROBONET_COLONIZE_ROLE=1',
+        'ROBONET_PROGRAM=provision',
+        `HOME=${this.#platform.directory}`,
+        ...selfCommand(),
+      ],
       ...['--watch', '--json', '--no-escrow', '--agents', materials.agentsFolder],
       ...['--identity', materials.writeIdentity(), '--remove-key', publicKey],
       ...options,

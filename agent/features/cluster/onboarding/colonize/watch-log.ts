@@ -16,11 +16,15 @@ const watchEvent = z.object({
   name: z.string().nullable(),
   maker: z.string().nullable(),
   text: z.string(),
-  outcome: z.object({ error: failure.optional() }).nullable(),
+  outcome: z
+    .object({ error: failure.optional(), result: z.string().optional(), fingerprint: z.string().nullish() })
+    .nullable(),
 });
 type WatchEvent = z.infer<typeof watchEvent>;
 
 export class WatchLog {
+  /** The fingerprints of the machines that have joined. The role removes each once it has recorded it. */
+  readonly joined = new Set<string>();
   /** Oldest first. */
   #reports: readonly string[] = [];
   /** By the machine's address. `at` is a monotonic time. */
@@ -60,7 +64,8 @@ export class WatchLog {
 
   #recordOutcome({ address, name, outcome }: WatchEvent, now: number): void {
     if (address === null || outcome === null) return;
-    const { error } = outcome;
+    const { error, result, fingerprint } = outcome;
+    if (result === 'joined' && fingerprint != null) this.joined.add(fingerprint);
     if (error === undefined) this.#failures.delete(address);
     else if (!NOT_OURS.test(error.code)) {
       const text = `the new machine ${name ?? address} has not joined: ${error.message}`;

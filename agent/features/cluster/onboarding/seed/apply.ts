@@ -25,7 +25,8 @@ import { withoutInvitation } from '#provisioner/seed/erase-invitation.ts';
 import { readSeed, SEED_BYTES_MAX, seedComplaint } from '#provisioner/seed/seed.ts';
 import { describeSeedStep, isNeededToJoin, planReachability, planSeed, type SeedStep } from './plan.ts';
 import { followed, leaveSeedReport, type SeedReport } from '#agent/platform/host/seed-report.ts';
-import { isInvitedAlready, rememberWish } from './wish.ts';
+import { endSetupOffer, offerSetup } from '#agent/platform/host/setup-offer.ts';
+import { isInvitedAlready, openWish, rememberWish } from './wish.ts';
 
 /** Time limits for the attempts at one command. A first boot from a slow card can stall systemd for minutes. */
 const ATTEMPT_TIMEOUTS_MS = [60_000, 120_000, 240_000];
@@ -152,7 +153,12 @@ function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces, timeoutMs
         );
       return;
     }
+    case 'offer-setup':
+      // A seed whose invitation was erased names no mesh either.
+      if (openWish(stateDirectory) === null) offerSetup(stateDirectory, step.code);
+      return;
     case 'remember-wish':
+      endSetupOffer(stateDirectory);
       // When a seed is applied again, its invitation is already off the card, and the stored copy is the only one.
       if (!isInvitedAlready(stateDirectory, step.wish)) rememberWish(stateDirectory, step.wish);
       return;

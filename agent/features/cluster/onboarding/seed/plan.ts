@@ -16,6 +16,7 @@ export type SeedStep =
   /** Runs a system program; `systemctl` only on machines with systemd. */
   | { readonly kind: 'run'; readonly words: readonly [string, ...string[]] }
   | { readonly kind: 'remember-wish'; readonly wish: JoinOptions }
+  | { readonly kind: 'offer-setup'; readonly code: string | undefined }
   | { readonly kind: 'clear-invitation' };
 
 const AUTHORIZED_KEYS = '/root/.ssh/authorized_keys';
@@ -39,7 +40,7 @@ export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
       mode: 0o644,
     });
   const wish = wishOf(seed);
-  if (wish !== null) steps.push({ kind: 'remember-wish', wish });
+  steps.push(wish === null ? { kind: 'offer-setup', code: seed.setup_code } : { kind: 'remember-wish', wish });
   if (seed.invitation !== undefined) steps.push({ kind: 'clear-invitation' });
   return steps;
 }
@@ -69,7 +70,8 @@ export function planReachability({ name, wifi, ssh_key: keys }: Reachability): r
 /** Whether the board cannot join as told without this step. Wi-Fi counts, since the board may have no cable. */
 export function isNeededToJoin(step: SeedStep): boolean {
   if (step.kind === 'write') return step.path === WPA_PATH || step.path.startsWith(CONFIG_DIRECTORY);
-  return step.kind === 'remember-wish' || (step.kind === 'run' && step.words.includes(WPA_UNIT));
+  if (step.kind === 'run') return step.words.includes(WPA_UNIT);
+  return step.kind === 'remember-wish' || step.kind === 'offer-setup';
 }
 
 /** One line for `--dry-run` and the journal; contents may be secret and stay out. */
@@ -86,6 +88,8 @@ export function describeSeedStep(step: SeedStep): string {
       return step.wish.mode === 'token'
         ? 'join the mesh of the invitation'
         : `ask the mesh ${step.wish.mesh ?? 'on this LAN'} for admission`;
+    case 'offer-setup':
+      return `offer the set-up page, ${step.code === undefined ? 'without a code' : 'with its code'}`;
     case 'clear-invitation':
       return 'erase the invitation from the card';
   }

@@ -2,6 +2,7 @@
  * The agent's part of applying a seed: joins the intended mesh and no other, reports what it is waiting for, and destroys the invitation after use. An expired
  * invitation becomes a join request for a person to approve.
  */
+import { hostname } from 'node:os';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { type FaultCode, isFault } from '#core/errors/fault.ts';
@@ -26,6 +27,7 @@ export interface SeedJoinerOptions {
   /** Null on machines without a seed. */
   readonly report: SeedReport | null;
   readonly wish: JoinOptions | null;
+  readonly offersSetup?: () => boolean;
   readonly destroyWish: () => void;
   /** Called when the advertised state changes. */
   readonly onChange: () => void;
@@ -46,12 +48,18 @@ export class SeedJoiner {
     return this.#options.report !== null;
   }
 
+  get awaitsSetup(): boolean {
+    const { node, report, offersSetup } = this.#options;
+    return report?.state === 'followed' && node.ownStatus().state === 'unjoined' && offersSetup?.() === true;
+  }
+
   /** Why this machine has not joined; null for a member or a machine without a seed. */
   reason(): string | null {
     const { node, report, wish } = this.#options;
     const { mesh, state, stateReason } = node.ownStatus();
     if (report === null || mesh !== null) return null;
     if (report.state !== 'followed') return report.reason;
+    if (this.awaitsSetup) return `it waits to be set up at http://${hostname()}.local`;
     if (wish === null && state === 'unjoined') return 'its seed names neither a mesh nor an invitation';
     return [this.#trouble, stateReason].filter((text) => text !== null).join('; ');
   }

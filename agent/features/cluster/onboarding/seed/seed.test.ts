@@ -48,10 +48,12 @@ describe('the plan of a seed', () => {
     expect(plan('')).toEqual([
       'remove /root/.ssh/authorized_keys',
       'run systemctl disable --now --no-block ssh.service',
+      'offer the set-up page, without a code',
     ]);
     expect(plan(`ssh_key: ssh-ed25519 ${'A'.repeat(68)}`)).toEqual([
       'write /root/.ssh/authorized_keys',
       'run systemctl enable --now --no-block ssh.service',
+      'offer the set-up page, without a code',
     ]);
   });
 

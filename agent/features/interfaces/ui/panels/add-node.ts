@@ -9,9 +9,13 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
     kind: 'details',
     title: 'Add a node',
     entries: [
-      ['For a new machine, run this on your computer', { text: 'provision USER@HOST', code: true }],
       [
-        'On a machine that has roboNet, run this; an admin then admits it here',
+        'Start a board from a new card, open this address, and choose Join',
+        { text: 'http://robonet.local', code: true },
+      ],
+      ['For another machine, run this on your computer', { text: 'provision USER@HOST', code: true }],
+      [
+        'On a machine that has roboNet, run this; an admin then confirms it here',
         { text: `robonet join --expect ${self.fingerprint}${peer}`, code: true },
       ],
     ],
@@ -33,18 +37,19 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
   };
 }
 
-export function verifyAction(name: string, fingerprint?: string): Action {
+/** For a waiting machine or a member. */
+export function confirmAction(name: string, fingerprint?: string): Action {
   const condition = fingerprint === undefined ? 'it is your own machine' : `it shows the fingerprint ${fingerprint}`;
   return {
-    label: 'Verify',
-    method: 'access.verify',
+    label: 'Confirm',
+    method: 'services.confirm-node',
     input: { node: fingerprint ?? name },
-    confirm: `Verify ${name} only if ${condition}. It may then read stored files, start work on other nodes and become a voter.`,
-    done: `${name} is verified.`,
+    confirm: `Confirm ${name} only if ${condition}. It gets your files and the data and passwords of your apps, installs what they need, and may become a voter.`,
+    done: `${name} is confirmed, and gets ready by itself.`,
   };
 }
 
 export function verifyActions({ name, fingerprint, access }: NodeView): readonly Action[] {
   const isVerifiable = access != null && access.admission !== 'verified' && access.suspended == null;
-  return isVerifiable ? [verifyAction(name, fingerprint)] : [];
+  return isVerifiable ? [confirmAction(name, fingerprint)] : [];
 }

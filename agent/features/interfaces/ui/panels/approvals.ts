@@ -3,6 +3,7 @@ import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { Action, Table } from '#agent/platform/contract/panel.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
+import { confirmAction } from './add-node.ts';
 import { type CorePanel, type Snapshot, time } from './shared.ts';
 
 const REASON = [{ name: 'reason', label: 'Reason', optional: true }];
@@ -60,13 +61,7 @@ function machineRow({ name, fingerprint, address, capabilities, since }: Admissi
       time(since),
     ],
     actions: [
-      {
-        label: 'Approve',
-        method: 'approve',
-        input: { fingerprint },
-        confirm: `Admit ${name} only if the machine itself shows the fingerprint ${fingerprint}.`,
-        done: `${name} is admitted.`,
-      },
+      confirmAction(name, fingerprint),
       {
         label: 'Deny',
         method: 'deny',

@@ -6,7 +6,7 @@ import { deployAction, startAction } from '#agent/features/deploy/services/publi
 import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
-import { verifyAction } from './add-node.ts';
+import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, restoreAction } from './node-actions.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
@@ -191,7 +191,7 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
       return { message: 'The update has started.', tone: 'active' };
     },
   }),
-  'access.verify': ({ node = '' }) => verifyAction(node),
+  'access.verify': ({ node = '' }) => confirmAction(node),
   'workflows.adopt': ({ name = '' }) => ({
     label: 'Take over',
     method: 'workflows.adopt',

@@ -1,0 +1,78 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { isConfirmedByRole } from '#agent/features/cluster/onboarding/contract.ts';
+import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+
+// Nothing is installed on the machine that runs the tests.
+vi.mock('#agent/service/service.ts', async (original) => ({ ...(await original()), hasSystemd: () => false }));
+
+let mesh, a, card, guest, waiting, thief, owner;
+const peers = () => [`${a.host}:7411`];
+const done = async ({ request }) =>
+  expect((await a.platform('services').approvals.settled(request)).phase).toBe('done');
+const viewOf = ({ name }) => a.node.status().nodes.find((node) => node.name === name);
+const sharedWith = async (name) =>
+  (await a.client.call('secrets.list', {})).find((each) => each.name === name).sharedWith ?? [];
+const confirm = async (...words) => expect(await a.robonet(['node', 'confirm', ...words])).toMatchObject({ code: 0 });
+
+async function setSecret(name) {
+  const readers = await a.client.call('secrets.readers', { name, nodes: ['a'] });
+  await done(await a.client.call('secrets.set', { name, envelope: seal(name, 'hunter22', readers) }));
+}
+
+beforeAll(async () => {
+  mesh = await startAgents(['a'], { outsiders: ['card', 'guest', 'waiting', 'thief', 'owner'] });
+  [a] = mesh.agents;
+  [card, guest, waiting, thief, owner] = mesh.outsiders;
+  for (const name of ['kept', 'changed', 'unused']) await setSecret(name);
+  const spec = { command: ['true'], replicas: 0, secrets: { A: 'kept', B: 'changed' } };
+  await done(await a.client.call('services.apply', { name: 'web', spec }));
+});
+afterAll(() => mesh.stop());
+
+test('only the machine of a confirmed invitation is verified, and gets only the values that were confirmed', async () => {
+  await guest.node.join({ mode: 'token', token: (await a.client.call('invite', {})).token, peers: peers() });
+  const { token, tokenId } = await a.client.call('invite', {});
+  await confirm('--invitation', tokenId);
+  await setSecret('changed');
+  await card.node.join({ mode: 'token', token, peers: peers() });
+  await eventually(async () => expect(await sharedWith('kept')).toEqual(['card']));
+  expect(await (await card.platform('services').use('secrets')).read('kept', 'test')).toBe('hunter22');
+  expect([card, guest].map((each) => viewOf(each).access.admission)).toEqual(['verified', 'invited']);
+  expect([await sharedWith('changed'), await sharedWith('unused')]).toEqual([[], []]);
+  expect((await a.robonet(['node', 'confirm', '--invitation', tokenId])).err).toContain('no open invitation');
+});
+
+test("the colonize role confirms only its holder's machines, and only if that was approved", async () => {
+  const platform = a.platform('onboarding');
+  const { aid } = viewOf(a);
+  const assign = async (more) => {
+    const value = { node: aid, origin: aid, options: ['--verify'], publicKey: 'unknown', ...more };
+    await done(
+      await platform.store.requestApproval({ writes: [{ kind: 'put', key: 'approved/colonize', value }] }, ''),
+    );
+  };
+  const adoptOn = (agent) =>
+    agent.platform('onboarding').store.put(`nodes/${viewOf(agent).aid}/adopted/${viewOf(guest).fingerprint}`, true);
+  const isConfirmed = () => isConfirmedByRole(platform, viewOf(guest));
+  await assign({ confirms: true });
+  await adoptOn(card);
+  expect(isConfirmed()).toBe(false);
+  await adoptOn(a);
+  expect(isConfirmed()).toBe(true);
+  await assign({});
+  expect(isConfirmed()).toBe(false);
+});
+
+test('a machine whose invitation was used twice gets nothing, and a waiting one is admitted and prepared', async () => {
+  const { token } = await a.client.call('invite', {});
+  await thief.node.join({ mode: 'token', token, peers: peers() });
+  await expect(owner.node.join({ mode: 'token', token, peers: peers() })).rejects.toThrow(/used/);
+  await eventually(() => expect(viewOf(thief).access.suspended).toBeTruthy());
+  await sleep(300);
+  await confirm('thief');
+  await waiting.node.join({ mode: 'request', mesh: null, expect: null, peers: peers() });
+  await eventually(() => confirm(waiting.node.status().self.fingerprint));
+  await eventually(async () => expect(await sharedWith('changed')).toEqual(['waiting']));
+});

@@ -1,0 +1,140 @@
+/**
+ * An owner confirms a machine once, even before it has joined. The agents then verify it, install its packages and share
+ * the apps' secrets with it, whenever it is online.
+ */
+import * as z from 'zod';
+import { isConfirmedByRole } from '#agent/features/cluster/onboarding/contract.ts';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { hasSystemd } from '#agent/service/service.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Parts } from './parts.ts';
+import type { Preparation } from './preparation.ts';
+
+/** Followed by a node's identity or an invitation's id. */
+export const CONFIRMATION_KEYS = 'approved/confirmed/';
+
+export const confirmation = z.object({
+  /** The secrets whose readers a person has chosen, with the time at which each was set. A later value is not shared. */
+  secrets: z.record(z.string(), z.number()),
+});
+type Confirmation = z.infer<typeof confirmation>;
+
+const CHECK_MS = 10 * SECOND;
+const INSTALLATION = {
+  every: 10 * MINUTE,
+  roundMsMax: HOUR,
+  startNow: true,
+  next: 'Connect the node to the internet. It tries again by itself.',
+};
+
+export class Confirmations {
+  readonly #parts: Parts;
+  readonly #secrets: Secrets;
+  readonly #preparation: Preparation;
+  readonly #records: FeatureStore<Confirmation>;
+  #hasBegunInstalling = false;
+
+  constructor(parts: Parts, secrets: Secrets, preparation: Preparation) {
+    const { store, members, loop } = parts.platform;
+    this.#parts = parts;
+    this.#secrets = secrets;
+    this.#preparation = preparation;
+    this.#records = store.at(CONFIRMATION_KEYS, confirmation).cached();
+    const wakeOn = [
+      (wake: () => void) => this.#records.onChange('', wake),
+      (wake: () => void) => members.onChange(wake),
+    ];
+    const spec = { every: CHECK_MS, wakeOn, startNow: true };
+    loop('verifying confirmed nodes', { ...spec, leaderOnly: true }, () => this.#verify());
+    loop('preparing confirmed nodes', spec, () => this.#prepare());
+  }
+
+  /** Admits the machine if it is waiting. Returns the request to approve. */
+  async confirmNode(reference: string, by: Principal): Promise<string> {
+    const { platform } = this.#parts;
+    const isWaiting = platform.node
+      .status()
+      .requests.some(({ fingerprint }) => fingerprint === parseFingerprint(reference));
+    const { aid, name } = isWaiting
+      ? await platform.as(by).api.call('approve', { fingerprint: reference })
+      : platform.members.find(reference);
+    return this.#request(aid, name, by);
+  }
+
+  async confirmInvitation(id: string, by: Principal): Promise<string> {
+    const invitation = (await this.#parts.platform.node.invitations()).find(({ tokenId }) => tokenId === id);
+    if (invitation?.standing !== 'open')
+      throw new Fault('RN-MESH-020', `no open invitation has the id ${id}`, {
+        next: '`robonet invite list` shows them.',
+      });
+    return this.#request(id, invitation.label ?? id, by);
+  }
+
+  async #request(key: string, name: string, by: Principal): Promise<string> {
+    const { platform, records } = this.#parts;
+    const chosen = records
+      .all()
+      .filter(({ value: { spec } }) => spec.on.length === 0 || spec.on.includes(key))
+      .flatMap(({ value }) => Object.values(value.spec.secrets))
+      .filter((secret) => appOfSecret(secret) === undefined);
+    const secrets = Object.fromEntries(chosen.map((secret) => [secret, this.#secrets.setAt(secret) ?? 0]));
+    const write = { kind: 'put', key: CONFIRMATION_KEYS + key, value: { secrets } } as const;
+    return (await platform.as(by).store.requestApproval({ writes: [write] }, `confirm ${name}`)).request;
+  }
+
+  #of(member: NodeView): Confirmation | undefined {
+    const { platform } = this.#parts;
+    // Another machine has presented the same invitation, so either may be a thief's.
+    if (member.access == null || member.access.suspended != null) return undefined;
+    const invitation = platform.node.credentials.invitationOf(member.aid);
+    const record = this.#records.local.get(member.aid) ?? this.#records.local.get(invitation ?? member.aid);
+    return record?.value ?? (isConfirmedByRole(platform, member) ? { secrets: {} } : undefined);
+  }
+
+  async #verify(): Promise<void> {
+    const { members, node } = this.#parts.platform;
+    for (const member of members.online())
+      if (member.access?.admission !== 'verified' && this.#of(member) !== undefined) await node.verify(member.aid);
+  }
+
+  async #prepare(): Promise<void> {
+    const rounds = this.#parts.platform.members.online().map(async (member) => {
+      const confirmed = this.#of(member);
+      if (confirmed === undefined || member.access?.admission !== 'verified') return;
+      if (member.self) this.#install();
+      else await this.#share(member, confirmed);
+    });
+    await Promise.all(rounds);
+  }
+
+  async #share(member: NodeView, confirmed: Confirmation): Promise<void> {
+    const self = this.#parts.platform.members.self().aid;
+    const lacking = (appsOnly: boolean): string[] =>
+      this.#preparation.needsOf(member, appsOnly).secrets.flatMap(({ name, from }) => (from === self ? [name] : []));
+    const secrets = lacking(false).filter(
+      (name) => confirmed.secrets[name] === this.#secrets.setAt(name) || lacking(true).includes(name),
+    );
+    if (secrets.length === 0) return;
+    const done = await this.#preparation.perform({ node: member.aid, name: member.name, packages: false, secrets });
+    this.#parts.platform.node.record({ code: 'NODE_PREPARED', severity: 'info', text: `for ${member.name}: ${done}` });
+  }
+
+  #install(): void {
+    const { health, loop, settings, use } = this.#parts.platform;
+    if (this.#hasBegunInstalling || !settings.tasks || !hasSystemd()) return;
+    this.#hasBegunInstalling = true;
+    const installing = loop('installing Podman, btrfs-progs and restic', INSTALLATION, async () => {
+      const images = await use('images');
+      const text = 'it is installing Podman, btrfs-progs and restic';
+      health.raise('packages', { code: 'NODE_UNPREPARED', severity: 'notice', text, next: 'Wait a few minutes.' });
+      await images.setUp().finally(() => health.clear('packages'));
+      installing.stop();
+    });
+  }
+}
