@@ -49,11 +49,11 @@ async function stateOnDisk(root: string): Promise<void> {
 export class AppMesh {
   readonly machine: Machine;
   readonly #lab: Lab;
-  readonly #laptop: Host;
+  readonly laptop: Host;
 
   private constructor(lab: Lab, laptop: Host, machine: Machine) {
     this.#lab = lab;
-    this.#laptop = laptop;
+    this.laptop = laptop;
     this.machine = machine;
   }
 
@@ -72,7 +72,7 @@ export class AppMesh {
   async deploy(): Promise<void> {
     const b = await this.#lab.addHost({ name: 'b', kind: 'full', alterations: [stateOnDisk] });
     const c = await this.#lab.addHost({ name: 'c', kind: 'full', alterations: [stateOnDisk] });
-    const registry = await startRegistry(this.#laptop);
+    const registry = await startRegistry(this.laptop);
     const images = await debianImages();
     await registry.push(await readFile(images.postgres), 'library/postgres:17-alpine');
     await registry.push(await readFile(images.miniflux), 'miniflux/miniflux:latest');
@@ -105,7 +105,7 @@ export class AppMesh {
   async sh(script: string, stdin: string | Uint8Array = ''): Promise<string> {
     process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${script.replaceAll('\n', ' ')}\n`);
     const argv = ['env', '-C', '/srv', 'bash', '-eo', 'pipefail', '-c', script];
-    return (await this.#laptop.check(argv, { timeoutMs: STEP_MS, stdin })).trim();
+    return (await this.laptop.check(argv, { timeoutMs: STEP_MS, stdin })).trim();
   }
 
   async eventually(script: string, stdin?: Uint8Array): Promise<string> {

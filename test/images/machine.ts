@@ -193,6 +193,13 @@ export class Machine {
     throw new Error(`QEMU did not throttle the disk: ${output}`);
   }
 
+  /** QEMU ends when its system reboots. */
+  async followReboot(withinMs: number): Promise<void> {
+    const options = { withinMs, everyMs: 1_000, evidence: () => this.evidence() };
+    await waitFor('the machine reboots', options, () => this.#process?.exitCode === 0);
+    this.powerOn();
+  }
+
   /** Pull the plug. What the system had not written yet is gone. */
   async powerCut(): Promise<void> {
     const child = this.#process;
