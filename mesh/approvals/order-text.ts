@@ -33,6 +33,7 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
   ],
   ['services.prepare-node', { text: 'give {name} what services need', omitted: ['node'] }],
   ['disks.use', { text: "keep the node's data on the disk {disk}" }],
+  ['disks.mount', { text: 'use the disk {disk} for backups' }],
   ['disks.control', { text: '{action} the move to another disk' }],
   ['images.setup', { text: 'install Podman, btrfs-progs and restic' }],
   ['objects.free-unreferenced', { text: 'delete the stored data that no known file uses' }],

@@ -38,8 +38,12 @@ export interface Field {
   readonly name: string;
   readonly label: string;
   readonly optional?: boolean;
-  /** `code` is a file, with line numbers. */
-  readonly kind?: 'code';
+  /** `code` is a file, with line numbers. A `file` is opened or pasted. A `download` offers `value` as the file `label`. */
+  readonly kind?: 'code' | 'secret' | 'file' | 'download';
+  /** The first is chosen unless there is a `value`. */
+  readonly choices?: readonly { readonly value: string; readonly label: string }[];
+  /** Shown only while the value of the dialog's first field begins with this. */
+  readonly shownFor?: string;
   readonly value?: string;
   readonly hint?: string | undefined;
   /** Shown until `value` is changed. */
@@ -94,9 +98,9 @@ export interface ActionContext {
   readonly values: Values;
   readonly plan: string | undefined;
   readonly progress: (text: string) => void;
-  /** Signs a high-risk request, if the person is an admin. */
-  readonly sign: (request: string) => Promise<void>;
-  /** Calls a high-risk method, signs its request and waits for it. Throws unless it is done in time. */
+  /** Signs a high-risk request, if the person is an admin. By default it must stem from the action's own call. */
+  readonly sign: (request: string, origin?: { readonly method: string; readonly input: unknown }) => Promise<void>;
+  /** Calls a high-risk method, signs its requests and waits for them. Throws unless they are done in time. */
   readonly callApproved: ApiCaller['call'];
 }
 
@@ -152,7 +156,7 @@ export interface Table<Button = Action> {
   readonly pageRows?: number;
   /** Shown above the rows, for example to say that they are incomplete. */
   readonly note?: string;
-  /** Shown without rows; name the command that adds one, in backticks. */
+  /** Shown without rows; say how to add one. */
   readonly empty: string;
 }
 
@@ -201,6 +205,8 @@ export interface Text {
 export interface Card<Button = Action> {
   readonly title: string;
   readonly link: Link;
+  /** The id of a catalogue's app, whose icon it shows. */
+  readonly icon?: string;
   readonly state?: Cell;
   readonly note?: string | undefined;
   readonly entries?: Entries;
@@ -211,6 +217,8 @@ export interface Cards<Button = Action> {
   readonly kind: 'cards';
   readonly title: string;
   readonly cards: readonly Card<Button>[];
+  /** As for `Text`. Such a list is shown in parts. */
+  readonly filters?: readonly string[];
   readonly empty: string;
 }
 
@@ -272,6 +280,8 @@ export interface Panel {
   readonly search?: string;
   /** A figure on the overview page; undefined while the feature is unused. */
   tile?(api: ApiCaller): Promise<Figures['figures'][number] | undefined>;
+  /** Its part of the set-up checklist. */
+  checklist?(request: PanelRequest): Promise<readonly Block[]>;
   /** Called every few seconds while the panel is open. What it throws is shown with its next step. */
   load(request: PanelRequest): Promise<readonly Block[]>;
 }

@@ -47,6 +47,7 @@ const file = z.looseObject({
     tagline: translated,
     description: translated,
     category: text,
+    icon: text,
     architectures: z.array(text).catch([]),
     port_map: text,
     scheme: text,
@@ -58,6 +59,8 @@ const file = z.looseObject({
 export interface Entry extends Listing {
   readonly description: string;
   readonly notes: string;
+  /** Its URL. Release 0.3 stored none. */
+  readonly icon?: string;
   /** Where its web interface is; `port` is a published one, or empty. */
   readonly web: { readonly port: string; readonly scheme: string; readonly path: string };
   readonly services: Readonly<Record<string, Service>>;
@@ -100,6 +103,7 @@ export function readEntry(folder: string, source: string): Entry | string {
     title: plain(about.title, 80) || id,
     tagline: plain(about.tagline, 200),
     category: plain(about.category, 40),
+    icon: about.icon,
     architectures: about.architectures,
     description: plain(about.description, 2_000),
     notes: plain(about.tips.before_install, 2_000),

@@ -105,6 +105,13 @@ export const contract = {
       input: z.strictObject({ app, timeZone }),
       output: appDetails,
     },
+    'catalog.icon': {
+      summary: "An app's icon as a data URL. Null if the node cannot download it.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ app }),
+      output: z.string().nullable(),
+    },
     'catalog.render': {
       summary: "An app's Compose file, with these values for its variables.",
       role: 'viewer',

@@ -12,6 +12,10 @@ export const CATALOG_LIMITS = {
   storedBytesMax: 8 * 2 ** 20,
   /** A downloaded archive, which stays on the node's disk until it has been read. */
   archiveBytesMax: 2 ** 30,
+  /** A larger icon is not shown. */
+  iconBytesMax: 512 * 1024,
+  /** The download of an icon. */
+  iconMsMax: 4 * SECOND,
   /** A download fails if the server is silent for this long. */
   idleMs: 30 * SECOND,
   /** A catalogue from a URL is downloaded again at this age. */

@@ -14,6 +14,7 @@ import { type Entry, slugOf } from './casaos.ts';
 import { listing } from './contract.ts';
 import { errors } from './errors.ts';
 import { followCatalog, originSection } from './follow.ts';
+import { iconAt } from './icons.ts';
 import { Library, type Offered, readEntries } from './library.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import { type AppFile, isUrl, readUrl } from './sources.ts';
@@ -114,6 +115,7 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
         const images = [...new Set(Object.values(entry.services).map(({ image }) => image))];
         return { ...listing.parse(entry), name, description: entry.description, notes: entry.notes, images, variables };
       },
+      'catalog.icon': async ({ app }) => iconAt(platform, (await find(app)).icon),
       'catalog.render': async ({ app, ...given }, { principal }) => {
         const { name } = given;
         const entry = await find(app);

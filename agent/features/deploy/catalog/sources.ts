@@ -53,14 +53,14 @@ export async function* readUrl(url: string, scratch: string, signal: AbortSignal
   const folder = await mkdtemp(join(scratch, 'archive-'));
   try {
     const file = join(folder, 'catalog.zip');
-    await pipeline(await download(new URL(url), signal), limitSize, createWriteStream(file));
+    await pipeline(limitSize(await download(new URL(url), signal), LIMITS.archiveBytesMax), createWriteStream(file));
     yield* readArchive(file);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-async function download(url: URL, signal: AbortSignal, redirects = 0): Promise<IncomingMessage> {
+export async function download(url: URL, signal: AbortSignal, redirects = 0): Promise<IncomingMessage> {
   const response = await sendOutgoing(url, { method: 'GET', signal, idleMs: LIMITS.idleMs });
   const { statusCode, headers } = response;
   if (statusCode === 200) return response;
@@ -73,11 +73,11 @@ async function download(url: URL, signal: AbortSignal, redirects = 0): Promise<I
   return download(next, signal, redirects + 1);
 }
 
-async function* limitSize(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+export async function* limitSize(chunks: AsyncIterable<Uint8Array>, bytesMax: number): AsyncIterable<Uint8Array> {
   let length = 0;
   for await (const chunk of chunks) {
     length += chunk.length;
-    if (length > LIMITS.archiveBytesMax) throw new Error(`it is larger than ${formatBytes(LIMITS.archiveBytesMax)}`);
+    if (length > bytesMax) throw new Error(`it is larger than ${formatBytes(bytesMax)}`);
     yield chunk;
   }
 }

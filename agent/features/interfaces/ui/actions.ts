@@ -28,7 +28,8 @@ export async function perform(
   const detail = confirm === undefined ? subjects.join(', ') : `confirmed "${confirm}"`;
   session.record(detail === '' ? label : `${label} (${detail})`);
   if (action.run !== undefined) {
-    const sign = (request: string): Promise<void> => session.confirm(request, { method, input: action.input }, browser);
+    const sign: ActionContext['sign'] = (request, origin = { method, input: action.input }) =>
+      session.confirm(request, origin, browser);
     const callApproved = approvingCaller(session, browser);
     return action.run({ api: session.client, values, plan, progress: browser.progress, sign, callApproved });
   }
@@ -49,13 +50,14 @@ export async function perform(
 function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {
   return async (method, input) => {
     const result = await session.client.call(method, input, { timeoutMs: 0 });
-    const request = (result as { readonly request?: unknown } | null)?.request;
-    if (typeof request !== 'string') return result;
-    await session.confirm(request, { method, input }, browser);
-    const { message, tone } = await awaitRequest(session, request, '');
-    if (tone !== 'active') return result;
-    const next = `${message} If the problem remains after that, use its button again.`;
-    throw new Fault('RN-ACT-004', 'a step has not finished yet', { next });
+    const { request: only, requests = [only] } = (result ?? {}) as { request?: unknown; requests?: unknown[] };
+    for (const request of requests.filter((each) => typeof each === 'string')) {
+      await session.confirm(request, { method, input }, browser);
+      const { message, tone } = await awaitRequest(session, request, '');
+      const next = `${message} If the problem remains after that, use its button again.`;
+      if (tone === 'active') throw new Fault('RN-ACT-004', 'a step has not finished yet', { next });
+    }
+    return result;
   };
 }
 

@@ -24,6 +24,7 @@ import type { Challenge, Hello } from './panels/protocol.ts';
 import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
 import { Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
+import { forPage } from './wording.ts';
 
 export interface Logins {
   sessionOf(headers: IncomingHttpHeaders): Session | undefined;
@@ -62,6 +63,8 @@ const click = z.object({
 });
 
 const LARGE_BODIES = ['preview', 'action', 'upload-complete'];
+/** What a person approves, wrote or searches for is never reworded. */
+const VERBATIM_PANELS = ['approvals', 'logs', 'tasks', 'files'];
 
 const NONE = ["'none'"];
 const SELF = ["'self'"];
@@ -70,7 +73,7 @@ const HEADERS = secureHeaders({
     defaultSrc: NONE,
     scriptSrc: SELF,
     styleSrc: SELF,
-    imgSrc: SELF,
+    imgSrc: [...SELF, 'data:'],
     connectSrc: SELF,
     baseUri: NONE,
     formAction: NONE,
@@ -88,11 +91,13 @@ export async function createApplication(features: readonly Feature[], logins: Lo
   for (const [path, { type, body }] of Object.entries(await pageFiles()))
     app.get(path, (c) => send(c, 200, type, body));
   addLoginRoutes(app, logins);
-  addSessionRoutes(app, features, logins);
+  const contracts = await Promise.all(features.map(async (feature) => (await feature.contract?.())?.contract));
+  const methods = new Set(contracts.flatMap((each) => Object.keys({ ...each?.api, ...each?.rpc, ...each?.streams })));
+  addSessionRoutes(app, features, logins, methods);
   app.onError((error, c) => {
     if (error instanceof HTTPException)
       return sendJson(c, error.status, { error: { message: error.message, next: '' } });
-    return sendJson(c, isFault(error) ? 422 : 500, { error: errorReport(error) });
+    return sendJson(c, isFault(error) ? 422 : 500, { error: forPage(errorReport(error), methods) });
   });
   // Replacing the global Request and Response would affect every other user of fetch in the process.
   return getRequestListener(app.fetch, { overrideGlobalObjects: false });
@@ -114,7 +119,12 @@ function addLoginRoutes(app: Hono<HttpEnv>, logins: Logins): void {
   });
 }
 
-function addSessionRoutes(app: Hono<HttpEnv>, features: readonly Feature[], logins: Logins): void {
+function addSessionRoutes(
+  app: Hono<HttpEnv>,
+  features: readonly Feature[],
+  logins: Logins,
+  methods: Set<string>,
+): void {
   const visitors = new WeakMap<Session, Promise<Visitor>>();
   const downloads = new Downloads();
   const visitorOf = (c: Context<HttpEnv>): Promise<Visitor> => {
@@ -133,10 +143,14 @@ function addSessionRoutes(app: Hono<HttpEnv>, features: readonly Feature[], logi
     const bytesMax = LARGE_BODIES.includes(name) ? UI_LIMITS.formBytesMax : UI_LIMITS.bodyBytesMax;
     app.post(`/api/${name}`, async (c) => {
       const visitor = await visitorOf(c);
-      return sendJson(c, 200, await handle(await readJson(c, schema, bytesMax), visitor, c.req.raw.signal));
+      const input = await readJson(c, schema, bytesMax);
+      const response = await handle(input, visitor, c.req.raw.signal);
+      const panel = route.safeParse(input).data?.panel ?? click.safeParse(input).data?.route.panel;
+      return sendJson(c, 200, VERBATIM_PANELS.includes(panel ?? '') ? response : forPage(response, methods));
     });
   };
   post('page', route, (input, { pages }, signal) => pages.render(input, signal));
+  post('icon', z.object({ app: text }), (input, { session }) => session.client.call('catalog.icon', input));
   post('form', click, async (input, { pages }, signal) => (await pages.findAction(input, signal)).form?.() ?? []);
   post('preview', click, async (input, { pages }, signal) => {
     const { preview } = await pages.findAction(input, signal);

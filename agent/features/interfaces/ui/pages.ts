@@ -17,7 +17,7 @@ import { alertsPanel } from './panels/alerts.ts';
 import { approvalsPanel } from './panels/approvals.ts';
 import { logsPanel, timelinePanel } from './panels/logs.ts';
 import { overviewPanel } from './panels/overview.ts';
-import { type CorePanel, failureBlock, type Snapshot, type Tiles } from './panels/shared.ts';
+import { type Blocks, type CorePanel, failureBlock, type Snapshot, type Tiles } from './panels/shared.ts';
 import { tasksPanel } from './panels/tasks.ts';
 import { trustPanel } from './panels/trust.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
@@ -28,9 +28,12 @@ import type { Session } from './session.ts';
 
 /** The browser draws it from the list of panels. */
 const morePanel: CorePanel = { id: MORE_PANEL, title: 'More', load: () => Promise.resolve([{ kind: 'toolbar' }]) };
+const setupPanel: CorePanel = { id: 'setup', title: 'Set-up', load: ({ checklist }) => checklist() };
+const CHECKLIST = ['disks', 'backups', 'receivers', 'recovery'];
 
 const CORE_PANELS = [
   appsPanel,
+  setupPanel,
   catalogPanel,
   overviewPanel,
   alertsPanel,
@@ -142,16 +145,14 @@ export class Pages {
         await Promise.all(this.#panels.map(async (each) => (await each.tile?.(api).catch(() => undefined)) ?? []))
       ).flat();
     const timeZone = knownTimeZone(asked);
-    return found.load({
-      ...snapshot,
-      api,
-      item,
-      query,
-      sinceMs,
-      tiles,
-      timeZone,
-      formatDate: (at) => formatDate(at, systemClock.wall(), timeZone),
-    });
+    const dateOf = (at: number): string => formatDate(at, systemClock.wall(), timeZone);
+    const request = { ...snapshot, api, item, query, sinceMs, timeZone, formatDate: dateOf };
+    const parts = CHECKLIST.flatMap((id) => this.#panels.filter((each) => each.id === id));
+    const checklist = async (): Promise<Blocks> =>
+      (
+        await Promise.all(parts.map(async (each) => (await each.checklist?.(request).catch(failureBlock)) ?? []))
+      ).flat();
+    return found.load({ ...request, tiles, checklist });
   }
 
   #withButtons(block: PageBlock<Action>): PageBlock {
@@ -160,7 +161,10 @@ export class Pages {
       ...rest
     }: Part): Omit<Part, 'actions'> & { actions: Button[] } => ({
       ...rest,
-      actions: actions.filter(({ method }) => this.#mayCall(method)).map(buttonOf),
+      actions: actions
+        .filter(({ method }) => this.#mayCall(method))
+        .map(buttonOf)
+        .filter(({ id }, index, all) => all.findIndex((each) => each.id === id) === index),
     });
     if (block.kind === 'table') return { ...block, rows: block.rows.map(convert) };
     if (block.kind === 'cards') return { ...block, cards: block.cards.map(convert) };
@@ -219,7 +223,7 @@ function buttonOf(action: Action): Button {
 /** The start page shows the problems, also when its panel fails. Backups repeats its own, such as an overdue run. */
 function problemBlocks(api: ApiCaller, { panel, item }: Route, { status }: Snapshot): readonly PageBlock<Action>[] {
   if (panel === 'backups') {
-    const problems = status.problems.filter(({ code }) => code.startsWith('BACKUP_'));
+    const problems = status.problems.filter(({ code }) => /^(?:BACKUP|RESTORE)_/.test(code));
     return [{ kind: 'notices', notices: problems.map((problem) => noticeOf(api, problem)) }];
   }
   return panel === START_PANEL && item === undefined ? [{ kind: 'notices', notices: problemNotices(api, status) }] : [];

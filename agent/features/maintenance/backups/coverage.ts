@@ -127,6 +127,7 @@ export function restoreProblem(
 ): Problem[] {
   const names = missing.filter((title) => !services.some((name) => title === `${SERVICE} ${name}`));
   if (isFinished && names.length + more === 0) return [];
+  const dismissed = { from, isSuccessor: false, isFinished: true, missing: [], more: 0 };
   const hidden = names.slice(NAMES_SHOWN).length + more;
   const list = [...names.slice(0, NAMES_SHOWN), ...(hidden > 0 ? [`${hidden} more`] : [])].join(', ');
   return [
@@ -135,7 +136,7 @@ export function restoreProblem(
       severity: 'warning',
       scope: 'mesh',
       text: `the restore from ${from} ${isFinished ? `left out ${list}` : 'has not finished'}`,
-      ...advise`Run it again, in a terminal or with --yes. To do without the rest, run ${remedy('dismisses', 'backup restore --dismiss', null, { role: 'admin-key' })}.`,
+      ...advise`Run it again (in a script, with --yes). To do without the rest, run ${remedy('dismisses', 'backup restore --dismiss', ['backups.record-restore', dismissed], { role: 'admin-key' })}.`,
     },
   ];
 }

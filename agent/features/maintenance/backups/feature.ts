@@ -5,7 +5,7 @@ import { ANY_NODE, SCHEDULES, secretOf, SERVICE_DEFINITIONS } from './keys.ts';
 
 export const backups: Feature = {
   name: 'backups',
-  requires: ['approvals', 'ingress', 'objects', 's3', 'secrets', 'services', 'status', 'volumes', 'workflows'],
+  requires: ['approvals', 'disks', 'ingress', 'objects', 's3', 'secrets', 'services', 'status', 'volumes', 'workflows'],
   commands: (features) => commandsFor(() => Promise.resolve(features)),
   backup: () => import('./backup.ts'),
   failoverSecrets: ({ store }) =>

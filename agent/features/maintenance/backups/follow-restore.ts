@@ -42,6 +42,11 @@ export async function collect(
   return found;
 }
 
+export async function summaryOf(api: ApiCaller, job: { node: string; id: string }): Promise<RestoreSummary> {
+  for await (const event of api.stream('backups.follow-restore', job)) if (event.kind === 'plan') return event.summary;
+  throw new Fault(errors['RN-BACKUP-011'], 'the node did not send the plan');
+}
+
 /** Starts or resumes it. Of the requests that add an operator, it signs only those in the confirmed summary. */
 export async function runRestore(
   api: ApiCaller,

@@ -1,41 +1,62 @@
 /** Backups on the web page. */
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
+import { backupDiskActions } from '#agent/features/maintenance/disks/public/actions.ts';
 import type {
+  Block,
   Action,
   ActionContext,
   ActionResult,
   Cell,
+  Entries,
   Panel,
   PanelRequest,
   Row,
 } from '#agent/platform/contract/panel.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { problemOf } from './report.ts';
 import type { AppBackup, Destination } from './contract.ts';
 import { filesPanel } from './files-panel.ts';
-import { PLAIN_RESTIC } from './restic/instructions.ts';
 import { followRun } from './follow-run.ts';
+import { restoreMeshAction, resumeAction } from './restore-actions.ts';
+import { keyAction, scheduleAction } from './set-up-actions.ts';
 
 const NEVER: Cell = { text: 'never', tone: 'warning' };
+const MISSING: Cell = { text: 'not yet', tone: 'warning' };
 
 export const panels: readonly Panel[] = [
   {
     id: 'backups',
     title: 'Backups',
+    async checklist({ api }) {
+      const hasKey = (await api.call('backups.recovery-key', {})).key !== null;
+      const scheduled = (await api.call('backups.list', {})).filter(({ schedule }) => schedule !== null);
+      const entries: Entries = [
+        ['Recovery key', hasKey ? { text: 'made', tone: 'good' } : MISSING],
+        ...(scheduled.length === 0 ? [['Daily backup', MISSING] as const] : []),
+        ...scheduled.map((each) => [each.path, outcomeOf(each)] as const),
+      ];
+      const actions = hasKey
+        ? [...(await backupDiskActions(api, false)), scheduleAction(api)]
+        : [keyAction(api, false)];
+      return [{ kind: 'details', title: 'Backup', entries, actions }];
+    },
     async load(request) {
       const { api } = request;
       const [destinations, apps] = await Promise.all([api.call('backups.list', {}), api.call('backups.apps', {})]);
       const links = [
         { label: 'Browse files', panel: filesPanel.id, method: 'backups.files' },
+        { label: 'Set-up', panel: 'setup' },
         { label: 'Recovery', panel: 'recovery' },
       ] as const;
+      const actions = (await api.call('backups.restores', {})).map((each) => resumeAction(request, each));
       return [
-        { kind: 'toolbar', links: destinations.length === 0 ? [] : links },
+        { kind: 'toolbar', links: destinations.length === 0 ? links.slice(1) : links, actions },
         {
           kind: 'table',
           title: 'Targets',
           columns: ['Target', 'Last run', 'Last good run', 'Size', 'Every', 'Made by', 'Note'],
           rows: destinations.map(targetRow),
-          empty:
-            'Nothing is backed up. Schedule a backup with `robonet backup run /mnt/usb/backup --on NODE --every 1d`.',
+          empty: 'Nothing is backed up. Schedule a backup under Set-up.',
         },
         {
           kind: 'table',
@@ -52,23 +73,36 @@ export const panels: readonly Panel[] = [
     id: 'recovery',
     title: 'Recovery',
     parent: 'backups',
-    async load({ api }) {
+    checklist: async (request) => [await restoreBlock(request)],
+    async load(request) {
+      const { api } = request;
       const targets = (await api.call('backups.list', {})).map(({ host, path }) => `${path} (${host})`);
-      const restore =
-        'Provision new machines, and run:\n  robonet backup restore --from TARGET --key-file recovery.key';
-      return [
-        {
-          kind: 'text',
-          title: 'Keep this with your recovery key',
-          text: ['Targets:', ...targets, '', restore].join('\n'),
-        },
-        { kind: 'text', title: 'Without a mesh', text: PLAIN_RESTIC.join('\n') },
-      ];
+      const entries = [
+        ['Keep these targets with it', targets.join('\n')],
+        ['Without a mesh', "The key's file says how to get your files with the program restic."],
+      ] as const;
+      const actions = [keyAction(api, (await api.call('backups.recovery-key', {})).key !== null)];
+      return [await restoreBlock(request), { kind: 'details', title: 'Recovery key', entries, actions }];
     },
   },
 ];
 
-function targetRow({ host, path, schedule, lastGood, lastFailure }: Destination): Row {
+async function restoreBlock(request: PanelRequest): Promise<Block> {
+  const entries = [['You need', 'Its backup and its recovery key. Restore it before you make a new key.']] as const;
+  const actions = [...(await backupDiskActions(request.api, true)), restoreMeshAction(request)];
+  return { kind: 'details', title: 'Replacing a lost mesh?', entries, actions };
+}
+
+function outcomeOf(backup: Destination): Cell {
+  const link = { panel: 'backups' };
+  if (backup.lastFailure !== null) return { text: 'failed', tone: 'critical', link };
+  if (backup.lastGood === null) return { text: 'not finished', tone: 'warning' };
+  const hasProblem = problemOf(backup, systemClock.wall()) !== undefined;
+  return hasProblem ? { text: 'needs attention', tone: 'warning', link } : { text: 'succeeded', tone: 'good' };
+}
+
+function targetRow(backup: Destination): Row {
+  const { host, path, schedule, lastGood, lastFailure } = backup;
   const start = (label: string, drill: boolean, confirm: string): Action => ({
     label,
     method: 'backups.run',
@@ -77,12 +111,11 @@ function targetRow({ host, path, schedule, lastGood, lastFailure }: Destination)
     run: (context) => runBackup(context, { host, path }, drill),
   });
   const omitted = (lastGood?.omitted ?? []).join('; ');
-  const outcome: Cell =
-    lastGood === null ? { text: 'not finished', tone: 'warning' } : { text: 'succeeded', tone: 'good' };
+  const question = `End the backups to ${path}? Its files stay.`;
   return {
     cells: [
       path,
-      lastFailure === null ? outcome : { text: 'failed', tone: 'critical' },
+      outcomeOf(backup),
       lastGood === null ? NEVER : { value: lastGood.at, unit: 'time' },
       { value: lastGood?.bytes ?? null, unit: 'bytes' },
       schedule === null ? 'not scheduled' : { value: schedule.everyMs, unit: 'ms' },
@@ -99,6 +132,7 @@ function targetRow({ host, path, schedule, lastGood, lastFailure }: Destination)
               true,
               `Back up to ${path}, then start a copy of each app from that backup? The real apps keep running.`,
             ),
+            { label: 'End', method: 'backups.forget', input: { node: host, path }, confirm: question, danger: true },
           ],
   };
 }

@@ -17,7 +17,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { collect, type Collected, type Follower, runRestore } from './follow-restore.ts';
+import { collect, type Collected, type Follower, runRestore, summaryOf } from './follow-restore.ts';
 import { keysOf, withBackup } from './open-backup.ts';
 import { keepInherited } from './recovery-key.ts';
 import { apply, isOfFiles, pin, prepare, titlesOf, verify } from './restoration.ts';
@@ -199,12 +199,7 @@ export async function resume(invocation: Invocation, context: VerbContext): Prom
 async function resumeOne({ node, id, failure }: RestoreOperation, command: Command): Promise<number> {
   const { invocation, context } = command;
   const client = clientFor(invocation);
-  let summary: RestoreSummary | undefined;
-  for await (const event of client.stream('backups.follow-restore', { node, id }, patient(context))) {
-    if (event.kind === 'plan') summary = event.summary;
-    break;
-  }
-  if (summary === undefined) throw new Fault(errors['RN-BACKUP-011'], 'the node did not send the plan');
+  const summary = await summaryOf(client, { node, id });
   // One that is running was confirmed, but this computer signs no new operator unseen.
   await confirmPlan(summary, failure !== null || summary.operators.length > 0, command);
   return showResult(

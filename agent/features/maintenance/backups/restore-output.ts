@@ -18,18 +18,19 @@ export function describeDate({ at, newer }: Pick<RestoreSummary, 'at' | 'newer'>
   );
 }
 
-export function showPlan(summary: RestoreSummary, withSteps: boolean, { output }: VerbContext): void {
-  const { notes, steps, failed, operators } = summary;
-  output.note(describeDate(summary), ...notes.map(printable));
-  if (!withSteps || steps.length === 0) return;
-  // The node words the steps, so what this computer will sign is stated from the data.
+/** The node words the steps, so what the client will sign is stated from the data. */
+export function planLines({ steps, operators }: RestoreSummary): string[] {
   const signed = operators.map(
     ({ name, role, key }) => `restore operator ${name}, with the role ${role} for the key ${key}`,
   );
-  const lines = [
-    ...new Set([...steps, ...signed]),
-    ...failed.map(({ name, error }) => `CANNOT restore ${name}: ${error}`),
-  ];
+  return [...new Set([...steps, ...signed])];
+}
+
+export function showPlan(summary: RestoreSummary, withSteps: boolean, { output }: VerbContext): void {
+  const { notes, steps, failed } = summary;
+  output.note(describeDate(summary), ...notes.map(printable));
+  if (!withSteps || steps.length === 0) return;
+  const lines = [...planLines(summary), ...failed.map(({ name, error }) => `CANNOT restore ${name}: ${error}`)];
   output.note('The plan:', ...lines.map((text) => printable(`  ${text}`)));
 }
 

@@ -18,6 +18,11 @@ export const contract = {
       risk: 'policy',
       input: useRequest,
     },
+    'disks.mount': {
+      summary: 'Mount or format a disk for backups, and mount it whenever it is plugged in.',
+      risk: 'policy',
+      input: useRequest,
+    },
     'disks.control': {
       summary: 'Resume or cancel a move to another disk.',
       risk: 'policy',

@@ -12,6 +12,9 @@ import { DISKS, type Disks } from './port.ts';
 
 const RETRY_MS = 20 * SECOND;
 
+const mounted = z.object({ path: z.string(), device: z.object({ uuid: z.string(), name: z.string() }) });
+export type Mounted = z.infer<typeof mounted>;
+
 export class Mounts {
   devices: readonly Device[] = [];
   /** Why a disk that is needed and plugged in could not be mounted. */
@@ -20,6 +23,7 @@ export class Mounts {
   readonly #port: Disks;
   /** By the UUID of a replaced disk, the services whose volumes it held. */
   readonly #abandoned: StateFile;
+  readonly #backupDisks: StateFile;
   readonly #queue = new Semaphore(1);
   #last: { readonly state: string; readonly at: number } | undefined;
 
@@ -27,6 +31,7 @@ export class Mounts {
     this.#platform = platform;
     this.#port = platform.machine.use(DISKS);
     this.#abandoned = platform.state.file({ name: 'abandoned.json', isCache: true });
+    this.#backupDisks = platform.state.file({ name: 'backup-disks.json', isCache: true });
   }
 
   /** Reading a disk starts processes and wakes it, so that happens only after a change, or after `ageMsMax`. */
@@ -42,7 +47,7 @@ export class Mounts {
       await this.#describe([...attached.keys()]);
       this.failure = undefined;
       // A disk that cannot be mounted must not keep its replacement from being mounted.
-      for (const disk of wanted)
+      for (const disk of [...wanted, ...this.#kept()])
         await this.#mount(disk, [...attached.keys()]).catch((error: unknown) => {
           this.failure = messageOf(error);
         });
@@ -56,9 +61,20 @@ export class Mounts {
 
   /** Unmounts a disk that the agent has mounted, unless it is needed. */
   async release(disk: Pick<ChosenDisk, 'path' | 'device'> | null | undefined): Promise<void> {
-    if (disk?.device === undefined || this.#wanted().some((each) => each?.path === disk.path)) return;
+    if (disk?.device === undefined || [...this.#wanted(), ...this.#kept()].some((each) => each?.path === disk.path))
+      return;
     await this.#port.mount(disk.path, null);
     await this.refresh(0);
+  }
+
+  /** Mounts it from now on. */
+  keep(disk: Mounted): Promise<void> {
+    this.#backupDisks.writeJson([...this.#kept().filter(({ path }) => path !== disk.path), disk]);
+    return this.refresh(0);
+  }
+
+  #kept(): readonly Mounted[] {
+    return this.#backupDisks.readJson((json) => z.array(mounted).parse(json)).value ?? [];
   }
 
   noteAbandoned(uuid: string, services: readonly string[]): void {
@@ -83,11 +99,11 @@ export class Mounts {
     return [choice, move?.from, move?.to].filter((disk) => disk !== undefined);
   }
 
-  async #mount(disk: Choice, attached: readonly string[]): Promise<void> {
+  async #mount(disk: Choice | Mounted, attached: readonly string[]): Promise<void> {
     if (disk?.device === undefined) return;
     const { uuid, name } = disk.device;
     const found = this.withUuid(uuid);
-    const isPresent = this.#platform.dataDisk.isPresent(disk);
+    const isPresent = !('id' in disk) || this.#platform.dataDisk.isPresent(disk);
     if (isPresent && found.some(({ mountedAt }) => mountedAt !== null)) return;
     if (found.length > 1) throw new Error(`the disk ${name} and a clone of it are both plugged in; unplug one`);
     await this.#port.mount(disk.path, found[0]?.device ?? null);

@@ -1,16 +1,32 @@
 /** Disks on the web page. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Block, Panel, Row } from '#agent/platform/contract/panel.ts';
+import type { Block, Cell, Panel, Row } from '#agent/platform/contract/panel.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeDisks } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
-import { controlMoveAction, useDiskAction } from './public/actions.ts';
+import { controlMoveAction, disksOfMesh, useDiskAction } from './public/actions.ts';
 import { describeContents, requestFor, roleOf, usableOn } from './public/use-disk.ts';
 
 export const panels: readonly Panel[] = [
   {
     id: 'disks',
     title: 'Disks',
+    async checklist({ api }) {
+      const reports = await disksOfMesh(api);
+      const actions = reports
+        .filter(({ path, move }) => path === null && move === null)
+        .flatMap((report) =>
+          report.disks
+            .filter((disk) => roleOf(report, disk) === 'unused')
+            .map((disk) => ({
+              ...useDiskAction(api, report.node, requestFor(disk, false)),
+              label: `Keep the data of ${report.node} on ${disk.name}`,
+            })),
+        );
+      return [
+        { kind: 'details', title: 'Data disk', entries: reports.map((each) => [each.node, stateOf(each)]), actions },
+      ];
+    },
     async load({ api }) {
       const load = (node: string): Promise<readonly Block[]> =>
         api.call('disks.list', { node }).then(
@@ -22,6 +38,13 @@ export const panels: readonly Panel[] = [
     },
   },
 ];
+
+function stateOf({ path, place, problem, move }: NodeDisks): Cell {
+  if (move !== null) return { text: describeMove(move), tone: move.failure === null ? 'active' : 'warning' };
+  if (problem !== null) return { text: problem, tone: 'critical' };
+  if (path !== null) return { text: `On ${place}`, tone: 'good' };
+  return { text: 'On the system disk. If that is a card, plug in a USB disk.', tone: 'muted' };
+}
 
 function blocksOf(api: ApiCaller, report: NodeDisks): readonly Block[] {
   const { node, move, problem } = report;
@@ -39,10 +62,7 @@ function blocksOf(api: ApiCaller, report: NodeDisks): readonly Block[] {
     {
       kind: 'details',
       title: node,
-      entries: [
-        ['Data', problem === null ? `on ${report.place}` : { text: problem, tone: 'critical' }],
-        ['Move', move && { text: describeMove(move), tone: move.failure === null ? 'active' : 'warning' }],
-      ],
+      entries: [['Data', stateOf(report)]],
       actions: move === null || move.step === 'cleaning' ? [] : controls.map((each) => controlMoveAction(node, each)),
     },
     {

@@ -5,12 +5,12 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeDisks, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
-import { Mounts } from './mounts.ts';
+import { type Mounted, Mounts } from './mounts.ts';
 import { Mover } from './mover.ts';
 import { checkBeforeErasing, mountPointOf, planMove, volumesOf } from './plan.ts';
 import { DISKS } from './port.ts';
 import { problemsOf } from './problems.ts';
-import { describeUse, findDisk, refusal, usableOn } from './public/use-disk.ts';
+import { describePreparation, describeUse, findDisk, refusal, usableOn } from './public/use-disk.ts';
 
 const WATCH_MS = 5 * SECOND;
 const LIST_VALID_MS = 30 * SECOND;
@@ -52,15 +52,9 @@ export function start(platform: Platform): Service<'disks'> {
       disks: mounts.devices,
     };
   };
-  const use = async (request: UseRequest): Promise<void> => {
-    const { disk: device, erase, replace } = request;
-    const before = await report(0);
-    describeUse(before, request);
-    if (device === 'system') return mover.begin({ path: null, replace });
-    if (erase !== undefined) {
-      await checkBeforeErasing(platform, findDisk(before, device), replace);
-      await machine.use(DISKS).format(device, erase);
-    }
+  const prepare = async (before: NodeDisks, { disk: device, erase }: UseRequest): Promise<Mounted> => {
+    describePreparation(before, device, erase);
+    if (erase !== undefined) await machine.use(DISKS).format(device, erase);
     const disk = findDisk(erase === undefined ? before : await report(0), device);
     const usable = usableOn(disk);
     if (usable?.uuid == null) throw refusal(`${device} did not keep its new file system`, 'Use another disk.');
@@ -69,6 +63,15 @@ export function start(platform: Platform): Service<'disks'> {
       throw refusal(`${device} is a clone of another disk that is plugged in`, 'Unplug that one, or add --erase.');
     const target = { path: mountPointOf(uuid), device: { uuid, name: disk.name } };
     await machine.use(DISKS).mount(target.path, usable.device);
+    return target;
+  };
+  const use = async (request: UseRequest): Promise<void> => {
+    const { disk: device, erase, replace } = request;
+    const before = await report(0);
+    describeUse(before, request);
+    if (device === 'system') return mover.begin({ path: null, replace });
+    if (erase !== undefined) await checkBeforeErasing(platform, findDisk(before, device), replace);
+    const target = await prepare(before, request);
     try {
       await mover.begin({ path: target.path, replace }, target.device);
     } catch (error) {
@@ -89,6 +92,10 @@ export function start(platform: Platform): Service<'disks'> {
     rpc: { 'disks.report': () => report(LIST_VALID_MS) },
     operations: {
       'disks.use': (request) => use(request).then(() => 'the move has begun'),
+      'disks.mount': async (request) => {
+        await mounts.keep(await prepare(await report(0), request));
+        return 'mounted';
+      },
       'disks.control': async ({ action }) => {
         if (action === 'resume') mover.resume();
         else await mover.cancel();

@@ -9,6 +9,7 @@ export const alerts: Feature = {
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   background: true,

@@ -1,24 +1,19 @@
 /** `robonet alerts rules`, `apply` and `test`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { isPluginMetric } from '#agent/features/monitoring/metrics/public/catalog.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
-import { formatProblems } from '#core/node/user-files/problem.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
-import { readRulesFile } from './rules-file.ts';
+import { sendTest, settingsIn } from './operations.ts';
 import { conditionText } from './rules.ts';
-
-const POLL_MS = 200;
 
 export async function showRules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
@@ -41,21 +36,13 @@ export async function applyRules(invocation: Invocation, context: VerbContext): 
   const dryRun = invocation.flag('dryRun');
   const file = readTextFile(path, LIMITS.fileBytesMax);
   if (file.kind === 'problem') throw new Fault(errors['RN-ALERT-001'], `cannot read ${path}: ${file.why}`);
-  const pluginMetrics = file.text.includes('robonet_plugin')
-    ? (await client.call('plugins.metrics', {}, { signal })).filter(isPluginMetric)
-    : [];
-  const reading = readRulesFile(file.text, (await client.call('status', {}, { signal })).nodes, pluginMetrics);
-  if ('problems' in reading) throw new Fault(errors['RN-ALERT-001'], formatProblems(path, reading.problems));
-  const { request = null, ...value } = await client.call(
-    'alerts.apply',
-    { settings: reading.settings, dryRun },
-    { signal },
-  );
+  const settings = await settingsIn(client, path, file.text);
+  const { request = null, ...value } = await client.call('alerts.apply', { settings, dryRun }, { signal });
   print(await approved(client, { request, value }, context), output);
   output.note(
     dryRun
       ? 'The file is valid. Nothing was changed.'
-      : `Applied.${reading.settings.receivers.length > 0 ? ' Try the receivers with `robonet alerts test`.' : ''}`,
+      : `Applied.${settings.receivers.length > 0 ? ' Try the receivers with `robonet alerts test`.' : ''}`,
   );
   return undefined;
 }
@@ -76,18 +63,7 @@ export async function takeOver(
 }
 
 export async function testReceivers(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
-  const client = clientFor(invocation);
-  const { id, receivers } = await client.call(
-    'alerts.notify',
-    { source: 'test', summary: 'This is a test notification.', severity: 'critical' },
-    { signal },
-  );
-  const deadline = systemClock.mono() + 3 * LIMITS.deliveryTimeoutMs;
-  let pending: OutputOf<Api['alerts.deliveries']>['pending'];
-  do {
-    await systemClock.sleep(POLL_MS, { signal });
-    ({ pending } = await client.call('alerts.deliveries', { id }, { signal }));
-  } while (pending.some(({ error }) => error === null) && systemClock.mono() < deadline);
+  const { id, receivers, pending } = await sendTest(clientFor(invocation), { signal });
   output.document('alert-test', { id, receivers, pending });
   if (receivers.length === 0)
     output.line('There is no receiver, or all alerts are silenced. See `robonet alerts apply --help`.');

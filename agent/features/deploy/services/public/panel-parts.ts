@@ -149,7 +149,7 @@ function newFieldSentence({ container, field, key, after }: FieldDiff): string |
   return field === 'mounts' ? `Container ${container} gets ${key} from ${after}.` : undefined;
 }
 
-function fieldSentence({ container, field, key, before, after }: FieldDiff): string {
+export function fieldSentence({ container, field, key, before, after }: FieldDiff): string {
   // The values of a service's own fields carry their unit.
   const withoutUnit = container === undefined ? field.replace(/(?:Ms|Bytes)$/, '') : field;
   const words = FIELD_WORDS[field] ?? withoutUnit.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);

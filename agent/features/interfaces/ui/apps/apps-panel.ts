@@ -30,12 +30,18 @@ export const appsPanel: CorePanel = {
       ],
     });
     return [
-      { kind: 'cards', title: 'Apps', cards: apps.map(cardOf), empty: 'No apps yet.' },
+      {
+        kind: 'cards',
+        title: 'Apps',
+        cards: apps.map(cardOf),
+        empty: 'No apps yet. The steps below keep their data safe.',
+      },
       {
         kind: 'toolbar',
         links: [{ label: 'Install an app', panel: 'catalog', method: 'services.deploy' }],
         actions: [pasteAction(api)],
       },
+      ...(apps.length === 0 ? await request.checklist() : []),
     ];
   },
 };

@@ -6,8 +6,7 @@ import { time } from '../panels/shared.ts';
 import { installAction, NAME_FIELD, pasteAction } from './changes.ts';
 import { removedAppsTable } from './removed.ts';
 
-const NO_CATALOG =
-  'This mesh has no catalogue yet. An admin can add one in the CasaOS format, here or with `robonet app catalog add`.';
+const NO_CATALOG = 'This mesh has no catalogue yet. An admin can add one in the CasaOS format.';
 
 const addCatalog: Action = {
   label: 'Add a catalogue',
@@ -31,12 +30,16 @@ export const catalogPanel: Panel = {
   async load(request) {
     const { api, item, query } = request;
     if (item !== undefined) return entryPage(request, item);
-    const [catalogs, { apps, unfit }, removed] = await Promise.all([
+    const [catalogs, all, removed] = await Promise.all([
       api.call('catalog.list', {}),
-      api.call('catalog.search', { query }),
+      api.call('catalog.search', {}),
       removedAppsTable(api),
     ]);
-    const cards = apps.map(({ id, title, tagline }) => ({
+    const categories = Map.groupBy(all.apps, ({ category }) => category || 'Others');
+    const filters = [...categories.keys()].sort();
+    const { apps, unfit } = query === '' ? all : await api.call('catalog.search', { query });
+    const cards = (categories.get(query) ?? apps).map(({ id, title, tagline }) => ({
+      icon: id,
       title,
       note: tagline,
       link: { panel: 'catalog', item: id },
@@ -65,7 +68,7 @@ export const catalogPanel: Panel = {
     return [
       { kind: 'toolbar', actions: [pasteAction(api), addCatalog] },
       ...(removed.rows.length > 0 && query === '' ? [removed] : []),
-      { kind: 'cards', title: 'Apps to install', cards, empty: catalogs.length === 0 ? NO_CATALOG : noMatch },
+      { kind: 'cards', title: 'Apps to install', cards, filters, empty: catalogs.length === 0 ? NO_CATALOG : noMatch },
       ...(rows.length === 0 ? [] : [table]),
     ];
   },

@@ -6,6 +6,7 @@ import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Cell, Entries } from '#agent/platform/contract/panel.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 
 export interface Facts {
   entriesOf(app: ServiceView): Entries;
@@ -22,10 +23,12 @@ const containersOf = ({ spec }: ServiceView): readonly ContainerSpec[] => Object
 /** A part that cannot be read is shown as unknown, and the apps stay listed. */
 export async function readFacts(api: ApiCaller, apps: readonly ServiceView[]): Promise<Facts> {
   const images = [...new Set(apps.flatMap(containersOf).map(({ image }) => image))];
+  const failedForAll = (error: unknown): { name: string; failure: string }[] =>
+    apps.filter((app) => containersOf(app).length > 0).map(({ name }) => ({ name, failure: messageOf(error) }));
   const [backups, newest, offers] = await Promise.all([
     api.call('backups.apps', {}).catch(() => undefined),
     images.length === 0 ? undefined : api.call('images.newest', { images }).catch(() => undefined),
-    images.length === 0 ? undefined : api.call('services.catalog-updates', {}).catch(() => undefined),
+    images.length === 0 ? undefined : api.call('services.catalog-updates', {}).catch(failedForAll),
   ]);
   const checksOf = (app: ServiceView): readonly TagCheck[] => {
     const cause = offers?.find(({ name }) => name === app.name)?.failure;

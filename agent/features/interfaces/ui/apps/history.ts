@@ -1,14 +1,16 @@
 /** An app's data, and the versions and snapshots that it can return to. */
 import { describeSetAside } from '#agent/features/deploy/volumes/public/describe-restore.ts';
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { HistoryEntry, ServiceView } from '#agent/features/deploy/services/contract.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
 import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
-import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
+import { deployAction, fieldSentence } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Action, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
 
 const PAGE_ROWS = 5;
+const CHANGES_SHOWN = 3;
 const VERSION_STATES = {
   current: { text: 'current', tone: 'active' },
   replaced: { text: 'earlier', tone: 'muted' },
@@ -46,7 +48,8 @@ export async function volumesTable({ api }: PanelRequest, { name }: ServiceView)
 
 export async function versionsTable({ api, formatDate }: PanelRequest, { name }: ServiceView): Promise<Table> {
   const versions = await api.call('services.versions', { name });
-  const rows = versions.toReversed().map(({ version, at, state, images, snapshot }): Row => {
+  const history = await api.call('services.history', { name });
+  const rows = versions.toReversed().map(({ version, at, author, state, images, snapshot }): Row => {
     const rollBack = (label: string, data: string, withData = false): Action => {
       const request: DeployRequest = { name, target: { kind: 'rollback', version, withData } };
       const summary = `Return ${name} to its version of ${at === null ? 'before' : formatDate(at)}. ${data}`;
@@ -62,6 +65,8 @@ export async function versionsTable({ api, formatDate }: PanelRequest, { name }:
       cells: [
         { value: at, unit: 'date' },
         VERSION_STATES[state],
+        describeChange(history, at),
+        author,
         { text: [...new Set(images.map(({ image }) => image))].join(', '), code: true },
       ],
       actions: state === 'current' || state === 'failed' ? [] : actions,
@@ -70,11 +75,26 @@ export async function versionsTable({ api, formatDate }: PanelRequest, { name }:
   return {
     kind: 'table',
     title: 'Versions',
-    columns: ['Deployed', 'State', 'Images'],
+    columns: ['Deployed', 'State', 'Change', 'By', 'Images'],
     rows,
     pageRows: PAGE_ROWS,
     empty: 'None is recorded.',
   };
+}
+
+/** Null if the history no longer has the definition before it. */
+function describeChange(history: readonly HistoryEntry[], at: number | null): string | null {
+  const index = history.findIndex((entry) => entry.at === at);
+  const after = history[index];
+  const before = history[index - 1]?.spec;
+  if (after?.action === 'created' || before === null) return 'Install it.';
+  if (after?.spec == null || before === undefined) return null;
+  const diffs = fieldDiffs(before, after.spec).filter(({ field }) => field !== 'generation');
+  const all = new Set(
+    diffs.map((each) => (/^secrets?$/.test(each.field) ? 'Store new private values.' : fieldSentence(each))),
+  );
+  const more = all.size > CHANGES_SHOWN ? ` And ${all.size - CHANGES_SHOWN} more.` : '';
+  return [...all].slice(0, CHANGES_SHOWN).join(' ') + more || 'Restart it.';
 }
 
 export async function snapshotsTable({ api, formatDate }: PanelRequest, { name, spec }: ServiceView): Promise<Table> {

@@ -1,6 +1,6 @@
 /** Buttons, and the message with their progress and result. */
 import { type ComponentChildren, createContext, type JSX } from 'preact';
-import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import type { Values } from '#agent/platform/contract/panel.ts';
 import type { Button, Message, Outcome, Route } from '../panels/protocol.ts';
 import { noticeOf, runJob } from './api.ts';
@@ -31,9 +31,9 @@ export function Buttons({
   const { press } = useContext(Controls);
   return (
     <span class="row">
-      {buttons.map((button) => (
+      {buttons.map((button, index) => (
         <button
-          key={button.label}
+          key={button.label + index}
           class={button.danger ? 'danger' : button.primary ? 'primary' : undefined}
           aria-label={subject && `${button.label} ${subject}`}
           onClick={() => press(button)}
@@ -54,13 +54,11 @@ interface Props {
 }
 
 export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.Element {
-  const [asking, setAsking] = useState<{ button: Button; draft: Values | undefined }>();
+  const [asking, setAsking] = useState<{ route: Route; button: Button; draft: Values | undefined }>();
   const [message, setMessage] = useState<Message & { code?: string | undefined }>();
   const running = useRef(new Set<string>());
   /** What was typed for an action that failed, so that it need not be typed again. */
   const drafts = useRef(new Map<string, Values>());
-  // A deferred effect could run after the first click on the new page, and close its dialog.
-  useLayoutEffect(() => setAsking(undefined), [route]);
   useEffect(() => {
     if (message !== undefined && document.activeElement === document.body) onFocusLost();
   });
@@ -88,30 +86,31 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
       onDone();
     }
   };
-  const run = async ({ id, label }: Button, values: Values, plan?: string): Promise<void> => {
+  const run = async (from: Route, { id, label }: Button, values: Values, plan?: string): Promise<void> => {
     if (running.current.has(id)) return;
     running.current.add(id);
-    const place = label + location.hash;
+    const place = label + hrefOf(from);
     const isDone = await track(`${label}: working…`, (progress) =>
-      runJob('action', { route, id, values, plan }, progress),
+      runJob('action', { route: from, id, values, plan }, progress),
     );
     if (!isDone) drafts.current.set(place, values);
     running.current.delete(id);
   };
   const press = (button: Button): void => {
-    const draft = drafts.current.get(button.label + location.hash);
-    drafts.current.clear();
-    if (button.confirm || button.fields || button.hasForm || button.hasPreview) setAsking({ button, draft });
-    else void run(button, {});
+    const place = button.label + hrefOf(route);
+    const draft = drafts.current.get(place);
+    drafts.current.delete(place);
+    if (button.confirm || button.fields || button.hasForm || button.hasPreview) setAsking({ route, button, draft });
+    else void run(route, button, {});
   };
   return (
     <Controls.Provider value={{ press, track }}>
       {children}
       {asking && (
         <ActionDialog
-          route={route}
+          hasLeft={asking.route !== route}
           {...asking}
-          onConfirm={(values, plan) => void run(asking.button, values, plan)}
+          onConfirm={(values, plan) => void run(asking.route, asking.button, values, plan)}
           onClose={() => setAsking(undefined)}
         />
       )}

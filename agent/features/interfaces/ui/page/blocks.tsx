@@ -52,7 +52,12 @@ function BlockView({ route, block }: { route: Route; block: PageBlock }): JSX.El
         </div>
       );
     case 'cards':
-      return <CardsView block={block} />;
+      return (
+        <>
+          {block.filters?.[1] && <Filters label={block.title} filters={block.filters} route={route} />}
+          <CardsView key={route.query} block={block} />
+        </>
+      );
     case 'table':
       return <TableView table={block} />;
     case 'chart':

@@ -1,11 +1,18 @@
 /** Cards, and the labelled values that they share with a block of details. */
 import type { JSX } from 'preact';
-import type { Cards, Entries } from '#agent/platform/contract/panel.ts';
+import { useEffect, useState } from 'preact/hooks';
+import type { Card, Cards, Entries } from '#agent/platform/contract/panel.ts';
 import type { Button } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
+import { post } from './api.ts';
 import { CellView, Prose } from './cell.tsx';
 import { isEmpty, textOf } from './format.ts';
 import { hrefOf } from './route.ts';
+
+const CARDS_AT_ONCE = 18;
+const icons = new Map<string, string | null>();
+/** One at a time, because a node without internet answers slowly, and the page needs the other connections. */
+let iconQueue = Promise.resolve();
 
 export function EntriesView({ entries = [] }: { entries: Entries | undefined }): JSX.Element | null {
   const filled = entries.filter(([, value]) => !isEmpty(value));
@@ -27,7 +34,27 @@ export function EntriesView({ entries = [] }: { entries: Entries | undefined }):
 const hueOf = (name: string): number =>
   Array.from(name).reduce((sum, each) => (sum * 31 + each.charCodeAt(0)) % 360, 0);
 
-export function CardsView({ block: { title, cards, empty } }: { block: Cards<Button> }): JSX.Element {
+function CardIcon({ title, icon: app }: Card<Button>): JSX.Element {
+  const [source, setSource] = useState(icons.get(app ?? ''));
+  useEffect(() => {
+    const hidden = new AbortController();
+    iconQueue = iconQueue.then(async () => {
+      if (app === undefined || hidden.signal.aborted) return;
+      if (!icons.has(app)) icons.set(app, await post<string | null>('icon', { app }).catch(() => null));
+      setSource(icons.get(app));
+    });
+    return () => hidden.abort();
+  }, [app]);
+  if (source) return <img class="app-icon" src={source} alt="" onError={() => setSource(null)} />;
+  return (
+    <span class="initial" aria-hidden="true" style={{ '--hue': String(hueOf(title)) }}>
+      {Array.from(title)[0]}
+    </span>
+  );
+}
+
+export function CardsView({ block: { title, cards, empty, filters } }: { block: Cards<Button> }): JSX.Element {
+  const [count, setCount] = useState(filters ? CARDS_AT_ONCE : Infinity);
   if (cards.length === 0)
     return (
       <p class="card empty">
@@ -35,13 +62,11 @@ export function CardsView({ block: { title, cards, empty } }: { block: Cards<But
       </p>
     );
   return (
-    <ul class="cards" aria-label={title}>
-      {cards.map((card) => (
+    <ul class={filters ? 'cards compact' : 'cards'} aria-label={title}>
+      {cards.slice(0, count).map((card) => (
         <li key={hrefOf(card.link)} class="card">
           <header>
-            <span class="initial" aria-hidden="true" style={{ '--hue': String(hueOf(card.title)) }}>
-              {Array.from(card.title)[0]}
-            </span>
+            <CardIcon {...card} />
             <h2>
               <a href={hrefOf(card.link)}>{card.title}</a>
             </h2>
@@ -56,6 +81,11 @@ export function CardsView({ block: { title, cards, empty } }: { block: Cards<But
           <Buttons buttons={card.actions} subject={card.title} />
         </li>
       ))}
+      {cards.length > count && (
+        <li class="rest">
+          <button onClick={() => setCount(count + CARDS_AT_ONCE)}>Show more ({cards.length - count})</button>
+        </li>
+      )}
     </ul>
   );
 }

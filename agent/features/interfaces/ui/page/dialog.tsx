@@ -10,13 +10,17 @@ import { NoticeView } from './notice.tsx';
 
 interface Props {
   route: Route;
+  /** The browser shows another page by now. */
+  hasLeft: boolean;
   button: Button;
   draft: Values | undefined;
   onConfirm: (values: Values, plan: string | undefined) => void;
   onClose: () => void;
 }
 
-export function ActionDialog({ route, button, draft = {}, onConfirm, onClose }: Props): JSX.Element {
+const presetOf = ({ value, choices }: Field): string => value ?? choices?.[0]?.value ?? '';
+
+export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, onClose }: Props): JSX.Element {
   const { id, label } = button;
   const dialog = useRef<HTMLDialogElement>(null);
   const planView = useRef<HTMLDivElement>(null);
@@ -25,7 +29,9 @@ export function ActionDialog({ route, button, draft = {}, onConfirm, onClose }: 
   const [preview, setPreview] = useState<Preview>();
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
   const [message, setMessage] = useState<Message>();
-  const values = Object.fromEntries(fields.map(({ name, value = '' }) => [name, typed[name] ?? value]));
+  const values = Object.fromEntries(fields.map((field) => [field.name, typed[field.name] ?? presetOf(field)]));
+  const shown = fields.filter(({ shownFor = '' }) => values[fields[0]?.name ?? '']?.startsWith(shownFor));
+  const isEdited = fields.some((field) => !field.choices && values[field.name] !== presetOf(field));
   const isBusy = message?.tone === 'active';
   const needsPlan = button.hasPreview && preview === undefined;
   const changesNothing = preview?.steps.length === 0;
@@ -49,15 +55,29 @@ export function ActionDialog({ route, button, draft = {}, onConfirm, onClose }: 
     else if (needsPlan && fields.length === 0) loadPlan();
   }, []);
   useEffect(() => {
-    (planView.current ?? dialog.current?.querySelector<HTMLElement>('input, textarea'))?.focus();
+    (planView.current ?? dialog.current?.querySelector<HTMLElement>('a, select, input, textarea'))?.focus();
   }, [preview, fields]);
+  useLayoutEffect(() => {
+    const ask = (event: Event): void => event.preventDefault();
+    if (isEdited) addEventListener('beforeunload', ask);
+    return () => removeEventListener('beforeunload', ask);
+  }, [isEdited]);
+  useLayoutEffect(() => {
+    if (hasLeft) dialog.current?.close();
+  }, [hasLeft]);
 
+  // Escape and a phone's back gesture cannot always be cancelled, so the dialog opens again.
+  const closed = (): void => {
+    const losesText = isEdited && dialog.current?.returnValue !== 'confirmed';
+    if (losesText && !confirm('Discard what you have typed?')) dialog.current?.showModal();
+    else onClose();
+  };
   const submit = (event: Event): void => {
     event.preventDefault();
     if (isBusy) return;
     if (needsPlan) return loadPlan();
     onConfirm(values, preview?.id);
-    dialog.current?.close();
+    dialog.current?.close('confirmed');
   };
   const back = (): void => (preview && fields.length > 0 ? setPreview(undefined) : dialog.current?.close());
   const fieldView = (field: Field): JSX.Element => (
@@ -70,7 +90,7 @@ export function ActionDialog({ route, button, draft = {}, onConfirm, onClose }: 
       onInput={(value) => setTyped((before) => ({ ...before, [field.name]: value }))}
     />
   );
-  const advanced = fields.filter((field) => field.advanced);
+  const advanced = shown.filter((field) => field.advanced);
   const unplaced = errors.filter((error) => !fields.some(({ name }) => name === error.field));
   return (
     <dialog
@@ -78,7 +98,7 @@ export function ActionDialog({ route, button, draft = {}, onConfirm, onClose }: 
       class={fields.some(({ kind }) => kind === 'code') ? 'card wide' : 'card'}
       aria-labelledby="dialog-title"
       aria-describedby="dialog-text"
-      onClose={onClose}
+      onClose={closed}
     >
       <form onSubmit={submit}>
         <h2 id="dialog-title">{label}</h2>
@@ -86,9 +106,9 @@ export function ActionDialog({ route, button, draft = {}, onConfirm, onClose }: 
           <Prose text={button.confirm ?? ''} />
         </p>
         {!preview && Object.keys(draft).length > 0 && (
-          <p class="note">This is what you typed for the change that failed. Back discards it.</p>
+          <p class="note">This is what you typed for the change that failed.</p>
         )}
-        {!preview && fields.filter((field) => !field.advanced).map(fieldView)}
+        {!preview && shown.filter((field) => !field.advanced).map(fieldView)}
         {!preview && advanced.length > 0 && (
           <details>
             <summary>More settings</summary>

@@ -5,6 +5,7 @@ import type { Field, FieldError } from '#agent/platform/contract/panel.ts';
 import { Prose } from './cell.tsx';
 
 const ROWS_MIN = 5;
+const FILE_BYTES_MAX = 30_000;
 
 interface Props {
   field: Field;
@@ -39,6 +40,17 @@ export function FieldView({ field, value, errors, isLocked, onInput }: Props): J
     'aria-describedby': `${id}-notes`,
     onInput: (event: { currentTarget: { value: string } }) => onInput(event.currentTarget.value),
   } as const;
+  if (field.kind === 'download')
+    return (
+      <a class="button primary" download={field.label} href={`data:text/plain,${encodeURIComponent(value)}`}>
+        Save {field.label}
+      </a>
+    );
+  const open = ({ files }: HTMLInputElement): void => void files?.[0]?.slice(0, FILE_BYTES_MAX).text().then(onInput);
+  const options = field.choices?.map((choice) => <option key={choice.value} {...choice} />);
+  let control = field.kind === 'secret' ? <input type="password" {...shared} /> : <input {...shared} />;
+  if (options !== undefined) control = <select {...shared}>{options}</select>;
+  if (field.kind === 'file') control = <textarea rows={2} {...shared} />;
   return (
     <div class="field">
       <label for={id}>{field.optional && field.value === undefined ? `${field.label} (optional)` : field.label}</label>
@@ -54,7 +66,10 @@ export function FieldView({ field, value, errors, isLocked, onInput }: Props): J
           <textarea ref={editor} rows={Math.max(ROWS_MIN, lines.length + 1)} {...shared} />
         </div>
       ) : (
-        <input {...shared} />
+        control
+      )}
+      {field.kind === 'file' && (
+        <input type="file" aria-label="Open a file" onChange={(event) => open(event.currentTarget)} />
       )}
       <div id={`${id}-notes`} aria-live="polite">
         {field.hint && <p class="note">{field.hint}</p>}

@@ -11,6 +11,7 @@ const PATHS = new Map(
     apps: 'M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z',
     alerts: 'M5 17h14l-2-3v-4a5 5 0 0 0-10 0v4zM10 20h4',
     approvals: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18M8 12l3 3 5-6',
+    setup: 'M4 7l2 2 3-4M4 17l2 2 3-4M13 7h7M13 17h7',
     tasks: 'M5 7l5 5-5 5M13 17h6',
     trust: 'M12 3l8 3v6c0 4-3 7.5-8 9-5-1.5-8-5-8-9V6z',
     timeline: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18M12 7v5l3 2',

@@ -4,6 +4,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { diffLines } from '#agent/features/cluster/config/public/diff-lines.ts';
 import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { preparationRequests, requireReaders } from '#agent/features/deploy/services/public/preparation-requests.ts';
+import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-plan.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
 import { describeOnlyCopies, mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
@@ -47,6 +48,28 @@ export function prepareAction(api: ApiCaller, node: string): Action {
     };
   });
   return { label: `Prepare ${node}`, method: 'approvals.request', input: {}, ...steps };
+}
+
+export function takeOverAction(api: ApiCaller, node: string): Action {
+  const steps = planned(api, async (caller) => {
+    const plan = await planTakeover(caller, node);
+    const { lost = [plan.name], heir } = plan.repair ?? {};
+    return {
+      steps: plan.steps.map((step) => `This will ${step}.`),
+      warnings: [
+        `Disconnect the power of ${lost.join(' and ')} first. A node that has only lost its network still runs its apps.`,
+        ...plan.skipped.map(({ service, reason }) => `${service} stays down: ${reason}.`),
+        ...(heir === undefined
+          ? []
+          : [`Every other node then needs \`robonet voters follow ${heir}\`, or a new card.`]),
+      ],
+      async apply() {
+        const down = (await plan.apply()).skipped.map(({ service }) => ` ${service} stays down.`);
+        return `The mesh goes on without ${node}.${down.join('')}`;
+      },
+    };
+  });
+  return { label: `Go on without ${node}`, method: 'volumes.take-over-from', input: { node }, danger: true, ...steps };
 }
 
 export function forgetAction(api: ApiCaller, name: string): Action {

@@ -7,7 +7,7 @@ import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { confirmAction } from './add-node.ts';
-import { forgetAction, prepareAction, restoreAction } from './node-actions.ts';
+import { forgetAction, prepareAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
 /** `names` are the text fields of the remedy's input. */
@@ -45,13 +45,7 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     confirm: `Run ${volume} on ${to}${acceptLoss === true ? ', without any changes that its copy lacks' : ''}?`,
     danger: acceptLoss === true,
   }),
-  'volumes.take-over-from': ({ node = '' }) => ({
-    label: `Go on without ${node}`,
-    method: 'volumes.take-over-from',
-    input: { node },
-    confirm: `Disconnect the power of ${node} first. Run its apps from their copies, without any changes that these lack?`,
-    danger: true,
-  }),
+  'volumes.take-over-from': ({ node = '' }, _, api) => takeOverAction(api, node),
   'volumes.delete-file': ({ volume = '', path = '' }) => ({
     label: 'Delete the file',
     method: 'volumes.delete-file',
@@ -102,6 +96,12 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     method: 'backups.cancel-restore',
     input: { id },
     confirm: 'End this restore? What it has restored stays.',
+  }),
+  'backups.record-restore': ({ from = '' }) => ({
+    label: 'Dismiss',
+    method: 'backups.record-restore',
+    input: { from, isSuccessor: false, isFinished: true, missing: [], more: 0 },
+    confirm: 'Do without what the restore has left out?',
   }),
   'backups.restore-app': ({ name = '' }) => ({
     label: 'Restore the backup',
@@ -315,8 +315,10 @@ function keepAction(name: string): Action {
   };
 }
 
-/** The page may be served by any node, so a remedy for one node gets no button. */
-export function actionsFor(api: ApiCaller, { method, input, node }: Remedy): readonly Action[] {
+/** The page may be served by any node, so a remedy for one node gets no button, unless any survivor can do it. */
+export function actionsFor(api: ApiCaller, { method, input, node, role, assumesOff }: Remedy): readonly Action[] {
+  const repairsQuorum = role === 'local' && method === null && assumesOff.length > 0;
+  if (repairsQuorum) return assumesOff.slice(0, 1).map((lost) => takeOverAction(api, lost));
   const button = Object.entries(BUTTONS).find(([name]) => name === method)?.[1];
   const names = Object.entries(input).flatMap(([key, value]) =>
     typeof value === 'string' ? [[key, value] as const] : [],

@@ -8,13 +8,15 @@ import {
 } from '#agent/features/cluster/status/public/verdict.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
+import { namesFlag } from '../wording.ts';
 import { actionsFor } from './problem-actions.ts';
 import { SEVERITY_TONES } from './shared.ts';
 
 /** By the problem's code. */
 const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:APPROVAL_WANTED|REQUESTS_WAITING|COMMAND_PENDING)$/, 'approvals', 'Approvals'],
-  [/^BACKUP_/, 'backups', 'Backups'],
+  [/^(?:BACKUP_MISSING|ALERT_RECEIVER_MISSING|DISK_UNUSED)$/, 'setup', 'Set-up'],
+  [/^(?:BACKUP|RESTORE)_/, 'backups', 'Backups'],
   [/^OBJECT_/, 'store', 'Storage'],
   [/^(?:WORKFLOW|SCHEDULE)_/, 'workflows', 'Workflows'],
   [/^PLUGIN_/, 'plugins', 'Plugins'],
@@ -51,12 +53,17 @@ export function problemNotices(
 
 /** One problem by itself, for the page of its subject. */
 export function noticeOf(api: ApiCaller, { severity, text, next, remedies = [] }: ListedProblem): Notice {
-  return {
-    tone: SEVERITY_TONES[severity],
-    text,
-    next: next.replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.'),
-    actions: remedies.flatMap((remedy) => actionsFor(api, remedy)),
-  };
+  let advice = next.replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.').replace(/ \(`[^`]*--help`\)/, '');
+  const actions = remedies.flatMap((remedy) => {
+    const buttons = actionsFor(api, remedy);
+    const command = `\`${remedy.command}\`${remedy.node === null ? '' : ` on ${remedy.node}`}`;
+    for (const { label } of buttons) advice = advice.replaceAll(command, () => `“${label}”`);
+    if (remedy.method === 'services.logs') advice = advice.replace(command, 'its log');
+    return buttons;
+  });
+  advice = advice.replaceAll('Run “', 'Choose “').replaceAll('run “', 'choose “');
+  if (namesFlag(advice)) advice += ' In a terminal, `robonet status` names further steps.';
+  return { tone: SEVERITY_TONES[severity], text, next: advice, actions };
 }
 
 function linkOf({ code, service }: ListedProblem): LabelledLink | undefined {

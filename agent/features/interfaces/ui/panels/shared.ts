@@ -23,7 +23,7 @@ export type Tiles = () => Promise<Figures['figures']>;
 export interface CorePanel extends Omit<Panel, 'load'> {
   /** A count in the menu. */
   badge?(snapshot: Snapshot): number;
-  load(request: PanelRequest & Snapshot & { readonly tiles: Tiles }): Promise<Blocks>;
+  load(request: PanelRequest & Snapshot & { tiles: Tiles; checklist: () => Promise<Blocks> }): Promise<Blocks>;
 }
 
 export const SEVERITY_TONES = {

@@ -68,16 +68,22 @@ export function describeUse(report: NodeDisks, { disk: device, erase, replace }:
       ? `let ${node} continue on ${place}, without its missing disk${describeHeld(report.services)}`
       : `move the data of ${node} to ${place}, which restarts its apps once`;
   if (device === 'system') return effectOn('its system disk');
+  return `${describePreparation(report, device, erase)}, and ${effectOn('it')}`;
+}
+
+/** The same for formatting or mounting alone. */
+export function describePreparation(report: NodeDisks, device: string, erase: string | undefined): string {
+  const { node, problem } = report;
   const disk = findDisk(report, device);
   const title = `the disk ${disk.name} at ${device}`;
   if (isSystemDisk(disk)) throw refusal(`${title} holds the system`, 'Choose another disk, or use --system.');
   if (erase === undefined) {
-    if (usableOn(disk) !== undefined) return `keep the files on ${title}, and ${effectOn('it')}`;
+    if (usableOn(disk) !== undefined) return `keep the files on ${title}`;
     throw refusal(`${title} has ${describeContents(disk)}, and needs ext4, XFS or btrfs`, 'To format it, add --erase.');
   }
   if (problem === null && roleOf(report, disk) === 'data')
     throw refusal(`${title} holds the data of ${node}, so it is not erased`, 'Choose another disk.');
   if (isMounted(disk)) throw refusal(`${title} is mounted, so it is not erased`, 'Unmount it, or choose another disk.');
   if (erase !== disk.id) throw refusal(`${title} is not what was confirmed`, 'Look at the disk, and confirm again.');
-  return `erase everything on ${title}, which has ${describeContents(disk)}, and ${effectOn('it')}`;
+  return `erase everything on ${title}, which has ${describeContents(disk)}`;
 }

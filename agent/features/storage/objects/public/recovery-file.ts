@@ -84,18 +84,22 @@ export function ownRecoveryFile(storeKey: string, env: Environment): RecoveryFil
   });
 }
 
-/** Returns the path. */
-export function saveRecoveryFile(file: RecoveryFile, env: Environment, instructions: readonly string[]): string {
+export function recoveryText(file: RecoveryFile, instructions: readonly string[]): string {
   const lines = [
     `${HEADING} Keep every line, in a safe place away from the nodes.`,
     '# To restore: robonet backup restore --from TARGET --key-file THIS_FILE',
     ...recoveryLines(file),
     ...instructions.map((line) => `# ${line}`),
   ];
+  return `${lines.join('\n')}\n`;
+}
+
+/** Returns the path. */
+export function saveRecoveryFile(file: RecoveryFile, env: Environment, instructions: readonly string[]): string {
   return asInvokingUser(env, (folder) => {
     const path = pathIn(folder, file.storeKey);
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    writeFileSync(`${path}.new`, `${lines.join('\n')}\n`, { mode: 0o600, flush: true });
+    writeFileSync(`${path}.new`, recoveryText(file, instructions), { mode: 0o600, flush: true });
     renameSync(`${path}.new`, path);
     return path;
   });

@@ -1,0 +1,57 @@
+/** Going on without a dead node, for the command and the page. */
+import type { ClientOptions } from '#agent/api/client.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { RepairPlan } from '#mesh/node/state/repair-views.ts';
+import type { Takeover } from '../contract.ts';
+import { refused } from './errors.ts';
+
+interface Plan extends Takeover {
+  readonly name: string;
+  readonly repair: RepairPlan | undefined;
+  readonly steps: readonly string[];
+  readonly apply: () => Promise<Takeover>;
+}
+
+export async function planTakeover(
+  api: ApiCaller<ClientOptions>,
+  lost: string,
+  isRemote = false,
+  signal?: AbortSignal,
+): Promise<Plan> {
+  const patient = { ...(signal && { signal }), timeoutMs: 0 };
+  const status = await api.call('status', {});
+  const { aid: node, name } = findNode(status, lost);
+  const plan = await api.call('volumes.take-over-from', { node, dryRun: true }, patient);
+  const reason = `take over from ${name}`;
+  const onlyResumes = plan.moved.length === 0 && plan.resumed.length > 0;
+  const needsRepair = (quorumMargin(status) ?? 0) < 0 && !onlyResumes;
+  if (needsRepair && isRemote)
+    throw refused(
+      'the mesh has no quorum, and only a node itself can repair that',
+      `Log in to ${status.self.name}, and run this command there.`,
+    );
+  const repair = needsRepair ? await api.call('repair-quorum', { reason, plan: null }, patient) : undefined;
+  const newest = repair?.survivors[0]?.name ?? repair?.heir;
+  if (newest !== repair?.heir)
+    throw refused(`${newest} has a newer log than this node`, `Run \`robonet node take-over ${name}\` on ${newest}.`);
+  const apply = async (): Promise<Takeover> => {
+    if (repair !== undefined) await api.call('repair-quorum', { reason, plan: repair.id }, patient);
+    return api.call('volumes.take-over-from', { node, dryRun: false }, patient);
+  };
+  return { ...plan, name, repair, steps: stepsOf(plan, repair), apply };
+}
+
+function stepsOf({ moved, resumed }: Takeover, repair: RepairPlan | undefined): readonly string[] {
+  return [
+    ...(repair === undefined ? [] : [`make ${repair.heir} the only voter, in place of ${repair.lost.join(', ')}`]),
+    ...(repair?.stopped.map((what) => `cancel the request: ${what}`) ?? []),
+    ...moved.map(
+      ({ service, to, lostSince }) =>
+        `move ${service} to ${to}, without the changes after ${formatTimestamp(lostSince ?? 0)}`,
+    ),
+    ...resumed.map((service) => `start ${service} with the data on this node`),
+  ];
+}

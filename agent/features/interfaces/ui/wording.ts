@@ -1,0 +1,52 @@
+/** The agent words its messages for a terminal. The page shows them without flags, environment variables and methods. Pure. */
+
+const ANY_FLAG = /(?<![\w-])--[a-z]|\bROBONET_[A-Z]/;
+/** A statement may quote an app's command or log, whose flags must stay. These are the ways in which we name our own. */
+const OWN_FLAG =
+  /`(?:sudo )?(?:robonet|provision) [^`]*--|(?:\b(?:add|with|without|use|or|out|which|lower) |\()--[a-z]/i;
+/** The page's forms have fields for these. */
+const WITH_FIELD = / with --(?:name|key-file|credentials)(?: [A-Z]+)?(?=[.,;]|$)/g;
+const SENTENCE_END = /(?<=\.) (?=[A-Z`-])/;
+const CLAUSE_START = /(?=; |, (?:or|then|which) | or --)/;
+
+export const namesFlag = (text: string): boolean => ANY_FLAG.test(text);
+
+/** Ends each sentence before its first such clause. A command is never shortened, because it would then do something else. */
+function withoutClauses(text: string, pattern: RegExp, keepsFirst: boolean): string {
+  const matches = (part: string): boolean => pattern.test(part.replace(/"[^"]*"/g, ''));
+  if (!matches(text)) return text;
+  const plain = text.replace(WITH_FIELD, '').replace(/ \([^()]*\)/g, (aside) => (matches(aside) ? '' : aside));
+  const sentences = plain.split(SENTENCE_END).flatMap((sentence, number) => {
+    const clauses = sentence.split(CLAUSE_START);
+    const end = clauses.findIndex((clause, index) => matches(clause) && !(keepsFirst && number + index === 0));
+    if (end === -1) return sentence;
+    return end === 0 ? [] : clauses.slice(0, end).join('') + (sentence.endsWith('.') ? '.' : '');
+  });
+  return sentences.join(' ');
+}
+
+export const adviceForPage = (text: string): string => withoutClauses(text, ANY_FLAG, false);
+
+export const statementForPage = (text: string): string =>
+  withoutClauses(text.replaceAll('named by --on', 'chosen for it'), OWN_FLAG, true);
+
+/** Rewords the messages in a response. Fields, questions, logs and code stay as they are. */
+export function forPage(response: unknown, methods: ReadonlySet<string>): unknown {
+  const withoutMethods = (text: string): string =>
+    text.replace(/['`]?(?<![\w./-])([a-z]\w*\.[a-z-]+)\b['`]?/g, (all, name: string) =>
+      methods.has(name) ? 'a request' : all,
+    );
+  const reword = (value: unknown, key: string): unknown => {
+    if (Array.isArray(value)) return value.map((item) => reword(item, key));
+    if (typeof value === 'object' && value !== null) {
+      const isVerbatim = ('kind' in value && value.kind === 'text') || ('code' in value && value.code === true);
+      if (isVerbatim) return value;
+      return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, reword(each, name)]));
+    }
+    if (typeof value !== 'string') return value;
+    if (/^(?:next|empty)$/.test(key)) return withoutMethods(adviceForPage(value));
+    const isStatement = /^(?:message|progress|note|text|summary|steps|warnings|cells|entries)$/.test(key);
+    return isStatement && value.includes(' ') ? withoutMethods(statementForPage(value)) : value;
+  };
+  return reword(response, '');
+}

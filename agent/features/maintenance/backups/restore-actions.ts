@@ -1,0 +1,74 @@
+/** The buttons that restore a mesh, or one app with its settings. A node runs the restore, and the page signs. */
+import type { Action, ActionContext, ActionResult, PanelRequest, Preview } from '#agent/platform/contract/panel.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { collect, runRestore, summaryOf } from './follow-restore.ts';
+import { describeRestore, type RestoreOperation, type RestoreSummary } from './restore-messages.ts';
+import { planLines } from './restore-output.ts';
+import { errors } from './storage/errors.ts';
+import { targetFields, targetOf } from './target-form.ts';
+
+export function restoreMeshAction(page: PanelRequest): Action {
+  const { api } = page;
+  return {
+    label: 'Restore a mesh',
+    submit: 'Restore',
+    method: 'backups.start-restore',
+    input: {},
+    confirm: 'Switch off what is left of a lost mesh first.',
+    form: async () => [
+      ...(await targetFields(api, true)),
+      { name: 'key', label: 'Recovery key', kind: 'file' },
+      { name: 'app', label: 'Only this app', optional: true, advanced: true },
+    ],
+    async preview(values) {
+      const { path: from, node: host, credentials } = targetOf(values);
+      // Only the node that a request comes through accepts its credentials.
+      const runner = credentials ? (await api.call('status', {})).self.aid : host;
+      const node = runner ?? (await api.call('backups.locate', { from })).node?.aid;
+      if (node === undefined) throw new Fault(errors['RN-BACKUP-004'], `no online node can read ${from}`);
+      const key = `${values['key']}\n${credentials ? `# target ${from}: ${JSON.stringify(credentials)}` : ''}`;
+      const request = { from, app: values['app']?.trim() || undefined, replace: true };
+      const { plan, end } = await collect(api.stream('backups.plan-restore', { node, request, key }), () => undefined);
+      if (plan === undefined || end !== null) throw end ?? new Fault(errors['RN-BACKUP-011'], 'the node made no plan');
+      return { id: `${node} ${plan.id}`, ...previewOf(page, plan.summary, request.app) };
+    },
+    run,
+  };
+}
+
+export function resumeAction(page: PanelRequest, { node, id, request }: RestoreOperation): Action {
+  const preview = async (): Promise<Preview> => ({
+    id: `${node} ${id}`,
+    ...previewOf(page, await summaryOf(page.api, { node, id }), request.app ?? request.volume),
+  });
+  const label = `Continue ${describeRestore(request)}`;
+  return { label, submit: 'Continue', method: 'backups.start-restore', input: { id }, preview, run };
+}
+
+function previewOf({ formatDate }: PanelRequest, summary: RestoreSummary, app: string | undefined): Preview {
+  const { at, newer, notes, failed } = summary;
+  return {
+    steps: [
+      `Use the backup of ${at === null ? 'an unknown date' : formatDate(at)}.`,
+      ...(app === undefined ? ['Stored files return to the backup. Their present versions are kept.'] : []),
+      ...[...planLines(summary), ...notes].map((line) => `${line.replace(/^restore/, 'Restore')}.`),
+    ],
+    warnings: [
+      ...(newer === null ? [] : [`A newer backup is in ${newer.where}.`]),
+      ...failed.map(({ name, error }) => `Cannot restore ${name}: ${error}`),
+    ],
+  };
+}
+
+async function run({ api, plan = '', progress, sign }: ActionContext): Promise<ActionResult> {
+  const [node = '', id = ''] = plan.split(' ');
+  const { failed } = await runRestore(api, { node, id }, await summaryOf(api, { node, id }), {
+    show: (_, text) => progress(`Keep this page open. ${text}`),
+    sign,
+    session: () => Promise.resolve(undefined),
+    signal: new AbortController().signal,
+  });
+  if (failed.length === 0) return { message: 'The restore is complete.', link: { panel: 'apps' } };
+  const causes = failed.slice(0, 3).map(({ name, error }) => `Not restored: ${name}: ${error}.`);
+  return { message: `The restore is incomplete (${failed.length} failed). ${causes.join(' ')}`, tone: 'critical' };
+}

@@ -1,0 +1,66 @@
+/** Alert receivers on the web page. The buttons edit the stored rules file, so its other lines stay. */
+import { isSeq, parseDocument } from 'yaml';
+import type {
+  Action,
+  ActionContext,
+  ActionResult,
+  Block,
+  Panel,
+  PanelRequest,
+} from '#agent/platform/contract/panel.ts';
+import { sendTest, settingsIn } from './operations.ts';
+
+const FILE = 'alerts.yaml';
+const SERVICES = ['ntfy', 'Discord', 'Slack', 'Gotify', 'Webhook'];
+
+export const panels: readonly Panel[] = [{ id: 'receivers', title: 'Alert receivers', load, checklist: load }];
+
+async function load({ api }: PanelRequest): Promise<readonly Block[]> {
+  const { receivers, suspended } = await api.call('alerts.rules', {});
+  const read = async (): Promise<string> => (await api.call('alerts.source', {})).source;
+  const add: Action = {
+    label: 'Add a receiver',
+    submit: 'Add and test',
+    method: 'alerts.apply',
+    input: {},
+    fields: [
+      { name: 'kind', label: 'Service', choices: SERVICES.map((label) => ({ value: label.toLowerCase(), label })) },
+      { name: 'url', label: 'Address', hint: 'Such as https://ntfy.sh/a-long-topic, which the ntfy app follows.' },
+    ],
+    async run(context) {
+      const { kind = '', url = '' } = context.values;
+      const document = parseDocument(await read());
+      if (!isSeq(document.get('receivers'))) document.set('receivers', document.createNode([]));
+      document.addIn(['receivers'], { [kind]: url.trim() });
+      await context.callApproved('alerts.apply', { settings: await settingsIn(api, FILE, document.toString()) });
+      return test(context);
+    },
+  };
+  const edit: Action = {
+    label: 'Edit',
+    submit: 'Apply',
+    method: 'alerts.apply',
+    input: {},
+    form: async () => [{ name: FILE, label: FILE, kind: 'code', value: await read() }],
+    async run({ values, callApproved }) {
+      await callApproved('alerts.apply', { settings: await settingsIn(api, FILE, values[FILE] ?? '') });
+      return { message: 'The receivers and rules are saved.' };
+    },
+  };
+  const send: Action = { label: 'Send a test message', method: 'alerts.notify', input: {}, run: test };
+  const lack = receivers.length === 0 ? 'None yet, so nobody hears of a failure' : suspended;
+  const state = { text: lack ?? receivers.join(', '), tone: lack === undefined ? 'good' : 'warning' } as const;
+  // Adding one would also resume the suspended receivers, unseen.
+  const actions = [...(suspended === undefined ? [add] : []), ...(receivers.length === 0 ? [] : [send, edit])];
+  return [{ kind: 'details', title: 'Alerts', entries: [['Receivers', state]], actions }];
+}
+
+async function test({ api }: ActionContext): Promise<ActionResult> {
+  const { receivers, pending } = await sendTest(api);
+  const failures = pending.map(({ receiver, error }) => `${receiver}: ${error ?? 'no answer yet'}`);
+  if (receivers.length === 0)
+    return { message: 'Nothing was sent: alerts are silenced or suspended.', tone: 'warning' };
+  if (failures.length > 0)
+    return { message: `The test message did not reach ${failures.join('; ')}.`, tone: 'warning' };
+  return { message: 'The test message was delivered. Check that you have it.' };
+}
