@@ -1,0 +1,51 @@
+import { globSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { noticeOf } from './panels/problems.ts';
+import { forPage } from './wording.ts';
+
+const reword = (response) => forPage(response, new Set(['disks.report']));
+
+test.each([
+  ['next', 'Bring a back, or add --accept-loss.', 'Bring a back.'],
+  ['next', 'Choose another name with --name.', 'Choose another name.'],
+  ['next', 'Keep its disk. If it is gone, see `robonet node forget a --dry-run`.', 'Keep its disk.'],
+  ['next', 'Fix the file, or set ROBONET_OPERATOR_KEY to another path.', 'Fix the file.'],
+  ['message', 'Not included: pulled images (add --include images).', 'Not included: pulled images.'],
+  ['message', 'a did not answer disks.report in time', 'a did not answer a request in time'],
+])('%s: %s', (key, text, expected) => {
+  expect(reword({ blocks: [{ [key]: text }] })).toEqual({ blocks: [{ [key]: expected }] });
+});
+
+test("an app's own flags, a log, a field and a command to copy stay", () => {
+  const text = 'It failed; add --force';
+  const response = [
+    { message: 'web exited; its last line: unknown option --colour', code: text },
+    { steps: ['Change it. Set the variable ARGS to "run with --fast".'] },
+    { kind: 'text', text },
+    { value: text, confirm: text },
+    { text, code: true },
+  ];
+  expect(reword(response)).toEqual(response);
+});
+
+test('a remedy is named by its button', () => {
+  const restart = remedy('repairs', 'service update a --restart', ['services.restart', { name: 'a' }]);
+  const update = remedy('repairs', 'update --everywhere', null);
+  const { next } = noticeOf({}, { severity: 'warning', text: '', ...advise`Run ${restart}, or run ${update}.` });
+  expect(reword({ next }).next).toBe('Choose “Restart”. In a terminal, `robonet status` names further steps.');
+});
+
+test('no sentence of the features for apps, backups and disks reaches the page with a flag or a variable', () => {
+  const paths = globSync(['agent/features/{deploy,maintenance}/**/*.ts', 'core/errors/*.ts']);
+  const texts = paths
+    .filter((path) => !/test|command|vocabulary|documents|contract|options?\.ts/.test(path))
+    .flatMap((path) => readFileSync(path, 'utf8').split('\n'))
+    .filter((line) => !/^\s*(?:\/?\*|\/\/|why:|help:)|remedy\(|describe\(/.test(line))
+    .flatMap((line) => Array.from(line.replace(/\$\{[^{}]*\}/g, 'x').matchAll(/(['"`])((?:\\.|(?!\1).)*)\1/g)))
+    .map((match) => match[2].replaceAll('\\`', '`'))
+    .filter((text) => /(?:\b[a-z]+[,;]? ){4}/.test(text) && / --[a-z]|ROBONET_/.test(text));
+  const shown = texts.map((text) => (/^ ?[A-Z]/.test(text) ? reword({ next: text }).next : reword({ text }).text));
+  expect(texts.length).toBeGreaterThan(50);
+  expect(shown.filter((text) => /--[a-z]|ROBONET_|AWS_/.test(text))).toEqual([]);
+});
