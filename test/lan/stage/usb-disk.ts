@@ -17,7 +17,7 @@ const FAIL = `for (glob '/mnt/robonet-*') {
 
 export class UsbDisk {
   readonly device: string;
-  readonly #host: Host;
+  #host: Host;
   readonly #name: string;
   /** Keeps the device through the host's power cuts. The kernel frees it when this process ends. */
   readonly #descriptor: number;
@@ -38,7 +38,8 @@ export class UsbDisk {
     return disk;
   }
 
-  async plugIn(): Promise<void> {
+  async plugIn(host = this.#host): Promise<void> {
+    this.#host = host;
     mkdirSync(this.#host.path('/etc/tmpfiles.d'), { recursive: true });
     writeFileSync(this.#host.path(this.#rule), `L /dev/disk/by-id/usb-${this.#name} - - - - ${this.device}\n`);
     await this.#host.check(['systemd-tmpfiles', '--create', this.#rule]);

@@ -53,7 +53,8 @@ test('every panel of every feature loads', async () => {
   ]) {
     const { blocks } = await ui.post('page', route);
     const messages = JSON.stringify(blocks, (_, value) => (value?.code === true ? undefined : value));
-    if (route.panel !== 'logs') expect.soft(messages.match(/[^"]*(?:[ `]--[a-z]|ROBONET_)[^"]*/g), route.panel).toBeNull();
+    if (route.panel !== 'logs')
+      expect.soft(messages.match(/[^"]*(?:[ `]--[a-z]|ROBONET_)[^"]*/g), route.panel).toBeNull();
     expect(blocks.length, route.panel).toBeGreaterThan(0);
     expect(
       blocks.flatMap(({ notices = [] }) => notices).filter(({ tone }) => tone === 'critical'),

@@ -44,6 +44,9 @@ test('no sentence of the features for apps, backups and disks reaches the page w
     .filter((line) => !/^\s*(?:\/?\*|\/\/|why:|help:)|remedy\(|describe\(/.test(line))
     .flatMap((line) => Array.from(line.replace(/\$\{[^{}]*\}/g, 'x').matchAll(/(['"`])((?:\\.|(?!\1).)*)\1/g)))
     .map((match) => match[2].replaceAll('\\`', '`'))
+    // A command by itself is a part of another sentence.
+    .filter((text) => !/^(?:robonet|systemctl|(?:to [^,]*, )?run) /.test(text))
+    .map((text) => text.replace(/^x (?=[A-Z])/, '').replace(/^;/, 'x;'))
     .filter((text) => /(?:\b[a-z]+[,;]? ){4}/.test(text) && / --[a-z]|ROBONET_/.test(text));
   const shown = texts.map((text) => (/^ ?[A-Z]/.test(text) ? reword({ next: text }).next : reword({ text }).text));
   expect(texts.length).toBeGreaterThan(50);

@@ -3,7 +3,7 @@
 const ANY_FLAG = /(?<![\w-])--[a-z]|\bROBONET_[A-Z]/;
 /** A statement may quote an app's command or log, whose flags must stay. These are the ways in which we name our own. */
 const OWN_FLAG =
-  /`(?:sudo )?(?:robonet|provision) [^`]*--|(?:\b(?:add|with|without|use|or|out|which|lower) |\()--[a-z]/i;
+  /`(?:sudo )?(?:robonet|provision) [^`]*--|(?:\b(?:add|with|without|use|or|out|which|lower|longer|another|check) |\()--[a-z]/i;
 /** The page's forms have fields for these. */
 const WITH_FIELD = / with --(?:name|key-file|credentials)(?: [A-Z]+)?(?=[.,;]|$)/g;
 const SENTENCE_END = /(?<=\.) (?=[A-Z`-])/;
