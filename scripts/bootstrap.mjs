@@ -14,6 +14,7 @@ const exitUsage = 64;
 const exitUnavailable = 69;
 const programs = { bench: 'bench/main.ts' };
 
+const isLinux = process.platform === 'linux';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const [verb = '', ...words] = process.argv.slice(2);
 const needs = JSON.parse(readFileSync(join(root, 'scripts', 'toolchain', 'debian-packages.json'), 'utf8'));
@@ -41,10 +42,11 @@ function prepare() {
       text: `there is no verb "${verb}"; use npm start, npm test, npm run check, npm run build, npm run fuzz, npm run sim or npm run bench`,
     };
   const unfit = unfitMachine({
+    verb,
     platform: process.platform,
     architecture: process.arch,
     nodeVersion: process.versions.node,
-    glibc: process.report.getReport().header.glibcVersionRuntime,
+    glibc: isLinux && process.report.getReport().header.glibcVersionRuntime,
   });
   if (unfit) return { exit: exitUnavailable, text: `${unfit}; nothing was changed` };
   return prepareSystem() ?? prepareModules();
@@ -52,7 +54,7 @@ function prepare() {
 
 function prepareSystem() {
   const missing = missingPackages({ needs, verb, words, architecture: process.arch, isThere });
-  const isRoot = process.getuid() === 0;
+  const isRoot = process.getuid?.() === 0;
   const names = missing.map((entry) => entry.package).join(' ');
   if (missing.length > 0 && !isThere('apt-get')) {
     const proofs = missing.map((entry) => `${entry.proof} (Debian package ${entry.package})`).join(', ');
@@ -78,12 +80,13 @@ function prepareSystem() {
 }
 
 function prepareModules() {
-  const failure = installNodeModules(root, process.arch, say);
+  // Other systems have no Node package of the project.
+  const failure = installNodeModules(root, isLinux ? process.arch : process.platform, say);
   return failure && { exit: exitUnavailable, text: failure };
 }
 
 function handOver() {
-  const node = join(root, 'node_modules', `node-linux-${process.arch}`, 'bin', 'node');
+  const node = isLinux ? join(root, 'node_modules', `node-linux-${process.arch}`, 'bin', 'node') : process.execPath;
   const program = join(root, programs[verb] ?? `scripts/${verb}.ts`);
   if (!existsSync(program)) {
     say(`${program} does not exist in this version`);

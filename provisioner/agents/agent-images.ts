@@ -14,6 +14,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { embeddedAsset } from '#core/node/embedded-asset.ts';
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
 import { archiveOf, type AgentImage } from '#provisioner/plan/step.ts';
+import { packageFolder } from '#core/node/npm-package.ts';
 
 /** A source of agent executables. */
 export interface AgentImages {
@@ -50,7 +51,7 @@ export function findAgentImages(folder: string | null, programPath: string = pro
     return found;
   }
   const embedded = fromAssets();
-  return embedded.available.length > 0 ? embedded : fromFolder(dirname(programPath));
+  return embedded.available.length > 0 ? embedded : fromFolder(packageFolder() ?? dirname(programPath));
 }
 
 function fileName(arch: AgentArch): string {

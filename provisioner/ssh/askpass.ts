@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { isSea } from 'node:sea';
 import { localSystem } from '#provisioner/os/local-system.ts';
+import { commandFor, packageFolder } from '#core/node/npm-package.ts';
 import { quoteArgv } from './quoting.ts';
 
 const socketVariable = 'ROBONET_ASKPASS_SOCKET';
@@ -37,7 +38,7 @@ export async function serveAskpass(folder: string, answer: (prompt: string) => P
     socket.on('error', () => socket.destroy());
   });
   const path = localSystem.socketPath(folder, randomUUID().slice(0, 8));
-  const helper = isSea() ? process.execPath : await sourceHelper(folder);
+  const helper = isSea() ? process.execPath : await scriptHelper(folder);
   await once(server.listen(path), 'listening');
   return {
     // Before 8.4, OpenSSH uses the helper only with DISPLAY set and no terminal.
@@ -52,14 +53,12 @@ export async function serveAskpass(folder: string, answer: (prompt: string) => P
   };
 }
 
-async function sourceHelper(folder: string): Promise<string> {
+async function scriptHelper(folder: string): Promise<string> {
   const path = join(folder, 'askpass');
   const code = `(await import(${JSON.stringify(import.meta.url)})).runAsAskpass()`;
-  await writeFile(
-    path,
-    `#!/bin/sh\nexec ${quoteArgv([process.execPath, '--no-warnings', '--input-type=module', '-e', code])} askpass "$@"\n`,
-    { mode: 0o700 },
-  );
+  const fromSource = [process.execPath, '--no-warnings', '--input-type=module', '-e', code, 'askpass'];
+  const command = packageFolder() === undefined ? fromSource : commandFor('provision');
+  await writeFile(path, `#!/bin/sh\nexec ${quoteArgv(command)} "$@"\n`, { mode: 0o700 });
   return path;
 }
 

@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { Fault } from '#core/errors/fault.ts';
+import { commandFor } from '#core/node/npm-package.ts';
 import { pipeInput, OutputCollector } from './streams.ts';
 import type { Command, CommandResult, Session } from './session.ts';
 import { commandTimeoutMsDefault, outputBytesMaxDefault } from './limits.ts';
@@ -21,7 +22,8 @@ function runHere(command: Command, environment: NodeJS.ProcessEnv): Promise<Comm
   if (program === undefined)
     return Promise.resolve({ exitCode: 127, signal: null, stdout: '', stderr: 'no program given' });
   return new Promise((resolve, reject) => {
-    const child = spawn(program, rest, { env: environment, stdio: ['pipe', 'pipe', 'pipe'] });
+    const [executable, ...first] = commandFor(program);
+    const child = spawn(executable, [...first, ...rest], { env: environment, stdio: ['pipe', 'pipe', 'pipe'] });
     const bytesMax = command.outputBytesMax ?? outputBytesMaxDefault;
     const stdout = new OutputCollector(bytesMax);
     const stderr = new OutputCollector(bytesMax);

@@ -18,9 +18,8 @@ export async function writeMaterials(options: MaterialsOptions): Promise<void> {
 export async function writeNotices(options: MaterialsOptions): Promise<readonly string[]> {
   const { root, output } = options;
   const bundles = await Promise.all([bundle(root, options.agentEntry), bundle(root, options.provisionEntry)]);
-  const folders = [
-    ...new Set([`node_modules/node-linux-${process.arch}`, ...bundles.flatMap((item) => item.packages)]),
-  ].sort();
+  const node = process.platform === 'linux' ? [`node_modules/node-linux-${process.arch}`] : [];
+  const folders = [...new Set([...node, ...bundles.flatMap((item) => item.packages)])].sort();
   await writeNoticesOf(root, folders, output);
   return folders;
 }

@@ -13,6 +13,7 @@ import { pageLayouts } from '#scripts/executable/page-layout.ts';
 import {
   type Program,
   executableTemplate,
+  portablePayload,
   programPayload,
   writeExecutable,
 } from '#scripts/executable/single-executable.ts';
@@ -114,8 +115,10 @@ async function executable(
   });
   return await madeFrom(output, key, async () => {
     options.progress(`building ${name}`);
-    const generator = await generatorFor(options, base);
-    const payload = await programPayload(program, generator, architecture === process.arch);
+    const payload =
+      process.platform === 'linux'
+        ? await programPayload(program, await generatorFor(options, base), architecture === process.arch)
+        : await portablePayload(program);
     await writeExecutable(await executableTemplate(base, options.progress), payload, output);
     if (architecture === 'arm64') await checkPages(output);
   });

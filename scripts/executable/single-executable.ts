@@ -17,6 +17,7 @@ import { archivePieces, type PieceIndex } from '#scripts/executable/piece-archiv
 import { PLACEHOLDER_BLOB, replaceBlob } from '#scripts/executable/replace-blob.ts';
 import { inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 import { stripElf } from '#scripts/executable/strip-elf.ts';
+import { seaBlob, type SeaSettings } from '#scripts/executable/sea-blob.ts';
 import { ENGINE_FLAGS } from './engine-flags.ts';
 
 const run = promisify(execFile);
@@ -32,7 +33,7 @@ export interface Program {
   readonly heapMebibytesMax?: number;
 }
 
-export function seaSettings(program: Program): Record<string, unknown> {
+export function seaSettings(program: Program): SeaSettings {
   const heap = program.heapMebibytesMax === undefined ? [] : [`--max-old-space-size=${program.heapMebibytesMax}`];
   return {
     // Relative on purpose: the path is stored in the result, which must not depend on the folder.
@@ -81,6 +82,13 @@ export async function programPayload(program: Program, generator: string, isNati
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+/** The same without a code cache, on macOS and Windows. */
+export async function portablePayload(program: Program): Promise<Payload> {
+  if (program.assets.size > 0) throw new Error('an executable with assets can be built only on Linux');
+  const { archive, index } = archivePieces(program.pieces, () => Buffer.alloc(0));
+  return { blob: seaBlob(seaSettings(program), await starter(index)), archive };
 }
 
 /** A Node executable without the data of languages that our programs do not speak. */

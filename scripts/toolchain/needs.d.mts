@@ -9,6 +9,7 @@ export interface Need {
 }
 
 export function unfitMachine(machine: {
+  verb?: string;
   platform: string;
   architecture: string;
   nodeVersion: string;

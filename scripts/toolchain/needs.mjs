@@ -8,12 +8,16 @@ import { accessSync, constants } from 'node:fs';
 const commandFolders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 
 /** Why this machine cannot run the project at all; undefined when it can. */
-export function unfitMachine({ platform, architecture, nodeVersion, glibc }) {
+export function unfitMachine({ verb, platform, architecture, nodeVersion, glibc }) {
+  const major = Number(nodeVersion.split('.')[0]);
+  if (platform !== 'linux' && verb === 'prepare')
+    return major >= 24
+      ? undefined
+      : `Node ${nodeVersion} runs this script; on ${platform}, version 24 or newer is needed`;
   if (platform !== 'linux')
-    return `this system is ${platform}; the agent, its tests and the demo need Linux (a virtual machine will do)`;
+    return `this system is ${platform}; the agent, its tests and the demo need Linux (a virtual machine will do). \`npm pack\` builds the commands here`;
   if (architecture !== 'x64' && architecture !== 'arm64')
     return `this processor is ${architecture}; robonet is built on x64 and arm64`;
-  const major = Number(nodeVersion.split('.')[0]);
   if (!(major >= 20))
     return `Node ${nodeVersion} runs this script; version 20 or newer is needed (for this first step only: the project brings its own Node)`;
   if (!glibc)

@@ -17,8 +17,13 @@ describe('what a verb needs of the machine', () => {
     expect(unfitMachine(fit)).toBeUndefined();
   });
 
+  test('a Mac with Node 24 can build the npm package', () => {
+    expect(unfitMachine({ ...fit, platform: 'darwin', verb: 'prepare', nodeVersion: '24.0.0' })).toBeUndefined();
+  });
+
   test.each([
     [{ platform: 'darwin' }, /needs? Linux/],
+    [{ platform: 'win32', verb: 'prepare' }, /24 or newer/],
     [{ architecture: 'arm' }, /processor is arm/],
     [{ nodeVersion: '18.19.1' }, /Node 18\.19\.1/],
     [{ glibc: undefined }, /musl/],

@@ -8,6 +8,7 @@ import { hasSystemd } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
+import { commandFor } from '#core/node/npm-package.ts';
 import { type ApplianceFacts, OWN_UNIT_PATH } from './plan.ts';
 
 /** Ignores the caller's PATH, because root runs this at every boot. */
@@ -42,7 +43,8 @@ export function findProvision(): string | undefined {
 
 /** Writes the agents of this computer's `provision` into the folder. Without that program the folder stays empty. */
 export function exportAgents(folder: string): void {
-  spawnSync('provision', ['--export-agents', folder], { timeout: ANSWER_MS });
+  const [executable, ...first] = commandFor('provision');
+  spawnSync(executable, [...first, '--export-agents', folder], { timeout: ANSWER_MS });
 }
 
 /** Runs one scan that adopts nothing, by default in the service's environment, so that the user sees errors directly. */
