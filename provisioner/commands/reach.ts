@@ -124,11 +124,16 @@ export class Reach {
     return this.#asker.secret(`${attempt === 1 ? '' : 'that was refused; '}password of ${route.user}@${route.name}`);
   }
 
+  /** From --sudo-password-file or --ask-sudo-password. */
+  async sharedSudoPassword(file = this.#options.sudoPasswordFile): Promise<string | null> {
+    if (file !== null) return readSecret(file, () => this.#standardInput());
+    if (!this.#options.askSudoPassword) return null;
+    return this.#once('sudo password', () => this.#asker.secret('sudo password for the hosts'));
+  }
+
   async #sudoPassword(host: NamedHost, loginPassword: string | null): Promise<string | null> {
     const file = host.sudoPasswordFile ?? this.#options.sudoPasswordFile;
-    if (file !== null) return readSecret(file, () => this.#standardInput());
-    if (this.#options.askSudoPassword)
-      return this.#once('sudo password', () => this.#asker.secret('sudo password for the hosts'));
+    if (file !== null || this.#options.askSudoPassword) return this.sharedSudoPassword(file);
     if (loginPassword !== null) return loginPassword;
     // A key logged in, so the login password has not been read yet.
     if ((host.passwordFile ?? this.#options.passwordFile) !== null || this.#options.askPassword)

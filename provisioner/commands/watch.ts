@@ -18,7 +18,7 @@ import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { adopted, keyOf, type Memory, reasonToWait, refused, seen } from '#provisioner/watch/memory.ts';
 import { readMemory, writeMemory } from '#provisioner/watch/memory-file.ts';
-import { decide, WATCH_POLICIES, type Welcome } from '#provisioner/watch/policy.ts';
+import { decide, DEFAULT_MAKERS, passwordRecipients, WATCH_POLICIES, type Welcome } from '#provisioner/watch/policy.ts';
 import { findSponsor, parallelOf } from './colonize.ts';
 import type { NamedHost } from './reach.ts';
 import { hostOfRow } from './scan.ts';
@@ -33,8 +33,9 @@ export async function watchLan(
   context: VerbContext,
   runContext: RunContext,
 ): Promise<ExitCode> {
-  refusePasswords(invocation);
   const watch = new Watch(invocation, context, runContext);
+  // Nobody may be there when the first machine appears.
+  if (!invocation.flag('dryRun')) await runContext.reach.sharedSudoPassword();
   const every = invocation.value('every');
   while (!context.signal.aborted) {
     await watch.look();
@@ -46,22 +47,23 @@ export async function watchLan(
   return EXIT.interrupted;
 }
 
-/** A password would be revealed to every machine that appears, or that takes an invited one's name. A key is not. */
-function refusePasswords(invocation: Invocation): void {
-  const given =
-    (['passwordFile', 'sudoPasswordFile'] as const).some((name) => invocation.text(name) !== undefined) ||
-    (['askPassword', 'askSudoPassword'] as const).some((name) => invocation.flag(name)) ||
-    hostsOf(invocation).some(
-      ({ passwordFile, sudoPasswordFile }) => passwordFile !== null || sudoPasswordFile !== null,
-    );
-  if (given && (invocation.flag('acceptNew') || invocation.text('hostKeys') === 'accept-new'))
+/** A login password would go to every machine that is tried, the sudo password only to those that let the key in. */
+function checkPasswords(
+  invocation: Invocation,
+  { policy, makers, invited }: Welcome<NamedHost>,
+  { output }: VerbContext,
+): void {
+  if (!invocation.flag('acceptNew') && invocation.text('hostKeys') !== 'accept-new') return;
+  const hasFile = (name: 'passwordFile' | 'sudoPasswordFile'): boolean =>
+    invocation.text(name) !== undefined || invited.some((host) => host[name] !== null);
+  if (hasFile('passwordFile') || invocation.flag('askPassword'))
     throw new Fault(
       'RN-CLI-001',
       'with --watch and --accept-new, the password would be sent to every machine that appears',
-      {
-        next: 'Use a key (--identity) and an account with passwordless sudo. Or omit --accept-new, and first log in by hand to each machine that may receive the password.',
-      },
+      { next: 'Log in with a key, and give the password only for sudo: --ask-sudo-password or --sudo-password-file.' },
     );
+  if (hasFile('sudoPasswordFile') || invocation.flag('askSudoPassword'))
+    output.note(printable(`The sudo password goes to ${passwordRecipients(policy, makers)}.`));
 }
 
 /** The state of the appliance. It reports each event once. */
@@ -80,7 +82,8 @@ class Watch {
     this.#run = runContext;
     const makers = invocation.texts('maker');
     const policy = WATCH_POLICIES.find((each) => each === invocation.text('policy')) ?? 'ask';
-    this.#welcome = { policy, makers: makers.length === 0 ? ['Raspberry Pi'] : makers, invited: hostsOf(invocation) };
+    this.#welcome = { policy, makers: makers.length === 0 ? DEFAULT_MAKERS : makers, invited: hostsOf(invocation) };
+    checkPasswords(invocation, this.#welcome, context);
     if (policy === 'invited' && this.#welcome.invited.length === 0)
       throw new Fault('RN-CLI-001', '--policy invited needs at least one host', {
         next: 'Name the expected machines, or give --inventory FILE.',

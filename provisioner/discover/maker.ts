@@ -1,9 +1,12 @@
-/** Who made a network interface, by the first three bytes of its MAC address (data in makers.json). */
+/** Who made a network interface, by the prefix of its MAC address (makers.json, mostly from the IEEE's registry). */
 import makers from './makers.json' with { type: 'json' };
 
 const byPrefix = new Map(Object.entries(makers));
+/** The IEEE assigns prefixes of 36, 28 and 24 bits. */
+const PREFIX_DIGITS = [9, 7, 6];
 
 /** Null if unknown, as for random and locally administered addresses. */
 export function makerOf(mac: string): string | null {
-  return byPrefix.get(mac.toLowerCase().replaceAll(':', '').slice(0, 6)) ?? null;
+  const digits = mac.toLowerCase().replaceAll(':', '');
+  return PREFIX_DIGITS.flatMap((count) => byPrefix.get(digits.slice(0, count)) ?? [])[0] ?? null;
 }

@@ -156,3 +156,9 @@ describe('the sources', () => {
     expect(addressOfReverse(reverseName('192.168.1.20'))).toBe('192.168.1.20');
   });
 });
+
+it('a maker with a part of a prefix does not get its neighbours', () => {
+  for (const mac of ['98:FE:54:00:00:01', 'f0:40:af:90:00:01', '8c:1f:64:34:a0:01'])
+    expect(makerOf(mac)).toBe('Raspberry Pi');
+  for (const mac of ['f0:40:af:80:00:01', '8c:1f:64:34:b0:01']) expect(makerOf(mac)).toBeNull();
+});

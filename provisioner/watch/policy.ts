@@ -44,6 +44,18 @@ export function decide<Invited>(
   }
 }
 
+export const DEFAULT_MAKERS = ['Raspberry Pi'];
+
+/** Completes "The sudo password goes to …" for a watch that accepts new host keys, and so cannot tell machines apart. */
+export function passwordRecipients(policy: string, makers: readonly string[]): string {
+  if (policy === 'never') return 'no machine';
+  if (policy === 'all') return 'every device on this LAN that accepts the SSH login';
+  const named = 'a host that you have named';
+  if (policy === 'known-vendor')
+    return `any device on this LAN that has or fakes a MAC address of ${makers.join(' or ')}, or poses as ${named}`;
+  return `any device on this LAN that takes the name or address of ${named}${policy === 'ask' ? ' or confirmed' : ''}`;
+}
+
 /** `Attic.local` and `attic` are one name. */
 function bare(name: string): string {
   return name.toLowerCase().replace(/\.local\.?$/, '');

@@ -1,6 +1,7 @@
 /** `robonet colonize`: the role in which a node adopts new machines. */
 import { applianceFacts, findProvision, lastReports, tryOptions } from './colonize/appliance.ts';
 import { planOff, planOn } from './colonize/plan.ts';
+import { recipientLines, takePassword } from './colonize/sudo-password.ts';
 import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { requireRoot } from '#agent/service/service.ts';
 import { clientFor, localClient } from '#agent/cli/connection.ts';
@@ -52,8 +53,10 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
   const { output, signal } = context;
   const executable = findProvision();
   const isForMesh = invocation.text('on') !== undefined || (invocation.text('context') || 'local') !== 'local';
-  if (executable === undefined || isForMesh) return assignRole(invocation, context);
   const words = invocation.arguments;
+  const needsSecret = takePassword(words)?.file === '-';
+  if (executable === undefined || isForMesh || needsSecret) return assignRole(invocation, context);
+  output.note(...recipientLines(words).map(printable));
   const steps = planOn(applianceFacts(), executable, words);
   if (steps.length > 0 && !invocation.flag('dryRun')) {
     requireRoot();

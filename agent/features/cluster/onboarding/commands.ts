@@ -21,7 +21,7 @@ const colonizeVerb: VerbSpec = {
       name: 'on',
       summary: 'watch the LAN and provision new machines, now and after every reboot',
       description:
-        "A node runs `provision --watch` with an SSH key of its own, whose public half is printed; a voter takes over if it fails. This needs approval. Without --on, a node that has `provision` installed runs it as a local service instead, with root's SSH keys. The options are first checked with a scan that changes nothing. Without --policy, new machines are only reported.",
+        "A node runs `provision --watch` with an SSH key of its own, whose public half is printed; a voter takes over if it fails. This needs approval. Without --on, a node that has `provision` installed runs it as a local service instead, with root's SSH keys. The options are first checked with a scan that changes nothing. Without --policy, new machines are only reported. With --ask-sudo-password or --sudo-password-file, the mesh keeps that password as a secret, and the command says which machines may receive it.",
       arguments: [
         { form: '[option...]', text: 'options for `provision --watch`, after --; use absolute paths', isForeign: true },
       ],
@@ -32,7 +32,7 @@ const colonizeVerb: VerbSpec = {
       ],
       examples: [
         [
-          'robonet colonize on --on attic -- --policy known-vendor --user pi --podman --verify',
+          'robonet colonize on --on attic -- --policy known-vendor --user pi --podman --verify --ask-sudo-password',
           'provision every new Raspberry Pi that accepts the SSH key',
         ],
       ],

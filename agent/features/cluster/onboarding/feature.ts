@@ -1,16 +1,18 @@
 /** Installing the agent and bringing new boards into the mesh. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
+import { SUDO_SECRET } from './colonize/sudo-password.ts';
 
 export const onboarding: Feature = {
   name: 'onboarding',
-  requires: ['approvals', 'discovery', 'hardware', 'members', 'status'],
+  requires: ['approvals', 'discovery', 'hardware', 'members', 'secrets', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  failoverSecrets: () => [SUDO_SECRET],
   background: true,
   wire: { blink: 'work', 'report.card': 'work', 'report.update': 'work' },
   backup: 'its state belongs to the machines; the colonize role names nodes, and is given again',

@@ -1,5 +1,6 @@
 import { access, change, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { assignment, ROLE_KEY } from './colonize/assignment.ts';
+import { recipientLines } from './colonize/sudo-password.ts';
 
 export const rules: readonly WriteRule[] = [
   onPut(ROLE_KEY, assignment, (_name, { node, origin, options, confirms }, { nameOf }) => [
@@ -9,6 +10,7 @@ export const rules: readonly WriteRule[] = [
     ...(confirms === true
       ? [access("give those machines the private values and certificates of all apps, and the backups' credentials")]
       : []),
+    ...recipientLines(options).map((line) => access(line)),
   ]),
   onDelete(ROLE_KEY, () => [change('stop adding new machines to the mesh')]),
 ];

@@ -13,8 +13,12 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import { parsePassword } from '#core/node/user-files/password.ts';
+import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { readValue } from '#agent/features/security/secrets/public/read-value.ts';
 import { exportAgents, tryOptions } from './colonize/appliance.ts';
 import { ARCHITECTURES, type RoleView } from './colonize/assignment.ts';
+import { ASK_PASSWORD, recipientLines, SUDO_SECRET, takePassword, usesSecret } from './colonize/sudo-password.ts';
 
 const START_MS_MAX = 3 * MINUTE;
 const REQUEST = { kind: 'act', operation: 'store-write', targets: [] } as const;
@@ -31,6 +35,7 @@ export function roleLines({ holder, standbys, options, publicKey, architectures 
   const missing = holder === null ? [] : ARCHITECTURES.filter((arch) => !architectures.includes(arch));
   return [
     `${holder ?? 'No node'} provisions new machines: provision --watch ${options.join(' ')}`,
+    ...recipientLines(options),
     standbys.length === 0 ? 'No other voter is ready to take over yet.' : `Ready to take over: ${standbys.join(', ')}`,
     ...missing.map(
       (arch) =>
@@ -47,23 +52,38 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal });
   const node = findMember(membersOf(status), invocation.text('on') ?? status.self.aid);
-  const given =
-    invocation.arguments.length > 0 ? invocation.arguments : ((await readRole(client, signal))?.options ?? []);
+  const earlier = (await readRole(client, signal))?.options ?? [];
+  const given = invocation.arguments.length > 0 ? invocation.arguments : earlier;
   // A new machine's host key is always unknown.
-  const options = given.some((word) => /^--(?:accept-new|host-keys)/.test(word))
+  const words = given.some((word) => /^--(?:accept-new|host-keys)/.test(word))
     ? [...given]
     : [...given, '--accept-new'];
+  const password = given === earlier ? undefined : takePassword(words);
+  const options = password?.options ?? words;
+  output.note(...recipientLines(options).map(printable));
   const what = `give ${node.name} the colonize role: provision --watch ${options.join(' ')}`;
   if (invocation.flag('dryRun')) return dryRun(client, REQUEST, context, what);
   output.note('checking the options with a LAN scan that changes nothing');
   await tryOptions(selfCommand(), options, signal, { ...invocation.env, ROBONET_PROGRAM: 'provision' });
+  if (password !== undefined) {
+    const voters = status.nodes.filter(({ voter, liveness }) => voter && liveness === 'up');
+    await storePassword(
+      client,
+      password.file,
+      [node, ...voters].map(({ aid }) => aid),
+      context,
+    );
+  }
   await uploadAgents(client, status.self.capabilities?.arch, context);
   const { request } = await client.call('onboarding.set-role', { role: { node: node.aid, options } }, { signal });
   await approved(client, { request, value: null }, context);
+  if (!usesSecret(options)) await revokePassword(client, context);
   output.note(printable(`waiting for ${node.name} to prepare its agents`));
   const role = await started(client, node.self || node.liveness === 'up' ? node.name : undefined, signal);
   output.document('service', { action: 'colonize on', steps: [what], changed: true, role });
   output.line(...roleLines(role));
+  if (recipientLines(options).length === 0)
+    output.note(`If sudo asks for a password, as on a card from Raspberry Pi Imager, add ${ASK_PASSWORD}.`);
   if (!options.some((word) => word.startsWith('--policy')))
     output.note('Without --policy, new machines are only reported.');
   return undefined;
@@ -75,9 +95,25 @@ export async function endRole(invocation: Invocation, context: VerbContext): Pro
   if (invocation.flag('dryRun')) return dryRun(client, REQUEST, context, what);
   const { request } = await client.call('onboarding.set-role', { role: null });
   await approved(client, { request, value: null }, context);
+  await revokePassword(client, context);
   context.output.document('service', { action: 'colonize off', steps: [what], changed: true });
   context.output.line('The colonize role of the mesh has ended.');
   return undefined;
+}
+
+async function storePassword(client: AgentClient, file: string, nodes: string[], context: VerbContext): Promise<void> {
+  const name = SUDO_SECRET;
+  const parsed = parsePassword(await readValue(file === '-' ? undefined : file, context.signal, 'sudo password'));
+  if (parsed.kind === 'problem') throw new Fault('RN-PROV-007', `${file} ${parsed.why}`);
+  const readers = await client.call('secrets.readers', { name, nodes });
+  const { request } = await client.call('secrets.set', { name, envelope: seal(name, parsed.password, readers) });
+  await approved(client, { request, value: null }, context);
+  context.output.note(printable(`Stored it as the secret ${name} for ${readers.map((each) => each.name).join(', ')}.`));
+}
+
+async function revokePassword(client: AgentClient, context: VerbContext): Promise<void> {
+  if ((await client.call('secrets.list', {})).some(({ name }) => name === SUDO_SECRET))
+    await approved(client, { ...(await client.call('secrets.revoke', { name: SUDO_SECRET })), value: null }, context);
 }
 
 /** The node already has the agent of its own architecture. */

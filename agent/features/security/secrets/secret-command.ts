@@ -39,7 +39,7 @@ export async function set(invocation: Invocation, context: VerbContext): Promise
   const secret = await find(client, name);
   output.document('secret-set', { secret });
   output.line(`Stored ${name} for ${secret.nodes.join(', ')}.`);
-  const live = secret.dependants.filter((dependant) => /^(?:name|alerts|images) /.test(dependant));
+  const live = secret.dependants.filter((dependant) => /^(?:name|alerts|images|colonize) /.test(dependant));
   const started = secret.dependants.filter((dependant) => !live.includes(dependant));
   if (live.length > 0) output.line(printable(`These use the new value from now on: ${live.join(', ')}.`));
   if (started.length > 0) output.line(printable(`These get the new value at their next start: ${started.join(', ')}.`));

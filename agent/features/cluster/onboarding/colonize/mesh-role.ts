@@ -26,6 +26,7 @@ import {
 } from './assignment.ts';
 import { isOwn, Materials } from './materials.ts';
 import { WatchLog } from './watch-log.ts';
+import { ASK_PASSWORD, SUDO_SECRET, usesSecret } from './sudo-password.ts';
 
 const CHECK_MS = 5 * SECOND;
 const FETCH_RETRY_MS = 60 * SECOND;
@@ -35,7 +36,9 @@ export class MeshRole {
   readonly #platform: Platform;
   readonly #announce: (skills: readonly string[]) => void;
   readonly #loop: RunningLoop;
-  #watcher: { readonly unit: RootUnit; readonly revision: number; failure?: Error } | undefined;
+  #watcher:
+    | { readonly unit: RootUnit; readonly revision: number; readonly password: string; failure?: Error }
+    | undefined;
   readonly #log = new WatchLog();
   #fetched = { revision: 0, at: 0 };
 
@@ -126,6 +129,13 @@ export class MeshRole {
       await this.#stopWatcher();
       return this.#announce([]);
     }
+    const password = await this.#passwordFor(role);
+    if (password === undefined) {
+      await this.#stopWatcher();
+      this.#announce([]);
+      if (holderOf(role, members.list())?.self === false) return;
+      throw new Error(`this node cannot read the sudo password; run \`robonet colonize on\` with ${ASK_PASSWORD}`);
+    }
     const sources = members
       .list()
       .filter(
@@ -140,14 +150,21 @@ export class MeshRole {
     if (this.#watcher === undefined) this.#announce([READY_SKILL]);
     const isHolder = holderOf(role, members.list())?.self === true;
     const failure = this.#watcher?.failure;
-    if (!isHolder || failure !== undefined || this.#watcher?.revision !== role.revision) await this.#stopWatcher();
-    if (isHolder && this.#watcher === undefined) await this.#startWatcher(role, role.revision);
+    const isCurrent = this.#watcher?.revision === role.revision && this.#watcher.password === password;
+    if (!isHolder || failure !== undefined || !isCurrent) await this.#stopWatcher();
+    if (isHolder && this.#watcher === undefined) await this.#startWatcher(role, role.revision, password);
     this.#announce(isHolder && failure === undefined ? [READY_SKILL, COLONIZE] : [READY_SKILL]);
     for (const fingerprint of this.#log.joined) {
       if (role.confirms === true) await this.#platform.store.put(adoptionKey(members.self().aid, fingerprint), true);
       this.#log.joined.delete(fingerprint);
     }
     if (failure !== undefined) throw failure;
+  }
+
+  /** Empty for a role without one. Undefined if this node cannot read it. */
+  async #passwordFor({ options }: Assignment): Promise<string | undefined> {
+    if (!usesSecret(options)) return '';
+    return unlessFault((await this.#platform.use('secrets')).read(SUDO_SECRET, 'colonize', { allowStale: true }));
   }
 
   async #fetchKey({ publicKey }: Assignment, sources: readonly NodeView[]): Promise<void> {
@@ -186,7 +203,7 @@ export class MeshRole {
     }
   }
 
-  async #startWatcher({ options, publicKey }: Assignment, revision: number): Promise<void> {
+  async #startWatcher({ options, publicKey }: Assignment, revision: number, password: string): Promise<void> {
     const { materials } = this;
     for (const arch of ARCHITECTURES) await materials.packIfOwn(arch);
     const command = [
@@ -202,7 +219,8 @@ export class MeshRole {
       ...options,
     ];
     const unit = await startRootUnit(command);
-    this.#watcher = { unit, revision };
+    unit.child.stdin?.end(password);
+    this.#watcher = { unit, revision, password };
     createInterface({ input: unit.child.stdout }).on('line', (line) => this.#report(line));
     void unit.ended.then((error = new Error('the provisioner has exited')) => {
       if (this.#watcher?.unit !== unit) return;

@@ -28,7 +28,7 @@ export class WatchLog {
   /** Oldest first. */
   #reports: readonly string[] = [];
   /** By the machine's address. `at` is a monotonic time. */
-  readonly #failures = new Map<string, { readonly text: string; readonly at: number }>();
+  readonly #failures = new Map<string, { readonly text: string; readonly code: string; readonly at: number }>();
 
   get reports(): readonly string[] {
     return this.#reports;
@@ -52,13 +52,16 @@ export class WatchLog {
   problems(now: number, isMember: (address: string) => boolean): readonly Problem[] {
     for (const [address, { at }] of this.#failures)
       if (isMember(address) || now - at > FAILURE_SHOWN_MS) this.#failures.delete(address);
-    return [...this.#failures].map(([address, { text }]) => ({
+    return [...this.#failures].map(([address, { text, code }]) => ({
       code: 'COLONIZE_FAILED',
       severity: 'warning',
       scope: 'mesh',
       subject: address,
       text,
-      next: 'Fix the cause on that machine. It is tried again by itself; `robonet colonize` shows the attempts.',
+      next:
+        code === 'RN-PROV-011'
+          ? 'Run `robonet colonize on` again, and add --ask-sudo-password to its options.'
+          : 'Fix the cause on that machine. It is tried again by itself; `robonet colonize` shows the attempts.',
     }));
   }
 
@@ -69,7 +72,7 @@ export class WatchLog {
     if (error === undefined) this.#failures.delete(address);
     else if (!NOT_OURS.test(error.code)) {
       const text = `the new machine ${name ?? address} has not joined: ${error.message}`;
-      this.#failures.set(address, { text: printable(text).slice(0, REPORT_CHARACTERS_MAX), at: now });
+      this.#failures.set(address, { text: printable(text).slice(0, REPORT_CHARACTERS_MAX), code: error.code, at: now });
     }
   }
 }

@@ -7,8 +7,9 @@ import { UNDECODABLE } from '#core/node/text-encoding.ts';
 import { SECRET_BYTES_MAX } from './limits.ts';
 
 /** A single line loses its line ending; several lines are kept as they are. */
-export async function readValue(file: string | undefined, signal: AbortSignal): Promise<string> {
-  const text = file !== undefined ? fromFile(file) : process.stdin.isTTY ? await prompt(signal) : await fromPipe();
+export async function readValue(file: string | undefined, signal: AbortSignal, label = 'Value'): Promise<string> {
+  const text =
+    file !== undefined ? fromFile(file) : process.stdin.isTTY ? await prompt(label, signal) : await fromPipe();
   const value = /^([^\r\n]*)[\r\n]*$/.exec(text)?.[1] ?? text;
   if (value === '') throw refusal('the value is empty');
   if (value.includes('\0') || value.includes(UNDECODABLE)) throw refusal('the value is not text');
@@ -31,9 +32,9 @@ async function fromPipe(): Promise<string> {
   return new TextDecoder().decode(bytes);
 }
 
-async function prompt(signal: AbortSignal): Promise<string> {
+async function prompt(label: string, signal: AbortSignal): Promise<string> {
   const terminal = createInterface({ input: process.stdin, terminal: true, historySize: 0 });
-  process.stderr.write('Value (not shown): ');
+  process.stderr.write(`${label} (not shown): `);
   try {
     return await terminal.question('', { signal });
   } catch (error) {
