@@ -134,6 +134,7 @@ declare module '#core/node/command-line/invocation.ts' {
     expect: true;
     export: true;
     facts: true;
+    failover: true;
     file: true;
     files: true;
     fingerprint: true;
@@ -154,6 +155,7 @@ declare module '#core/node/command-line/invocation.ts' {
     level: true;
     logLevel: true;
     microphone: true;
+    mode: true;
     model: true;
     name: true;
     nextKey: true;
@@ -255,6 +257,8 @@ declare module '#core/node/command-line/invocation.ts' {
     timeout: true;
     ttl: true;
     until: true;
+    updateMonitor: true;
+    updateParallelism: true;
     uses: true;
     wait: true;
     watts: true;
@@ -269,6 +273,7 @@ declare module '#core/node/command-line/invocation.ts' {
     door: true;
     env: true;
     envFile: true;
+    envOn: true;
     exclude: true;
     file: true;
     fromStore: true;

@@ -11,7 +11,8 @@ export const PROTECTED_KEYS = 'trusted/protected/';
 export const USE_ADMIN_KEY =
   "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
 
-const keyOf = (service: string): string => `services/${PROTECTED_KEYS}${service}`;
+/** The volumes `SERVICE@NODE` share the mark of their service. */
+const keyOf = (service: string): string => `services/${PROTECTED_KEYS}${service.replace(/@.*/, '')}`;
 
 export function isProtected({ store }: Pick<Platform, 'store'>, service: string): boolean {
   return store.raw.local.get(keyOf(service)) !== undefined;

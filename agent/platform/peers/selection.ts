@@ -31,6 +31,14 @@ export function findMember(members: readonly NodeView[], typed: string): NodeVie
   );
 }
 
+const asIfWell = (node: NodeView): NodeFacts => ({ ...factsOf(node), online: true, trusted: true, troubles: [] });
+
+/** Whatever the node's present state. */
+export function meetsNeeds(node: NodeView, needs: string): boolean {
+  const terms = parseTerms(needs);
+  return terms.kind === 'value' && missesOf(asIfWell(node), terms.value).length === 0;
+}
+
 /** The named members, or all, that meet `needs`. They may be offline. */
 export function select(
   status: Pick<StatusView, 'nodes' | 'self'>,
@@ -39,7 +47,6 @@ export function select(
   const members = membersOf(status);
   const named = on.length === 0 ? members : [...new Set(on.map((name) => findMember(members, name)))];
   const terms = termsOf(needs, members.map(factsOf));
-  const asIfWell = (node: NodeView): NodeFacts => ({ ...factsOf(node), online: true, trusted: true, troubles: [] });
   const chosen = named.filter((node) => missesOf(asIfWell(node), terms).length === 0);
   if (chosen.length === 0)
     throw nobodyFits(choose(named.map(asIfWell), { needs: terms, preferences: [], seed: '' }), named.length);

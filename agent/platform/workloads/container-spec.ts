@@ -34,6 +34,7 @@ export const imageReference = z
 
 /** `secret` is a variable of the service's `secrets`. With `key`, that secret is a JSON object of strings. */
 const value = z.union([text, z.strictObject({ secret: z.string().max(64), key: z.string().max(300).optional() })]);
+export const containerValue = value;
 export type ContainerValue = z.infer<typeof value>;
 
 const readOnly = z.boolean().optional();

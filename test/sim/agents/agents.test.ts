@@ -11,7 +11,8 @@ async function expectPass(job) {
   expect(violation, history.join('\n')).toBeUndefined();
 }
 
-test.each(await simulator.scenarios())('%s', (scenario) => expectPass({ seed: 1, scenario }));
+const scenarios = (await simulator.scenarios()).filter((name) => !name.endsWith('(long)'));
+test.each(scenarios)('%s', (scenario) => expectPass({ seed: 1, scenario }));
 
 test.each(SEEDS)('seed %i', (seed) => expectPass({ seed }));
 

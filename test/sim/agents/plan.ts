@@ -38,7 +38,7 @@ const WEIGHTED_ACTIONS = [
   'move',
 ];
 
-const pick = <Item>(rng: Rng, items: readonly Item[]): Item => items[Math.floor(rng.next() * items.length)]!;
+export const pick = <Item>(rng: Rng, items: readonly Item[]): Item => items[Math.floor(rng.next() * items.length)]!;
 
 interface Step {
   readonly number: number;

@@ -8,6 +8,7 @@ import { runningProcess } from './os/processes.ts';
 import { now, runInVirtualTime } from './os/time.ts';
 import { playPlan } from './plan.ts';
 import { type Scenario, World } from './world.ts';
+import { hasGlobalApp, playGlobalPlan } from './global-plan.ts';
 
 async function runJob(job: Job, scenario: Scenario | undefined): Promise<Outcome> {
   const folder = mkdtempSync(join(process.argv[2]!, 'world-'));
@@ -18,7 +19,8 @@ async function runJob(job: Job, scenario: Scenario | undefined): Promise<Outcome
     if (runningProcess()?.isKilled !== true) history.fail('no-crash', error?.stack ?? String(error));
   };
   for (const event of ['unhandledRejection', 'uncaughtException']) process.removeAllListeners(event).on(event, onCrash);
-  const play = (): Promise<void> => scenario?.(world) ?? playPlan(world, job.steps, steps);
+  const playSeed = hasGlobalApp(job.seed) ? playGlobalPlan : playPlan;
+  const play = (): Promise<void> => scenario?.(world) ?? playSeed(world, job.steps, steps);
   const playAndInspect = async (): Promise<void> => {
     await Promise.race([play(), history.failed]);
     if (!history.hasFailed || job.isVerbose !== true) return;

@@ -3,10 +3,11 @@ import * as z from 'zod';
 import { LiveSettings } from '#agent/platform/config/live-settings.ts';
 import { defaults } from '#agent/platform/config/load-config.ts';
 import { checkValue, findSetting, parseValue } from './public/catalog.ts';
-import { entriesAt, stagesOf } from './history.ts';
+import { entriesAt } from './history.ts';
 import { HistoryStore } from './history-store.ts';
 import { overlayOf, resolve } from './layers.ts';
 import { CONFIG_LIMITS } from './public/limits.ts';
+import { stagesOf } from '#agent/platform/control/stages.ts';
 
 const settings = z.strictObject({
   title: z.string().default(''),

@@ -48,10 +48,3 @@ export function entriesAt(history: History, version = Infinity): readonly Entry[
     changesIn(history, 'applied').filter((change) => change.version <= version),
   );
 }
-
-/** One canary, then stages that double in size. */
-export function stagesOf(nodes: readonly string[]): string[][] {
-  const stages: string[][] = [];
-  for (let size = 1; size <= nodes.length; size *= 2) stages.push(nodes.slice(size - 1, 2 * size - 1));
-  return stages;
-}

@@ -9,13 +9,14 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { invalid, loadCatalog } from './public/catalog.ts';
 import type { ChangeRequest } from './contract.ts';
 import { errors } from './public/errors.ts';
-import { changesIn, entriesAt, fold, latestVersion, slotOf, stagesOf } from './history.ts';
+import { changesIn, entriesAt, fold, latestVersion, slotOf } from './history.ts';
 import { overlayOf, resolve } from './layers.ts';
 import { CONFIG_LIMITS as LIMITS } from './public/limits.ts';
 import type { Assignment, Change, Edit, Entry, History } from './records.ts';
 import { assignmentOf, restoration } from './requested-edits.ts';
 import { showValue } from './public/diff-lines.ts';
 import { viewSettings } from './views.ts';
+import { stagesOf } from '#agent/platform/control/stages.ts';
 
 /** These can cut a node off, so they are always staged. */
 const NETWORK_KEYS: readonly string[] = ['port', 'interfaces', 'discovery', 'peers'];

@@ -2,7 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { stateWord } from '#agent/features/deploy/services/public/state-words.ts';
+import { stateWord, versionWord } from '#agent/features/deploy/services/public/state-words.ts';
 import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/public/stop-service.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -14,7 +14,7 @@ import { printable } from '#core/terminal/table.ts';
 import { portText } from '#agent/features/deploy/services/public/difference.ts';
 import { checkContainer, containerNames, findApp, listApps } from './find-app.ts';
 
-const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS'];
+const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS', 'VERSION'];
 
 export async function list(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output } = context;
@@ -46,9 +46,9 @@ function rowsOf(app: ServiceView): string[][] {
         replica?.containers?.find((each) => each.name === container)?.state ??
         replica?.state ??
         (spec.replicas === 0 ? 'stopped' : 'pending');
-      return [name, state, replica?.node ?? '-', container, status, image, ports.map(portText).join(', ') || '-'].map(
-        printable,
-      );
+      const published = ports.map(portText).join(', ') || '-';
+      const ofContainer = [container, status, replica?.images?.[container] ?? image, published];
+      return [name, state, replica?.node ?? '-', ...ofContainer, versionWord(app, replica)].map(printable);
     });
   });
 }

@@ -52,6 +52,7 @@ const verbs: readonly VerbSpec[] = [
         repeatable: true,
         complete: nodeNames,
       },
+      { flags: '--canary <list>', text: 'update these nodes or labels first, as `canary` under x-robonet' },
       { flags: '--pull', text: 'also ask the registries for newer images' },
       ...deployOptions,
     ],

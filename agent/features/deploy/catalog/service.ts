@@ -19,6 +19,7 @@ import { Library, type Offered, readEntries } from './library.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import { type AppFile, isUrl, readUrl } from './sources.ts';
 import { Template } from './template.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 /** As container images name them. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', x86_64: 'amd64', aarch64: 'arm64' };
@@ -154,7 +155,7 @@ async function portsInUse({ api }: Platform, except?: string): Promise<readonly 
 
 async function hasLeftData({ api }: Platform, name: string): Promise<boolean> {
   if ((await api.call('services.definitions', {})).some((each) => each.name === name)) return false;
-  return (await api.call('volumes.inventory', {})).volumes.some(({ service }) => service === name);
+  return (await api.call('volumes.inventory', {})).volumes.some(({ service }) => namesSet(name, service));
 }
 
 /** `api` must act for the caller, because only an admin may read it. */

@@ -43,7 +43,7 @@ export async function availabilityOf(parts: Parts): Promise<readonly Availabilit
   };
   return Promise.all(
     wanted.map(async ({ key: service, value: { spec } }) =>
-      spec.replicas === 1 && serviceState(obligations, service) === 'failed'
+      spec.replicas === 1 && spec.mode !== 'global' && serviceState(obligations, service) === 'failed'
         ? unhealthy(service)
         : describe(parts, { service, spec }, reports, whyMeshFails),
     ),
@@ -82,6 +82,8 @@ async function describe(
   };
   const [host, second] = (await Promise.all(records.placementOf(service).replicas.map(isHealthyOn))).flat();
   if (host === undefined) return unhealthy(service);
+  // No node stands in for another, whose data is its own.
+  if (spec.mode === 'global') return { service, survives: [], text: 'runs on each of its nodes without the others' };
   const why =
     second === undefined
       ? ((await whyStopsWith(parts, host, { service, spec }, reports)) ?? whyMeshFails(service, host))
@@ -115,6 +117,7 @@ async function whyStopsWith(
   if (refusal !== null) return refusal;
   if (records.foldersOn(host).some(({ name }) => name === service)) return 'it keeps data outside a volume';
   if (hasVolumes(spec)) return (await platform.use('volumes')).whyNoFailover(service);
+  if (spec.failover === 'manual') return 'its failover is manual';
   const keepsQuorum = others.filter(({ voter }) => voter).length >= (platform.node.ownStatus().mesh?.quorum ?? 1);
   return keepsQuorum ? null : 'too few voters are online for an automatic failover';
 }

@@ -26,6 +26,7 @@ import { whyFrontendIsClosed } from './serving.ts';
 import { workloadOf } from './supervisor.ts';
 import { endpointsOf, isolated } from './saved-service.ts';
 import { HOST_PATHS, type HostPaths } from './host-paths.ts';
+import { variablesOn, withVariables } from './node-selectors.ts';
 
 /** Longer than any service's name may be. */
 const COPY = 'temporary-copy-of-an-app-in-a-backup-drill';
@@ -105,7 +106,8 @@ export class Drills {
       hostPaths.filter((_, index) => found[index] !== 'file'),
     );
     const assignment = { name: COPY, version: versionOf(spec), spec };
-    const group = await prepareGroup(platform, assignment);
+    const variables = variablesOn(platform.members.self(), spec);
+    const group = await prepareGroup(platform, withVariables({ ...assignment, variables }));
     const workload = { ...workloadOf(assignment, secrets), group, volumes: { paths }, isOffline: true };
     await platform.workloads.services.start(workload);
     await this.#awaitHealth(workload, saved, signal);

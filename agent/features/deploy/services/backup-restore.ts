@@ -1,7 +1,7 @@
 /** Restores a service from the command line: its files, its data, and then a deployment. */
 import { Readable } from 'node:stream';
 import type { DeploymentView } from './public/deployment.ts';
-import { describePrivileges } from './public/containers.ts';
+import { describePrivileges, describeNodes } from './public/containers.ts';
 import { dataPathsOf } from './public/host-data.ts';
 import { appSource, type AppSource } from './public/source.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
@@ -30,7 +30,8 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
   const replicas = Math.min(saved.replicas, on.length > 0 ? on.length : restore.nodes.length);
   const spec = { ...saved, on, replicas };
   if (replicas < saved.replicas) notes.push(`${replicas} of its ${saved.replicas} replicas`);
-  if (spec.volumes !== undefined || on.length > 0) notes.push(`on ${node}`);
+  if (spec.mode === 'global') notes.push(`on ${describeNodes(spec)} each with its own data`);
+  else if (spec.volumes !== undefined || on.length > 0) notes.push(`on ${node}`);
 
   const volumes = restore.planVolumes(item.name, Object.keys(spec.volumes ?? {}), node);
   const bundles = files.map(({ id }) => read(id));
@@ -140,7 +141,7 @@ async function deploy(
   restore: Restore,
 ): Promise<DeploymentView> {
   const body = Readable.from([Buffer.from(JSON.stringify({ kind: 'spec', spec, source }))]);
-  const started = await restore.api.call('services.deploy', { name }, { body });
+  const started = await restore.api.call('services.deploy', { name, skipPlacement: spec.mode === 'global' }, { body });
   await follow(started, ['rolling-out', 'done'], restore);
   return started;
 }

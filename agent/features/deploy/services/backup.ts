@@ -43,7 +43,8 @@ async function itemOf(
   }
   for (const path of dataPathsOf(spec)) {
     if (!parts.includes('host-paths')) omitted.push(`${path} of ${name} (add --include host-paths)`);
-    else if (spec.replicas > 1 || node === '') omitted.push(`${path} of ${name}, which is not on exactly one node`);
+    else if (spec.replicas > 1 || spec.mode === 'global' || node === '')
+      omitted.push(`${path} of ${name}, which is not on exactly one node`);
     else blobs.push({ id: blobId('host', name, path), on: [node] });
   }
   for (const member of members.list())

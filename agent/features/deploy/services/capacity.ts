@@ -63,7 +63,7 @@ export function isUneven(cluster: Cluster): boolean {
 }
 
 const runningOn = ({ apps }: Cluster, node: string): readonly App[] =>
-  apps.filter(({ runsOn, memoryBytes }) => runsOn.includes(node) && memoryBytes > 0);
+  apps.filter(({ runsOn, memoryBytes, isGlobal }) => isGlobal !== true && runsOn.includes(node) && memoryBytes > 0);
 
 function nextMove(cluster: Cluster): Move | undefined {
   const load = new Load(cluster.apps);

@@ -40,6 +40,11 @@ const specOptions: readonly OptionSpec[] = [
     text: 'read variables from a file of NAME=value lines on this computer (repeatable)',
     repeatable: true,
   },
+  {
+    flags: '--env-on <where:name=value>',
+    text: 'with --mode global, a variable for one node or label, such as room=attic:RATE=5 (repeatable)',
+    repeatable: true,
+  },
   { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
   {
     flags: '--volume <name>',
@@ -75,6 +80,7 @@ const verbs: readonly VerbSpec[] = [
         'with data that survives its node',
       ],
       ['robonet service run blog --image nginx:1.27 --port 8080:80', 'a container, on port 8080 of its node'],
+      ['robonet service run probe --mode global --needs role=sensor -- probe', 'on every node with that label'],
       ['robonet service run cam --on door-pi --device /dev/video0 -- ustreamer', 'with access to a camera'],
     ],
     exits: deployExits,

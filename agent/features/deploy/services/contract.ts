@@ -76,12 +76,25 @@ export const serviceView = z.strictObject({
   spec: serviceSpec,
   previous: serviceSpec.nullable().describe('what `--rollback` returns to'),
   revision: z.int(),
-  version: z.string().describe('digest of everything in `spec` but `replicas` and `publish`'),
+  version: z
+    .string()
+    .describe('digest of everything in `spec` but `replicas`, `publish`, and how it is updated and fails over'),
   links: z.array(z.string()).optional().describe('where clients reach it, if it is published'),
   state: z
     .enum(['healthy', 'starting', 'updating', 'degraded'])
     .describe('`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0'),
-  replicas: z.array(replicaStatus.extend({ node: z.string(), aid: z.string() })),
+  replicas: z.array(
+    replicaStatus.extend({
+      node: z.string(),
+      aid: z.string(),
+      isMonitored: z.boolean().optional().describe('of a global service: its stage of an update has not ended'),
+      failedVersion: z.string().optional().describe('of a global service: the last update that failed on this node'),
+      images: z
+        .record(z.string(), z.string())
+        .optional()
+        .describe('by container, if it runs another version than `spec`'),
+    }),
+  ),
   unplaced: z.string().nullable().describe('why some replicas have no node'),
   stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
   author: z.string().nullable().optional().describe('whose rights it runs with'),

@@ -24,6 +24,7 @@ const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['port', { port: undefined, health: undefined }],
   ...SERVICE_FIELDS.map(({ name, field }) => [name, { [field]: undefined }] as const),
   ['image', { containers: undefined }],
+  ['env-on', { nodeEnv: undefined }],
   ['grant', { grant: undefined }],
   ['volume', { volumes: undefined }],
   ['publish', { publish: undefined }],
@@ -96,6 +97,12 @@ function optionValue({ name, kind }: ServiceField, invocation: Invocation): unkn
   return kind === 'command' && typeof value === 'string' ? shellWords(value) : value;
 }
 
+function withNodeVariable(nodeEnv: ServiceSpec['nodeEnv'], text: string): ServiceSpec['nodeEnv'] {
+  const [, where, name = '', value = ''] = /^(.+?):(\w+)=(.*)$/s.exec(text) ?? [];
+  if (where === undefined) throw new Fault('RN-CLI-001', 'write --env-on NODE:NAME=value, or KEY=VALUE:NAME=value');
+  return { ...nodeEnv, [where]: { ...nodeEnv?.[where], [name]: value } };
+}
+
 function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
   const command = invocation.arguments.slice(1);
   const on = invocation.texts('on');
@@ -107,6 +114,7 @@ function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
     needs: invocation.texts('needs').join(',') || base.needs,
     on: on.length > 0 ? on : base.on,
     env: { ...base.env, ...readEnvFiles(invocation.texts('envFile')), ...variablesOf(invocation, 'env') },
+    nodeEnv: invocation.texts('envOn').reduce(withNodeVariable, base.nodeEnv),
     secrets: { ...base.secrets, ...variablesOf(invocation, 'secret') },
     port: invocation.text('port')?.split(':').map(Number)[0] ?? base.port,
     volumes: withVolumes(base.volumes, invocation.texts('volume').map(parseVolume)),

@@ -3,13 +3,14 @@ import { effectiveContainers } from './public/containers.ts';
 import type { Effect } from './public/deployment.ts';
 import type { AppSource } from './public/source.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { versionOf } from './public/versions.ts';
+import { versionOf, isGlobal } from './public/versions.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Draft } from './deployment-draft.ts';
 import type { PlannedChange } from './deployment-effects.ts';
 import { removedVersion } from './removed-version.ts';
 import { describeWindow } from '#agent/features/deploy/volumes/public/describe-copies.ts';
 import { isSelected } from './nodes.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 type Existing = ReadonlyMap<string, 'local' | 'replicated'>;
 
@@ -21,7 +22,7 @@ export async function existingVolumes(
   // Asking would start the volumes feature.
   if (specs.every((spec) => spec?.volumes === undefined)) return new Map();
   const { volumes } = await api.call('volumes.inventory', {});
-  return new Map(volumes.filter(({ service }) => service === name).map((volume) => [volume.name, volume.kind]));
+  return new Map(volumes.filter(({ service }) => namesSet(name, service)).map((volume) => [volume.name, volume.kind]));
 }
 
 export async function dataEffects(draft: Draft, change: PlannedChange): Promise<readonly Effect[]> {
@@ -41,7 +42,7 @@ export async function windowEffects(
   { spec, isUnchanged }: PlannedChange,
 ): Promise<readonly Effect[]> {
   const replicated = Object.entries(spec.volumes ?? {}).filter(([, { copies }]) => copies !== 1);
-  if (isUnchanged || replicated.length === 0) return [];
+  if (isUnchanged || isGlobal(spec) || replicated.length === 0) return [];
   const nodes = platform.members.online().flatMap((node) => (isSelected(node, spec) ? [node.aid] : []));
   const afforded = await (await platform.use('volumes')).windowOn(name, nodes);
   if (afforded === undefined) return [];

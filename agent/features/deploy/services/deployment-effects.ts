@@ -1,10 +1,10 @@
 /** What a person must know about a change, besides its fields. */
 import { containerChanges } from './container-changes.ts';
-import { describePrivileges, describeProgram } from './public/containers.ts';
+import { describePrivileges, describeProgram, describeNodes } from './public/containers.ts';
 import type { Effect } from './public/deployment.ts';
 import type { AppSource } from './public/source.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { isPrivileged, versionOf, withdraws } from './public/versions.ts';
+import { isPrivileged, versionOf, withdraws, isGlobal } from './public/versions.ts';
 import { isSelected } from './nodes.ts';
 import type { Draft } from './deployment-draft.ts';
 
@@ -36,7 +36,7 @@ async function restarts(draft: Draft, { spec, isUnchanged }: PlannedChange): Pro
   if (isUnchanged || replica === undefined || spec.containers === undefined || spec.replicas === 0) return [];
   const effect = (subject: string, text: string): Effect => ({ kind: 'restart', level: 'notice', subject, text });
   const node = parts.nodes.find(replica.node);
-  if (node !== undefined && !isSelected(node, spec))
+  if (node !== undefined && !isGlobal(spec) && !isSelected(node, spec))
     return [effect(name, `All containers restart, because ${name} leaves ${node.name}.`)];
   const { replaced, replacedIfValuesChanged, removed } = containerChanges(versions[replica.version] ?? current, spec);
   const removals = removed.map((each) => effect(each, `Container ${each} is removed.`));
@@ -98,12 +98,13 @@ function shellVariables({ source, isUnchanged }: PlannedChange): readonly Effect
     }));
 }
 
-function grants({ name }: Draft, { spec, needsApproval }: PlannedChange): readonly Effect[] {
+function grants({ name, parts }: Draft, { spec, needsApproval }: PlannedChange): readonly Effect[] {
   if (!needsApproval) return [];
+  const where = isGlobal(spec) ? ` on ${describeNodes(parts.nodes.withNames(spec))}` : '';
   const what = spec.containers === undefined ? `\`${describeProgram(spec)}\` as service ${name}` : name;
   const text =
     spec.replicas === 0
       ? `About to stop ${name}, which is protected.`
-      : `About to run ${what} with ${describePrivileges(spec, name)}.`;
+      : `About to run ${what}${where} with ${describePrivileges(spec, name)}.`;
   return [{ kind: 'grant', level: 'confirm', subject: name, text }];
 }

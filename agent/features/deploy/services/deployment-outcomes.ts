@@ -1,18 +1,24 @@
 /** Ends committed deployments. The scheduler calls it, and it uses only replicated state, so it survives any node. */
-import { versionOf } from './public/versions.ts';
+import { versionOf, isGlobal } from './public/versions.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Parts } from './parts.ts';
 import { type Assignment, type Definition, KEYS } from './records.ts';
 import type { Registry } from './registry.ts';
 import { listServices } from './views.ts';
 import { hasVolumes } from './volume-link.ts';
+import { isRolledOut } from './public/state-words.ts';
+import { describeFailures } from './global-services.ts';
 
 /** The version that an app returns to if its last deployment fails. */
 export function fallbackOf({ records, permissions }: Parts, name: string): Assignment | undefined {
   const definition = records.definitions.local.get(name)?.value;
   const { last } = records.deploymentsOf(name);
   if (definition?.spec.containers === undefined || last?.version !== versionOf(definition.spec)) return undefined;
-  const { proven, versions, authors } = records.placementOf(name);
+  const { proven, versions, authors, failed, replicas } = records.placementOf(name);
+  // The nodes of earlier stages keep the version, whose data the earlier one may not read, until the owner decides.
+  const mayPause = isGlobal(definition.spec) && definition.spec.updateFailureAction !== 'rollback';
+  const hasPassed = replicas.some(({ version, isMonitored }) => version === last.version && isMonitored !== true);
+  if (mayPause && hasPassed && failed.includes(last.version)) return undefined;
   const [version = ''] = proven;
   const spec = versions[version];
   if (spec === undefined || version === last.version) return undefined;
@@ -41,11 +47,12 @@ export async function recordOutcome(parts: Parts, registry: Registry, name: stri
     const ofData = `; clients may have written to it, so its data stays unless you run \`robonet app rollback ${name} --with-data\``;
     const cause = failure?.version === last.version ? ` (${failure.reason})` : '';
     const lateReason = `it kept failing${cause}${hasVolumes(fallback.spec) ? ofData : ''}`;
-    return registry.undo(fallback, last, rejection?.version === last.version ? rejection.reason : lateReason);
+    const reason = rejection?.version === last.version ? rejection.reason : lateReason;
+    return registry.undo(fallback, last, describeFailures(parts, name, last.version) || reason);
   }
   if (last.isComplete) return;
   const [view] = await listServices(parts, name);
-  if (view?.state !== 'healthy') return;
+  if (view === undefined || !isRolledOut(view)) return;
   await records.deployments.transact({
     checks: [{ kind: 'revision', key: name, equals: entry.revision }],
     writes: [{ kind: 'put', key: name, value: { ...entry.value, last: { ...last, isComplete: true } } }],

@@ -39,6 +39,7 @@ export async function nodesFor(
 ): Promise<readonly string[]> {
   const { current, name, effects } = draft;
   let { on } = spec;
+  if (spec.mode === 'global') return on;
   const notice = (text: string): void => void effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
   const members = draft.acting.members.list();
   if (on.length === 0) {

@@ -38,13 +38,14 @@ export async function makePlan(
   undo?: Pick<Draft, 'source' | 'restore'>,
 ): Promise<Planned> {
   const { records, nodes } = parts;
-  const { target, ...options } = await requestOf(input, context);
+  const { target, canary, ...options } = await requestOf(input, context);
   const { name } = options;
   const existing = await records.definitions.get(name);
   const revision = existing?.revision ?? 0;
   const draft = { ...emptyDraft(parts, name, context), ...undo, current: existing?.value.spec };
+  const given = { ...(await wantedSpec(draft, target)), ...(canary !== undefined && { canary }) };
   // Through JSON, because older agents refuse a field that they do not know, even an undefined one.
-  const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(await wantedSpec(draft, target))));
+  const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(given)));
   await parts.volumes.connect(wanted);
   const { by, current, pendingSecret } = draft;
   const request = {

@@ -6,6 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { ServiceView } from './contract.ts';
 import type { LastDeployment } from './records.ts';
+import { isRolledOut } from './public/state-words.ts';
 
 export type Rollout = Pick<DeploymentView, 'phase' | 'progress' | 'error' | 'unplaced' | 'failedOn'>;
 type Deployment = Pick<LastDeployment, 'version' | 'undo'> & Partial<LastDeployment>;
@@ -23,7 +24,7 @@ export const superseded = (name: string): Rollout =>
 /** `canUndo`: if this version fails, the last healthy one will take its place. */
 export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo: boolean): Rollout {
   const { version, undo, isComplete } = deployment;
-  const { name, state, stalled, unplaced } = view;
+  const { name, stalled, unplaced } = view;
   if (view.version !== (undo?.version ?? version)) return superseded(name);
   // After the undo of a change of nodes, the replica stays on the wrong one until its volumes have moved back.
   const isAllowed = (node: string): boolean => view.spec.on.length === 0 || view.spec.on.includes(node);
@@ -34,14 +35,15 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
     (each) => `${each.node}: ${each.state}${each.detail === null ? '' : `, ${each.detail}`}`,
   );
   const failing = updated.find((replica) => replica.state === 'failing');
-  const isHealthy = isComplete === true || state === 'healthy';
+  const culprit = view.replicas.find(({ failedVersion }) => failedVersion === version);
+  const isHealthy = isComplete === true || isRolledOut(view);
   const unhealthy = (text: string, effect: string = errors['RN-SERVICE-003'].effect): Fault =>
     new Fault(errors['RN-SERVICE-003'], text, { effect, next: adviceFor(deployment, view, failing?.exitCode) });
 
   if (undo !== undefined) {
     const cause = `version ${version.slice(0, 7)} of ${name} failed: ${undo.reason}`;
     const earlier = `Version ${undo.version.slice(0, 7)}`;
-    const failedOn = updated[0]?.node;
+    const failedOn = (culprit ?? updated[0])?.node;
     if (isHealthy)
       return {
         ...failed(unhealthy(cause, `The update was undone. ${earlier} runs again.`)),
@@ -53,17 +55,19 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
     return { phase: 'undoing', progress: [`Undoing the update: ${undo.reason}`, ...progress], error: null };
   }
   if (isHealthy) return { phase: 'done', progress, error: null };
-  if (!canUndo && stalled != null) return failed(unhealthy(`${name} is stalled: ${stalled}`));
+  if (!canUndo && stalled != null)
+    return { ...failed(unhealthy(`${name} is stalled: ${stalled}`)), failedOn: culprit?.node };
   const isLeftRunning = failing?.isLeftRunning === true;
   const effect = isLeftRunning
     ? 'It keeps running, because stopping it during a migration could damage its data.'
     : undefined;
-  if (failing !== undefined && (!canUndo || isLeftRunning))
+  if (failing !== undefined && ((!canUndo && failing.isMonitored !== true) || isLeftRunning))
     return {
       ...failed(unhealthy(`${name} is failing on ${failing.node}: ${failing.detail ?? ''}`, effect)),
       failedOn: failing.node,
     };
-  const waitsForNode = unplaced !== null && updated.every((replica) => replica.state === 'healthy');
+  const waitsForNode =
+    unplaced !== null && updated.every((each) => each.state === 'healthy' && each.isMonitored !== true);
   return { phase: 'rolling-out', progress, error: null, ...(waitsForNode && { unplaced }) };
 }
 

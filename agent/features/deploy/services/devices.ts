@@ -62,5 +62,6 @@ export function isTiedToNode(
   spec: ServiceSpec,
   before: ServiceSpec | undefined,
 ): boolean {
+  if (spec.mode === 'global') return false;
   return localPathsOf(spec).length > 0 || whyNotFollowed(members, spec, before) !== undefined;
 }

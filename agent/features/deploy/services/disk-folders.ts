@@ -24,7 +24,7 @@ export function foldersOf({ platform, volumes }: Parts, { name: service, spec }:
           { service, kind: 'home', path: join(CONTAINER_DATA, service) },
         ];
   return [
-    ...(volumes.space?.foldersOf(service) ?? []).map((folder) => ({ service, ...folder })),
+    ...(volumes.space?.foldersOf(volumes.setOf(service, spec)) ?? []).map((folder) => ({ service, ...folder })),
     ...writtenPathsOf(spec).map((path): AppFolder => ({ service, kind: 'host', path })),
     ...own,
   ];

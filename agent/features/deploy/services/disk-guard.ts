@@ -92,7 +92,7 @@ export class DiskGuard {
     const { volume, path = '' } = stop.file ?? {};
     if (volume === undefined) return;
     this.#start(`looking for the large file of ${name}`, async () => {
-      const isGone = (await volumes.space?.hasFile(name, volume, path)) === false;
+      const isGone = (await volumes.space?.hasFile(volumes.setOf(name), volume, path)) === false;
       if (isGone && diskStops.of(name)?.revision === stop.revision) diskStops.set(name, { cause: stop.cause });
     });
   }
@@ -190,7 +190,7 @@ export class DiskGuard {
     watched.last = { use, at, growth };
     watched.peakFreeBytes = spaceBefore.freeBytes;
     this.#trends.note(keyOf(folder), use.bytes);
-    if (volume !== undefined) volumes.space?.noteSize(service, volume, use.bytes);
+    if (volume !== undefined) volumes.space?.noteSize(volumes.setOf(service), volume, use.bytes);
 
     if (limitBytes != null && use.bytes > limitBytes && growth.bytes > 0)
       this.#stop(watched, disk, `${describeFolder(folder)} grew beyond the limit of ${formatBytes(limitBytes)}`);

@@ -42,12 +42,12 @@ export function diskStopProblem(
     isApp && diskStops.isShared(name)
       ? remedy('repairs', `app start ${name}`, ['services.deploy', { name, target: { kind: 'start' } }], { role })
       : remedy('repairs', `service update ${name} --restart`, ['services.restart', { name }], { role });
-  const pruning = volumes.space?.pruningAdvice(name) ?? '';
+  const pruning = volumes.space?.pruningAdvice(volumes.setOf(name)) ?? '';
   return {
     code: 'SERVICE_FILLS_DISK',
     severity: 'critical',
     text: `service ${name} was stopped, because ${stop.cause}`,
-    ...advise`${adviceForFile(name, stop)}${pruning}Once it has room, start it with ${start}.`,
+    ...advise`${adviceForFile(volumes.setOf(name), stop)}${pruning}Once it has room, start it with ${start}.`,
   };
 }
 

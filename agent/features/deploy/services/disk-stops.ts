@@ -43,7 +43,13 @@ export class DiskStops {
     for (const name of this.#own.keys()) this.#unpublished.add(name);
   }
 
+  /** A global service stops only on the node whose disk it filled. */
   of(name: string): DiskStop | undefined {
+    const stop = this.anywhere(name);
+    return stop === this.#own.get(name) || !this.#records.isGlobal(name) ? stop : undefined;
+  }
+
+  anywhere(name: string): DiskStop | undefined {
     const stops = [this.#own.get(name), this.#shared.local.get(name)?.value];
     return stops.find((stop) => stop !== undefined && stop.revision === this.#revisionOf(name));
   }

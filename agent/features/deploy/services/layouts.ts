@@ -8,9 +8,10 @@ import { isSelected, type Nodes } from './nodes.ts';
 import { type App, type AppVolumes, type Cluster, type Host, type Layout, Load, place, rank } from './place.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { portsOf } from './public/versions.ts';
+import { portsOf, isGlobal } from './public/versions.ts';
 import type { Records } from './records.ts';
 import { hasVolumes, type VolumeLink } from './volume-link.ts';
+import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 export interface Placed {
   readonly cluster: Cluster;
@@ -18,7 +19,7 @@ export interface Placed {
   readonly plans: ReadonlyMap<string, VolumePlan>;
 }
 
-type Wanted = Pick<VolumePlan, 'use' | 'volumes' | 'on' | 'candidates' | 'awaitingDevice' | 'allowed'> &
+type Wanted = Pick<VolumePlan, 'use' | 'volumes' | 'isManual' | 'on' | 'candidates' | 'awaitingDevice' | 'allowed'> &
   Pick<AppVolumes, 'receivers'>;
 
 /** Leftover volumes are placed apart from a service of the same name that has none. No service's name has a slash. */
@@ -79,9 +80,13 @@ export class Layouts {
     for (const { key: name, value } of this.#records.all()) {
       const app = this.#appOf(name, value.spec);
       apps.set(name, app);
-      if (app.wantsVolumes) wanted.set(name, this.#wantedBy(value.spec, app));
+      if (app.wantsVolumes && !isGlobal(value.spec)) wanted.set(name, this.#wantedBy(value.spec, app));
     }
     for (const [service, state] of states) {
+      if (isNodeSet(service)) {
+        wanted.set(service, this.#wantedOnNode(serviceOfSet(service), state));
+        continue;
+      }
       const want = wanted.get(service) ?? this.#wantedWithoutService(state);
       wanted.set(service, want);
       const name = appNameOf(service, want);
@@ -119,6 +124,7 @@ export class Layouts {
       awaitingDevice: idsOf(online.filter((node) => this.#nodes.awaitsDevice(node, name, spec))),
       dataOn: idsOf(online).filter((node) => this.#records.hasFolder(node, name)),
       wantsVolumes: hasVolumes(spec),
+      isGlobal: isGlobal(spec),
     };
   }
 
@@ -130,11 +136,22 @@ export class Layouts {
       use: spec.replicas > 0 ? 'running' : 'stopped',
       volumes: spec.volumes ?? {},
       on: spec.on,
+      isManual: spec.failover === 'manual',
       candidates,
       awaitingDevice,
       allowed: idsOf(allowed),
       receivers: idsOf(allowed.filter(canReceive)),
     };
+  }
+
+  /** The volumes of a global service get no layout, and so stay on their node without standbys. */
+  #wantedOnNode(name: string, { holder }: VolumeState): Wanted {
+    const { volumes, replicas = 0 } = this.#records.definitions.local.get(name)?.value.spec ?? {};
+    const isPlaced = this.#records.placementOf(name).replicas.some(({ node }) => node === holder);
+    const isStopped = volumes !== undefined && replicas === 0 && this.#nodes.find(holder) !== undefined;
+    const idle = isStopped ? 'stopped' : 'removed';
+    const on = [holder];
+    return { use: isPlaced ? 'running' : idle, volumes: volumes ?? {}, on, candidates: on, allowed: on, receivers: [] };
   }
 
   /** Such volumes keep the service's last policy. Their new copies go only to verified members. */

@@ -18,7 +18,7 @@ export function leftBehind(
   name: string,
 ): readonly { readonly node: string; readonly path: string }[] {
   const { replicas, dismissed } = records.placementOf(name);
-  if (replicas.length === 0) return [];
+  if (replicas.length === 0 || records.isGlobal(name)) return [];
   return platform.members
     .list()
     .filter(
@@ -35,7 +35,7 @@ export function holdingsOn(parts: Parts, node: string, folders: readonly DataFol
   const { platform, records, nodes, volumes } = parts;
   const nodeName = nodes.nameOf(node);
   const immovable = nodes.assignedTo(node).flatMap(({ name, spec }): Holding[] => {
-    if (spec.on.length === 1 || volumes.holderOf(name, spec)?.canMove === false)
+    if (spec.on.length === 1 || spec.mode === 'global' || volumes.holderOf(name, spec)?.canMove === false)
       return [
         {
           kind: 'service',

@@ -11,7 +11,7 @@ import type { NodeReport } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { devicesOf } from './devices.ts';
 import { lacksMemory } from './memory-kills.ts';
-import { isSelected } from './nodes.ts';
+import { isSelected, matches } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { assignment, type Assignment } from './records.ts';
 import { Replica } from './replica.ts';
@@ -19,6 +19,8 @@ import type { CursorLine, Supervisor } from './supervisor.ts';
 import { Update } from './update.ts';
 import { portHoldOf } from '#agent/platform/workloads/port-hold.ts';
 import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { variablesOn } from './node-selectors.ts';
+import { isGlobal } from './public/versions.ts';
 
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
@@ -89,9 +91,12 @@ export class LocalReplicas {
     const isMember = mesh !== null && state !== 'refused';
     const revision = isMember ? records.revision : 0;
     if (isMember && mesh.id === this.#saved.mesh && revision < this.#saved.revision) return;
-    const assignments = new Map((isMember ? nodes.assignedTo(self.aid) : []).map((each) => [each.name, each]));
+    const assigned = isMember ? nodes.assignedTo(self.aid) : [];
+    const assignments = new Map(
+      assigned.map((each) => [each.name, { ...each, variables: variablesOn(self, each.spec) }]),
+    );
     for (const [name, each] of assignments) if (!this.#replicas.has(name)) this.#add(each);
-    for (const [name, replica] of this.#replicas) replica.assign(assignments.get(name));
+    for (const [name, replica] of this.#replicas) this.#assign(replica, assignments.get(name));
     for (const name of this.#stoppedForDisk) {
       if (this.#parts.diskStops.of(name) !== undefined) continue;
       this.#stoppedForDisk.delete(name);
@@ -117,7 +122,7 @@ export class LocalReplicas {
     return {
       refusal: workloads.refusal(),
       supportsVolumes: true,
-      specFormat: 3,
+      specFormat: 4,
       replicas: [...this.#replicas].map(([name, { status }]) => ({
         name,
         ...status,
@@ -183,6 +188,15 @@ export class LocalReplicas {
     await this.#supervisor.close();
   }
 
+  /** A new name or label of the node changes the variables of a global service, which it reads only when it starts. */
+  #assign(replica: Replica, next: Assignment | undefined): void {
+    const { name, version, variables } = replica.assignment;
+    replica.assign(next);
+    if (next?.version !== version || isDeepStrictEqual(next.variables, variables)) return;
+    const loop = this.#parts.platform.health.loop(`restarting ${name} with the labels of its node`);
+    loop.runUntilDone(() => replica.expectRestart(this.#supervisor.stop(name)));
+  }
+
   #add(first: Assignment): void {
     const replica = new Replica(first, {
       supervisor: this.#supervisor,
@@ -232,8 +246,9 @@ export class LocalReplicas {
     if (refusal !== null) throw new Error(`this node runs no services: ${refusal}`);
     const count = records.placementOf(name).replicas.filter((replica) => replica.version === version).length;
     const why = isSelected(platform.members.self(), spec)
-      ? permissions.refusal(name, spec, author, count)
+      ? permissions.refusal(name, spec, author, isGlobal(spec) ? 1 : count)
       : 'it is not named by --on';
+    if (isGlobal(spec) && !matches(platform.members.self(), spec)) throw new Error(`this node lacks ${spec.needs}`);
     if (why !== null) throw new Error(`this version may not run on this node: ${why}`);
   }
 

@@ -12,6 +12,7 @@ import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Assignment, Placement, Records } from './records.ts';
 import { portsOf, versionOf } from './public/versions.ts';
 import { hasVolumes, type VolumeLink } from './volume-link.ts';
+import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 
 /** Undefined for a node that does not respond. */
 export type Reports = (node: string) => Promise<NodeReport | undefined>;
@@ -196,6 +197,8 @@ export class Nodes {
 
 /** Undefined if the node did not respond. An older agent would start the service without its volumes. */
 export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): string | null | undefined {
+  if (report?.refusal === null && spec.mode !== undefined && (report.specFormat ?? 1) < 4)
+    return 'its agent is too old; run `robonet update`';
   return report?.refusal === null && hasVolumes(spec) && report.supportsVolumes !== true
     ? 'its agent is too old for volumes'
     : report?.refusal;
@@ -213,3 +216,7 @@ function containerObstacles({ name, capabilities, access }: NodeView, { containe
 export function isSelected({ aid }: NodeView, { on }: Pick<ServiceSpec, 'on'>): boolean {
   return on.length === 0 || on.includes(aid);
 }
+
+/** Whether a global service is meant for the node. */
+export const matches = (node: NodeView, spec: ServiceSpec): boolean =>
+  isSelected(node, spec) && meetsNeeds(node, spec.needs);

@@ -11,6 +11,11 @@ import type { Parts } from './parts.ts';
 
 /** It cannot read a definition with later options, and would stop the service. */
 export async function checkAgents(parts: Parts, name: string, spec: ServiceSpec): Promise<void> {
+  // Only a voter can become the scheduler. Another older node gets no replica of a global service.
+  const isConcerned = (node: NodeView): boolean =>
+    spec.mode === undefined ? spec.failover === 'manual' && isSelected(node, spec) : node.voter;
+  const need = `${name} has ${spec.mode === undefined ? 'a manual failover' : 'a `mode`'}`;
+  await refuseOlder(parts, parts.platform.members.online().filter(isConcerned), need, 4);
   const hasWindow = Object.values(spec.volumes ?? {}).some(({ windowMs }) => windowMs !== undefined);
   const option = hasWindow ? 'a `window`' : laterOptionOf(spec);
   if (option === undefined) return;

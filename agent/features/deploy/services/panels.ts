@@ -3,6 +3,7 @@ import type { Action, Block, Cell, Panel, PanelRequest } from '#agent/platform/c
 import { describePrivileges, describeProgram } from './public/containers.ts';
 import { logBlock, stateCell, stopOrStartAction, toneCell } from './public/panel-parts.ts';
 import type { ServiceView } from './contract.ts';
+import { replicasWanted } from './public/state-words.ts';
 
 export const panels: readonly Panel[] = [
   {
@@ -31,7 +32,7 @@ export const panels: readonly Panel[] = [
           cells: [
             { text: name, link: { panel: 'services', item: name } },
             stateCell(service),
-            `${healthy} of ${spec.replicas}`,
+            `${healthy} of ${replicasWanted(service)}`,
             nodes || null,
             spec.port ?? null,
             linkCell(service.links?.[0]),

@@ -41,6 +41,8 @@ export interface App {
   /** The nodes with data of it outside a volume. */
   readonly dataOn: readonly string[];
   readonly wantsVolumes: boolean;
+  /** Its replicas never move. */
+  readonly isGlobal?: boolean;
   /** Undefined until they exist. */
   readonly volumes?: AppVolumes | undefined;
 }
@@ -123,7 +125,7 @@ export function failOver({ hosts, apps }: Cluster, failed: string): Failover {
   const load = new Load(before);
   const successors = new Map<string, readonly string[]>();
   for (const app of largestFirst(before.filter(isAffected))) {
-    const able = hosts.filter((host) => canContinue(host, app));
+    const able = hosts.filter((host) => app.isGlobal !== true && canContinue(host, app));
     const order = idsOf(rank(able, app, load));
     successors.set(app.name, order);
     if (order[0] !== undefined) load.add(order[0], app.memoryBytes);

@@ -1,7 +1,9 @@
 /** One step of a service's rollout: which version runs on which of the nodes that `place` has ranked. Pure; docs/internals/services.md explains the rules. */
 import type { ReplicaStatus } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
+import type { Policy } from './public/versions.ts';
 import { assert } from '#core/errors/assert.ts';
+import { stagesOf } from '#agent/platform/control/stages.ts';
 
 interface PlannedReplica {
   readonly node: string;
@@ -30,6 +32,8 @@ export interface ObservedReplica extends PlannedReplica {
   readonly detail?: string | undefined;
   /** Whether a move would leave data behind. */
   readonly hasData: boolean;
+  readonly healthyMs?: number | undefined;
+  readonly isCanary?: boolean;
 }
 
 export interface Plan {
@@ -44,6 +48,7 @@ export interface Plan {
 
 export interface Situation extends Plan {
   readonly count: number;
+  readonly policy?: Policy;
   /** The version that the definition asks for. */
   readonly version: string;
   readonly replicas: readonly ObservedReplica[];
@@ -53,12 +58,13 @@ export interface Situation extends Plan {
 
 const KEEP_ORDER: readonly Standing[] = ['up', 'away', 'lost', 'forbidden'];
 
-const isConvincing = ({ condition }: ObservedReplica): boolean =>
+export const isConvincing = ({ condition }: ObservedReplica): boolean =>
   condition === 'healthy' || condition === 'stable' || condition === 'trial';
 const isHealthy = (replica: ObservedReplica): boolean => isConvincing(replica) || replica.condition === 'recovering';
 const isFailing = ({ condition }: ObservedReplica): boolean => condition === 'failing' || condition === 'looping';
-const isRelapsing = ({ earlyFailures = 0 }: ObservedReplica): boolean => earlyFailures >= LIMITS.crashLoopFailures;
-const withFirst = (first: string, list: readonly string[]): string[] =>
+export const isRelapsing = ({ earlyFailures = 0 }: ObservedReplica): boolean =>
+  earlyFailures >= LIMITS.crashLoopFailures;
+export const withFirst = (first: string, list: readonly string[]): string[] =>
   [...new Set([first, ...list])].slice(0, LIMITS.outcomesMax);
 
 export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined): Condition {
@@ -71,7 +77,27 @@ export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined):
   return (status.failures ?? status.restarts) >= LIMITS.crashLoopFailures ? 'looping' : 'failing';
 }
 
-/** Replaces lost replicas at once. Stops at most one healthy replica, and only while the updated ones are healthy. */
+export const isHealthyFor = ({ condition, healthyMs = 0 }: ObservedReplica, ms = 0): boolean =>
+  (condition === 'healthy' || condition === 'stable') && healthyMs >= ms;
+
+/** The replicas that get `version` now, the canaries first. None until those that have it have been healthy for long enough. */
+export function nextStage<Replica extends ObservedReplica>(
+  replicas: readonly Replica[],
+  version: string,
+  policy: Policy,
+): readonly Replica[] {
+  const { updateParallelism, updateMonitorMs = 0, updateDelayMs = 0 } = policy;
+  const updated = replicas.filter((replica) => replica.version === version);
+  if (!updated.every((replica) => isHealthyFor(replica, updateMonitorMs + updateDelayMs))) return [];
+  const canaries = replicas.filter(({ isCanary }) => isCanary);
+  const size = updateParallelism === 0 ? Infinity : updateParallelism;
+  const stages = stagesOf([...new Set([...canaries, ...updated, ...replicas])], canaries.length || size, size);
+  return (
+    stages.map((stage) => stage.filter((replica) => !updated.includes(replica))).find(({ length }) => length > 0) ?? []
+  );
+}
+
+/** Replaces lost replicas at once. Stops at most one stage of healthy replicas, and only while the updated ones are healthy. */
 export function plan(situation: Situation): Plan {
   const step = new Step(situation);
   step.revertRejected();
@@ -210,7 +236,7 @@ class Step {
         this.#replicas.push(starting(node, version));
   }
 
-  /** Updates one replica, or moves one off a node that is draining or no longer matches. */
+  /** Updates one stage, by default one replica, or moves one off a node that is draining or no longer matches. */
   roll(): void {
     const { version: wanted } = this.#situation;
     const present = this.#replicas.filter(({ standing }) => standing !== 'lost');
@@ -235,7 +261,14 @@ class Step {
       updated.length > 0 &&
       updated.every(({ condition }) => !['healthy', 'stable'].includes(condition));
     if (isOnTrial && outdated.length > 0) return;
-    if (present.every(isHealthy) && !outdated.some(update)) misplaced.some(move);
+    if (!present.every(isHealthy)) return;
+    const { policy = {} } = this.#situation;
+    const isStaged = (policy.canary ?? policy.updateParallelism ?? policy.updateMonitorMs) !== undefined;
+    if (isStaged && outdated.length > 0) {
+      const able = up.filter((replica) => replica.version === wanted || this.#nodeFor(replica, wanted) !== undefined);
+      for (const replica of nextStage(able, wanted, { ...policy, updateParallelism: policy.updateParallelism ?? 1 }))
+        update(replica);
+    } else if (!outdated.some(update)) misplaced.some(move);
   }
 
   result(): Plan {
@@ -295,6 +328,6 @@ class Step {
   }
 }
 
-function starting(node: string, version: string): ObservedReplica {
+export function starting(node: string, version: string): ObservedReplica {
   return { node, version, standing: 'up', condition: 'unknown', hasData: false };
 }

@@ -9,7 +9,7 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { NodeNeeds } from './contract.ts';
-import { isSelected } from './nodes.ts';
+import { isSelected, matches } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { shareSources } from './stored-source.ts';
 import { hasVolumes } from './volume-link.ts';
@@ -69,6 +69,34 @@ export class Preparation {
     const readable = input.secrets.filter((name) => this.#secrets.readers(name).includes(self));
     for (const name of readable) await this.#secrets.share(name, input.node);
     return [`shared ${readable.join(', ')}`, ...(await this.#shareSources(readable))].join('; ');
+  }
+
+  /** The approval of a global app covers later nodes, so a reader passes its private values on to the verified ones. */
+  async shareWithMatching(): Promise<void> {
+    const { platform, records, permissions } = this.#parts;
+    for (const { key: name, value } of records.all().filter((each) => each.value.spec.mode === 'global')) {
+      const { versions, authors } = records.placementOf(name);
+      for (const { spec, author } of [
+        value,
+        ...Object.entries(versions).map(([id, each]) => ({ spec: each, author: authors[id] })),
+      ]) {
+        const secret = spec.secrets[PRIVATE_VALUES] ?? '';
+        if (!secret.startsWith(`app.${name}.`) || spec.mode !== 'global') continue;
+        const readers = this.#secrets.readers(secret);
+        const verified = platform.members
+          .online()
+          .filter(({ access }) => access?.admission === 'verified' && access.rights.work);
+        const hosts = verified.filter(
+          (node) => matches(node, spec) && node.capabilities?.skills.includes(CONTAINERS_SKILL) === true,
+        );
+        const lacking = hosts.filter(({ aid }) => !readers.includes(aid));
+        const sender = readers.find((aid) => verified.some((node) => node.aid === aid));
+        if (sender !== platform.members.self().aid || lacking.length === 0) continue;
+        if (permissions.refusal(name, spec, author, 1) !== null) continue;
+        for (const { aid } of lacking) await this.#secrets.share(secret, aid);
+        await this.#shareSources([secret]);
+      }
+    }
   }
 
   /** Returns what failed. An app can fail over without its source, so that does not stop the operation. */

@@ -17,6 +17,7 @@ import { isPrivileged, versionOf } from './public/versions.ts';
 import { followedDevicesOf, lackedDevices } from './devices.ts';
 import { absenceOf } from './local-devices.ts';
 import { diskStopProblem } from './disk-problems.ts';
+import { describeFailures, isMissingOn, whyUpdateWaits } from './global-services.ts';
 
 const logsOf = (name: string): Remedy =>
   remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
@@ -49,10 +50,23 @@ export function stallOf(
   if (refusal !== null) return { why: `it may not run: ${refusal}`, advice: advise`Run ${adoption(name)}.` };
   const { failed, proven } = records.placementOf(name);
   const version = versionOf(spec);
+  const options = { role: roleFor(parts, name) };
+  const rollback = remedy('repairs', `service update ${name} --rollback`, ['services.rollback', { name }], options);
+  const failures = describeFailures(parts, name, version);
+  if (failures !== '') {
+    const retry = remedy(
+      'repairs',
+      `service update ${name}`,
+      ['services.deploy', { name, target: { kind: 'start' } }],
+      options,
+    );
+    const advice = advise`Read ${logsOf(name)}. Then correct the service, try again with ${retry}, or run ${rollback}.`;
+    return { why: `version ${version.slice(0, 7)} failed ${failures}`, advice };
+  }
   if (!failed.includes(version)) return null;
   return {
     why: `version ${version.slice(0, 7)} kept failing, so the last healthy version ${proven[0]?.slice(0, 7) ?? ''} took its place`,
-    advice: advise`Read ${logsOf(name)}. Then correct the service, or run ${remedy('repairs', `service update ${name} --rollback`, ['services.rollback', { name }], { role: roleFor(parts, name) })}.`,
+    advice: advise`Read ${logsOf(name)}. Then correct the service, or run ${rollback}.`,
   };
 }
 
@@ -93,10 +107,31 @@ export class Problems {
         this.#afterCrashLoop(replica)[0];
       if (problem === undefined) return [];
       const isDown = state === 'failing' || problem.severity === 'critical';
-      const links = isDown && { explains: [fact('serving', name)], dependsOn: [fact('storing', name)] };
+      const links = isDown && {
+        explains: [fact('serving', name)],
+        dependsOn: [fact('storing', this.#parts.volumes.setOf(name))],
+      };
       return [{ ...problem, subject: name, service: name, ...links }];
     });
-    return [...ofNode, ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
+    return [
+      ...ofNode,
+      ...entries.flatMap((entry) => this.#missingHere(entry)),
+      ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' })),
+    ];
+  }
+
+  /** Each node reports this for itself, since only it knows whether it runs services at all. */
+  #missingHere({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
+    const { platform, nodes } = this.#parts;
+    const self = platform.members.self();
+    const isExpected = isMissingOn(this.#parts, self, name, spec) && platform.workloads.refusal() === null;
+    const obstacles = isExpected ? nodes.obstacles(self, name, spec) : [];
+    const wait = self.leader ? whyUpdateWaits(this.#parts, name) : null;
+    const why = obstacles.length > 0 ? `its present version cannot start here: ${obstacles.join(', ')}` : wait;
+    if (why === null) return [];
+    const text = `service ${name} is incomplete: ${why}`;
+    const advice = advise`Remove that cause, or choose other nodes. See ${detailsOf(name)}.`;
+    return [{ code: 'SERVICE_DEGRADED', severity: 'warning', subject: `${name} here`, service: name, text, ...advice }];
   }
 
   /** Apps do not return by themselves after a failover, because each move restarts one. */

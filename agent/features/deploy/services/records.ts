@@ -4,7 +4,7 @@ import { packSpec, storedSpec } from './public/stored-spec.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
-import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
+import { digestSchema, containerValue } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { Entry, Write } from '#mesh/store/types.ts';
@@ -12,7 +12,7 @@ import { changeAction, dataFolder, type DataFolder } from './contract.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { errors } from './public/errors.ts';
 import { type Change, rollbackVersion } from './history.ts';
-import { versionOf } from './public/versions.ts';
+import { versionOf, isGlobal } from './public/versions.ts';
 
 export const KEYS = {
   diskStops: 'trusted/disk-stops/',
@@ -33,13 +33,37 @@ export const definition = z.object({
   author: authorSchema.optional(),
   /** Changes with each request to roll `spec` out, so that a failed version can be tried again. */
   attempt: z.int().optional(),
-  /** The snapshot that the volumes return to before `spec` starts. */
+  /** The snapshot that the volumes return to before `spec` starts. For a global service, the version that left it. */
   restore: z.string().optional(),
 });
 export type Definition = z.infer<typeof definition>;
 
+export const describeRestore = (spec: ServiceSpec, restore: string): string =>
+  isGlobal(spec) ? `each node's snapshot of version ${restore.slice(0, 7)}` : `the snapshot ${restore}`;
+
+/** Only a global service has the last three fields, since each of its nodes has its own data. */
+const placedReplica = z.object({
+  node: z.string(),
+  version: z.string(),
+  tried: names.optional(),
+  /** The version that returns on this node if `version` fails before its probation ends. */
+  earlier: z.string().optional(),
+  /** It was updated, and has not been healthy for long enough yet. */
+  isMonitored: z.boolean().optional(),
+  /** The last update that failed here. It is not repeated within that `attempt` of the definition. */
+  undone: z
+    .object({ version: z.string(), reason: z.string(), withData: z.boolean(), attempt: z.int().optional() })
+    .optional(),
+});
+export type PlacedReplica = z.infer<typeof placedReplica>;
+
+export const hasFailedOn = ({ undone }: PlacedReplica, version: string, attempt = 0): boolean =>
+  undone?.version === version && undone.attempt === attempt;
+
 export const placement = z.object({
-  replicas: z.array(z.object({ node: z.string(), version: z.string(), tried: names.optional() })).readonly(),
+  replicas: z.array(placedReplica).readonly(),
+  /** The nodes without which an update does not go on. */
+  awaited: names.optional(),
   /** The versions that run, and the last two healthy ones. */
   versions: z.record(z.string(), storedSpec),
   authors: z.record(z.string(), authorSchema).default({}),
@@ -121,6 +145,8 @@ export const assignment = z.object({
   version: z.string(),
   spec: storedSpec,
   author: authorSchema.optional(),
+  /** What a global service gets on this node. */
+  variables: z.record(z.string(), containerValue).optional(),
 });
 export type Assignment = z.infer<typeof assignment>;
 
@@ -176,6 +202,16 @@ export class Records {
       attempt: wanted.attempt,
       failed: stored.failed.filter((version) => version !== versionOf(wanted.spec)),
     };
+  }
+
+  isGlobal(name: string): boolean {
+    return isGlobal(this.definitions.local.get(name)?.value.spec);
+  }
+
+  /** The replicas of a global service on which the present attempt at that version has failed. */
+  failuresOf(name: string, version: string): readonly PlacedReplica[] {
+    const { replicas, attempt } = this.placementOf(name);
+    return replicas.filter((replica) => hasFailedOn(replica, version, attempt));
   }
 
   historyOf(name: string): readonly Change[] {

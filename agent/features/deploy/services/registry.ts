@@ -13,7 +13,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
 import { checkPushers, completeContainers } from './container-definition.ts';
-import { describePrivileges, describeProgram, stopPeriodOf } from './public/containers.ts';
+import { describePrivileges, describeProgram, stopPeriodOf, describeNodes } from './public/containers.ts';
 import type { Applied, ChangeAction } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { errors } from './public/errors.ts';
@@ -30,12 +30,14 @@ import {
   type SourceReference,
   type Definition,
   KEYS,
+  describeRestore,
 } from './records.ts';
 import { isPrivileged, reachesBeyondItself, rolledBack, versionOf } from './public/versions.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, putFallback, removedVersion } from './removed-version.ts';
 import { replacedSources } from './replaced-sources.ts';
 import { hasVolumes } from './volume-link.ts';
+import { checkMode } from './global-services.ts';
 
 interface Request extends Omit<DeployRequest, 'target'> {
   readonly spec: ServiceSpec;
@@ -95,17 +97,18 @@ export class Registry {
     const isNewVersion = before === undefined || versionOf(before) !== version;
     const isAdoption =
       !isNewVersion && (adopt === true || permissions.revocation(name, spec, existing?.value.author) !== null);
-    const isRetry =
-      records.placementOf(name).failed.includes(version) && (isNewVersion || diffOf(before, spec).length === 0);
+    const hasFailed =
+      records.placementOf(name).failed.includes(version) || records.failuresOf(name, version).length > 0;
+    const isRetry = hasFailed && (isNewVersion || diffOf(before, spec).length === 0);
     const effects: Effect[] = [];
     const note = (kind: Effect['kind'], text: string): void =>
       void effects.push({ kind, level: 'change', subject: name, text });
     if (isRetry) note('retry', 'retry: the version that failed');
     const asksToRun = request.kind === 'start' || request.kind === 'compose';
-    if (asksToRun && this.#parts.diskStops.of(name) !== undefined)
+    if (asksToRun && this.#parts.diskStops.anywhere(name) !== undefined)
       note('retry', 'start: it was stopped for its disk space');
     if (isAdoption) note('author', `author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
-    if (restore !== undefined) note('restore', `volumes: return to the snapshot ${restore}`);
+    if (restore !== undefined) note('restore', `volumes: return to ${describeRestore(spec, restore)}`);
     const diff = [
       ...diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec)),
       ...effects.map(({ text }) => text),
@@ -126,6 +129,7 @@ export class Registry {
       throw ifRevision === 0
         ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
         : conflict(name);
+    checkMode(this.#parts, name, spec, before);
     if (hasVolumes(spec) && spec.replicas > 1)
       throw refused(
         'a volume has one writer, so its service has one replica',
@@ -165,7 +169,7 @@ export class Registry {
     const change = before === undefined ? 'created' : 'updated';
     const applied: Applied = { change, diff, version, needsApproval, request: null };
     if (needsApproval && !dryRun) {
-      const where = `${String(spec.replicas)} of ${nodes.withNames(spec).on.join(', ') || 'all nodes'}`;
+      const where = describeNodes(nodes.withNames(spec));
       const summary = `on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`;
       const transaction = {
         checks,

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { doubtAbout } from '#agent/features/deploy/images/contract.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
-import { describePrivileges, describeProgram } from './public/containers.ts';
+import { describePrivileges, describeProgram, describeNodes } from './public/containers.ts';
 import { describeField, fieldDiffs } from './public/difference.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { isPrivileged, versionOf } from './public/versions.ts';
@@ -20,7 +20,15 @@ import { PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.t
 import { parseAid } from '#mesh/hcth/identity-text.ts';
 import { confirmation, CONFIRMATION_KEYS } from './confirmations.ts';
 import { APPROVAL_KEYS } from './permissions.ts';
-import { definition, type Definition, deployments, KEYS, placement, type Placement } from './records.ts';
+import {
+  definition,
+  type Definition,
+  deployments,
+  KEYS,
+  placement,
+  type Placement,
+  describeRestore,
+} from './records.ts';
 import { delegation, type Delegation, DELEGATION_KEYS } from './delegations.ts';
 
 const FIELDS_IN_SUMMARY = ['on', 'replicas', 'grant'];
@@ -90,7 +98,7 @@ function explainDefinition(
   // A member can store a definition without approval, so only an approved one may shorten the text.
   const isApproved =
     stored !== undefined && current(`${APPROVAL_KEYS.approvals}${name}/${versionOf(stored)}`) !== undefined;
-  const where = `${String(spec.replicas)} of ${spec.on.map((node) => nameOf(node)).join(', ') || 'all nodes'}`;
+  const where = describeNodes({ ...spec, on: spec.on.map((node) => nameOf(node)) });
   const fields = fieldDiffs(isApproved ? stored : undefined, spec).filter(
     ({ field }) => !FIELDS_IN_SUMMARY.includes(field),
   );
@@ -105,7 +113,7 @@ function explainDefinition(
     danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
     ...doubts,
     ...(spec.replicas === 0 ? [loss(`stop the service ${name} and keep its definition`)] : []),
-    ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to the snapshot ${restore}`)]),
+    ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
     ...fields.map((field) => change(describeSetting(field))),
   ];
 }

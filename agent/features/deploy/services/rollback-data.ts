@@ -1,7 +1,7 @@
 /** Plans what a rollback does with the volumes. */
 import { errors } from './public/errors.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { versionOf } from './public/versions.ts';
+import { versionOf, isGlobal } from './public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { snapshotOf, snapshotsOf } from './version-history.ts';
@@ -38,6 +38,7 @@ export async function planKeptData(
 /** `earlier` is the version whose data returns, and `wanted` the definition that will run on it. */
 export async function planRestoredData(draft: Draft, earlier: string, wanted: ServiceSpec): Promise<void> {
   const { parts, name, acting, effects } = draft;
+  if (isGlobal(wanted)) return planRestoredOnNodes(draft, earlier, wanted);
   const snapshot = snapshotOf(earlier, await snapshotsOf(parts, name));
   if (snapshot === undefined)
     throw refused(
@@ -68,6 +69,24 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
     : `run \`robonet app rollback ${name} ${running.slice(0, 7)} --with-data\``;
   const text = `Everything that ${name} has written since ${formatTimestamp(snapshot.at)} is set aside as a snapshot. To get it back, ${undo}.`;
   effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: snapshot.id, text });
+}
+
+/** Each node restores its own snapshot when its version changes. */
+async function planRestoredOnNodes(draft: Draft, earlier: string, wanted: ServiceSpec): Promise<void> {
+  const { parts, name, acting, effects } = draft;
+  const volumes = await acting.use('volumes');
+  const sets = parts.volumes.setsOf(name).filter((set) => {
+    const { committed, marks = [] } = volumes.versionsOf(set) ?? {};
+    return committed !== undefined && committed !== versionOf(wanted) && marks.some(({ from }) => from === earlier);
+  });
+  if (sets.length === 0 || wanted.replicas === 0)
+    throw refused(
+      `no node runs a later version of ${name} and has a snapshot of version ${earlier.slice(0, 7)}`,
+      `Choose a snapshot for each node from \`robonet volume snapshots ${name}@NODE\`.`,
+    );
+  draft.restore = earlier;
+  const text = `Everything written to ${sets.join(', ')} since version ${earlier.slice(0, 7)} ran there is set aside as a snapshot. Other nodes keep their data.`;
+  effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: name, text });
 }
 
 /** The replica's state is from before the restore until its next check, or the end of its backoff. */

@@ -3,12 +3,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { refusalOf, type Reports } from './nodes.ts';
+import { refusalOf, type Reports, isSelected, matches } from './nodes.ts';
 import type { Parts } from './parts.ts';
-import { conditionOf, type ObservedReplica, type Plan, plan, type Standing } from './plan.ts';
+import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
 import { rankNodes } from './rank-nodes.ts';
-import { type Assignment, type Definition, KEYS, type Placement, putPlacement } from './records.ts';
-import { versionOf } from './public/versions.ts';
+import { type Assignment, type Definition, KEYS, type Placement, putPlacement, type PlacedReplica } from './records.ts';
+import { versionOf, isGlobal } from './public/versions.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { NodeReport, ReplicaStatus } from './contract.ts';
@@ -16,6 +16,8 @@ import { endFallback, recordOutcome } from './deployment-outcomes.ts';
 import type { Placed } from './layouts.ts';
 import { MemoryUse } from './memory-use.ts';
 import type { Registry } from './registry.ts';
+import { type GlobalPlan, type GlobalSituation, planGlobal } from './plan-global.ts';
+import { canariesOf, selects } from './node-selectors.ts';
 
 const REASON_CHARACTERS_MAX = 500;
 
@@ -72,7 +74,7 @@ export class Scheduler {
       const report = responses.get(node);
       return report?.refusal === null && conditionOf(statusIn(report, name, versionOf(value.spec))) === 'stable';
     };
-    const isSteady = replicas.length === value.spec.replicas && replicas.every(isStable);
+    const isSteady = (isGlobal(value.spec) || replicas.length === value.spec.replicas) && replicas.every(isStable);
     if (isSteady && settled.has(name)) return;
 
     let unasked: readonly string[] = [];
@@ -108,16 +110,23 @@ export class Scheduler {
       return refusal === null ? rankNodes(this.#parts, name, each.spec, order).filter(isWilling) : [];
     };
     const fitting = new Map(Array.from(known, ([version, each]) => [version, nodesFor(each)]));
-    const observed = before.replicas.map((each) =>
-      this.#observe(each, known.get(each.version), responses.get(each.node)),
-    );
-    const planned = plan({
+    const canaries = this.#parts.platform.members
+      .list()
+      .filter((node) => canariesOf(spec).some((each) => selects(each, node)));
+    const observed = before.replicas.map((each) => ({
+      ...this.#observe(each, known.get(each.version), responses.get(each.node)),
+      isCanary: canaries.some(({ aid }) => aid === each.node),
+    }));
+    const situation = {
       ...before,
       count: spec.replicas,
       version: wanted,
       replicas: observed,
-      candidates: (version) => fitting.get(version) ?? [],
-    });
+      policy: spec,
+      attempt: before.attempt ?? 0,
+      candidates: (version: string) => fitting.get(version) ?? [],
+    };
+    const planned = isGlobal(spec) ? this.#planGlobal(situation, known) : plan(situation);
     const hosts = planned.replicas.map(({ node }) => node);
     const unasked = hosts.filter((node) => !responses.has(node));
     if (unasked.length > 0) return unasked;
@@ -135,6 +144,29 @@ export class Scheduler {
     };
     if (!isDeepStrictEqual(next, before)) await this.#write(entry, before, next);
     return [];
+  }
+
+  #planGlobal(
+    situation: Omit<GlobalSituation, 'matches' | 'mayRun'>,
+    known: ReadonlyMap<string, Assignment>,
+  ): GlobalPlan {
+    const { nodes, permissions } = this.#parts;
+    // As for settings, the nodes that the mesh depends on go last.
+    const rank = ({ node }: ObservedReplica): number =>
+      Number(nodes.find(node)?.voter) + Number(nodes.find(node)?.leader);
+    return planGlobal({
+      ...situation,
+      replicas: situation.replicas.toSorted((a, b) => rank(a) - rank(b)),
+      matches: (id, version) => {
+        const node = nodes.find(id);
+        const spec = known.get(version)?.spec;
+        return node?.capabilities == null || spec === undefined || matches(node, spec);
+      },
+      mayRun: (version) => {
+        const each = known.get(version);
+        return each !== undefined && permissions.refusal(each.name, each.spec, each.author, 1) === null;
+      },
+    });
   }
 
   async #write({ key: name, revision }: Entry<Definition>, before: Placement, next: Placement): Promise<void> {
@@ -175,7 +207,8 @@ export class Scheduler {
     const detail = status?.detail?.slice(0, REASON_CHARACTERS_MAX);
     return {
       ...replica,
-      standing,
+      standing: standing === 'up' && report === undefined && isGlobal(running.spec) ? 'away' : standing,
+      healthyMs: status?.healthyMs,
       detail,
       condition: conditionOf(status),
       rejection:
@@ -188,7 +221,7 @@ export class Scheduler {
   }
 
   #standing(id: string, { name, spec, author }: Assignment): Standing {
-    const { platform, nodes, permissions, volumes } = this.#parts;
+    const { platform, records, nodes, permissions, volumes } = this.#parts;
     const node = nodes.find(id);
     if ((volumes.holderOf(name, spec)?.node ?? id) !== id) return 'forbidden';
     if (node === undefined || permissions.revocation(name, spec, author) !== null) return 'forbidden';
@@ -197,6 +230,8 @@ export class Scheduler {
       return nodes.prohibitions(node, spec).length > 0 ? 'forbidden' : 'up';
     }
     if (systemClock.mono() - this.#cutOffAt < LIMITS.startupGraceMs) return 'away';
+    const wanted = records.find(name).value.spec;
+    if (wanted.failover === 'manual' && !isGlobal(wanted) && isSelected(node, wanted)) return 'away';
     const seenAt = this.#seenAt.get(id);
     const unseenMs = this.#parts.records.hasFolder(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
     const graceMs = Math.max(
@@ -215,14 +250,22 @@ function statusIn(report: NodeReport | undefined, name: string, version: string)
 /** Adds to a plan the definitions that it needs, and why its versions failed. */
 function placementAfter(
   before: Placement,
-  planned: Plan,
+  planned: GlobalPlan,
   observed: readonly ObservedReplica[],
   known: ReadonlyMap<string, Assignment>,
 ): Placement {
-  const kept = [...known.values()].filter(
-    ({ version }) =>
-      planned.proven.slice(0, 2).includes(version) || planned.replicas.some((replica) => replica.version === version),
-  );
+  const isLost = ({ node }: PlacedReplica): boolean =>
+    observed.some((each) => each.node === node && each.standing === 'lost');
+  const used = planned.replicas
+    .toSorted((a, b) => Number(isLost(a)) - Number(isLost(b)))
+    .flatMap(({ version, earlier = version }) => [version, earlier]);
+  const needed = [...new Set([...planned.proven.slice(0, 2), ...used])].flatMap((version) => known.get(version) ?? []);
+  // Nodes that went offline at different times could need more versions than one value of the store holds.
+  let bytes = 0;
+  const kept = needed.filter(({ spec }) => {
+    bytes += isGlobal(spec) ? Math.min(JSON.stringify(spec).length, LIMITS.storedSpecBytesMax) : 0;
+    return bytes <= 3 * LIMITS.storedSpecBytesMax;
+  });
   const [rejection] = observed.flatMap((each) =>
     each.rejection === undefined ? [] : [{ version: each.version, ...each.rejection }],
   );

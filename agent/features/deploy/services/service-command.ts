@@ -12,6 +12,7 @@ import { MAIN_CONTAINER } from './public/containers.ts';
 import type { ServiceView } from './contract.ts';
 import { conditionOfStop, stopAndWait } from './public/stop-service.ts';
 import { portsOf } from './public/versions.ts';
+import { replicasWanted } from './public/state-words.ts';
 
 const PORTS_SHOWN = 4;
 const COLUMNS = ['SERVICE', 'HEALTHY', 'NODE', 'PORT', 'VERSION', 'RESTARTS', 'STATE'];
@@ -39,7 +40,7 @@ export async function listServices(invocation: Invocation, { output, signal }: V
 }
 
 function rowsOf({ name, spec, version, replicas, unplaced }: ServiceView): string[][] {
-  const healthy = `${String(replicas.filter(({ state }) => state === 'healthy').length)}/${String(spec.replicas)}`;
+  const healthy = `${String(replicas.filter(({ state }) => state === 'healthy').length)}/${String(replicasWanted({ spec, replicas }))}`;
   const ports = portsOf(spec);
   const rows = replicas.map(({ node, version: running, restarts, state, detail }) => [
     node,

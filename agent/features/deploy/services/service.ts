@@ -114,6 +114,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   );
   const preparation = new Preparation(parts, secrets);
   const confirmations = new Confirmations(parts, secrets, preparation);
+  platform.loop('sharing the private values of global apps', { every: LIMITS.checkMs }, () =>
+    preparation.shareWithMatching().catch(ignoreLostQuorum),
+  );
   const drills = new Drills(parts);
   health.loop('removing the copy of an interrupted drill').runUntilDone(() => drills.removeLeftovers());
   const kills = new MemoryKills(platform);

@@ -15,6 +15,7 @@ import { prepareGroup } from './local-containers.ts';
 import type { Parts } from './parts.ts';
 import type { Assignment } from './records.ts';
 import { PeerUpdates } from './peer-updates.ts';
+import { withVariables } from './node-selectors.ts';
 
 export type ProcessState = WorkloadState;
 export type CursorLine = OutputLine;
@@ -38,9 +39,9 @@ export function supervisorOf(parts: Parts): Supervisor {
   platform.loop('updating the names in containers', { every: LIMITS.checkMs }, () => peers.round());
   const groups = new WeakMap<Assignment, ContainerGroup>();
   const prepared = (assignment: Assignment, secrets: Secrets): ServiceWorkload => ({
-    ...workloadOf(assignment, secrets),
+    ...workloadOf(withVariables(assignment), secrets),
     group: groups.get(assignment),
-    fingerprints: containerFingerprints(assignment.spec, resolverOf(secrets)),
+    fingerprints: containerFingerprints(withVariables(assignment).spec, resolverOf(secrets)),
   });
   return {
     ...services,
@@ -50,7 +51,9 @@ export function supervisorOf(parts: Parts): Supervisor {
       return state;
     },
     prepare: async (assignment) =>
-      void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
+      void (
+        assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, withVariables(assignment)))
+      ),
     start: async (assignment, secrets, volumes) => {
       // An update keeps the containers that it does not change.
       if (await devices.hasChanged(assignment.name)) await services.stop(assignment.name);
@@ -73,7 +76,7 @@ export function supervisorOf(parts: Parts): Supervisor {
       await services.stop(name);
     },
     exec: (assignment, secrets, command, timeoutMs) =>
-      services.exec(workloadOf(assignment, secrets), command, timeoutMs),
+      services.exec(workloadOf(withVariables(assignment), secrets), command, timeoutMs),
   };
 }
 

@@ -7,17 +7,17 @@ import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import type { Hold, PortHold } from '#agent/platform/workloads/port-hold.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { effectiveContainers } from './public/containers.ts';
+import { effectiveContainers, startPeriodOf } from './public/containers.ts';
 import type { ReplicaStatus } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Parts } from './parts.ts';
-import { type Assignment, INTERRUPTED_UPDATE } from './records.ts';
+import { type Assignment, INTERRUPTED_UPDATE, type PlacedReplica } from './records.ts';
 import type { ProcessState } from './supervisor.ts';
 import { Baseline } from './baseline.ts';
 import { writtenPathsOf } from './obligations.ts';
 import { Trial, type Verdict } from './trial.ts';
-import { versionOf } from './public/versions.ts';
+import { versionOf, isGlobal } from './public/versions.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { UpdateFacts, UpdatePhase } from './next-step.ts';
@@ -63,6 +63,8 @@ export class Update {
   /** Of a version that was committed before it was ready, until it responds as well as the earlier one. */
   #overdue: Attempt | undefined;
   #volumes: Volumes | undefined;
+  /** The name of its volumes, as of the last `observe`. */
+  #set = '';
   /** The ports are open again, but the proxies wait until the replica counts as healthy. */
   #isSettling = false;
 
@@ -99,6 +101,7 @@ export class Update {
   async observe(assignment: Assignment): Promise<UpdateFacts> {
     const { version } = assignment;
     this.#volumes = await this.#parts.volumes.featureFor(assignment);
+    this.#set = this.#parts.volumes.setOf(this.#name, assignment.spec);
     if (this.#attempt?.assignment.version !== version) this.#attempt = undefined;
     const { id, onTrial } = this.#versions();
     const current = this.#current();
@@ -115,8 +118,8 @@ export class Update {
   /** Open connections may finish while the earlier version stops. */
   async begin(assignment: Assignment, running: ProcessState | undefined): Promise<void> {
     this.#attempt = this.#attemptOf(assignment);
-    const [lastHealthy] = this.#parts.records.placementOf(this.#name).proven;
-    if (running !== undefined && running.version === lastHealthy) await this.#attempt?.baseline.measure(running);
+    if (running !== undefined && running.version === this.#lastHealthy())
+      await this.#attempt?.baseline.measure(running);
     if (!this.#hold.isActive) await this.holdClients('new');
   }
 
@@ -127,7 +130,7 @@ export class Update {
     assert(volumes !== undefined, 'only volumes are marked');
     await this.holdClients('all');
     // The snapshot must contain the volumes that this version adds.
-    const attached = await volumes.attach(this.#name, assignment.spec.volumes ?? {});
+    const attached = await volumes.attach(this.#set, assignment.spec.volumes ?? {});
     if (attached instanceof Wait) return attached;
     // Attaching reads the record with a quorum, so only now is it certainly current.
     const { id, onTrial } = this.#versions();
@@ -136,7 +139,7 @@ export class Update {
     if (id === undefined || from === assignment.version) return undefined;
     const isTrial = attempt !== undefined && attempt.holdFailure === undefined;
     assert(!isTrial || this.#hold.isActive, 'clients are held before data goes on trial');
-    await volumes.beginUpdate(this.#name, {
+    await volumes.beginUpdate(this.#set, {
       from,
       to: assignment.version,
       isTrial,
@@ -165,13 +168,13 @@ export class Update {
   /** Without a version, that on trial. */
   async commitData(version?: string): Promise<Wait | undefined> {
     const { onTrial } = this.#versions();
-    return onTrial === undefined ? undefined : waitOf(this.#volumes?.commitUpdate(this.#name, version ?? onTrial));
+    return onTrial === undefined ? undefined : waitOf(this.#volumes?.commitUpdate(this.#set, version ?? onTrial));
   }
 
   async undoData(assignment: Assignment): Promise<Wait> {
     const wasOnTrial = this.#versions().onTrial === assignment.version;
     const rejection = this.#attempt?.rejection ?? STOPPED;
-    const wait = await waitOf(this.#volumes?.undoUpdate(this.#name));
+    const wait = await waitOf(this.#volumes?.undoUpdate(this.#set));
     const attempt = this.#attemptOf(assignment);
     const isUndone = this.#versions().onTrial === undefined;
     if (wasOnTrial && isUndone && attempt !== undefined) this.#attempt = { ...attempt, rejection };
@@ -247,7 +250,7 @@ export class Update {
   async end(): Promise<void> {
     this.#attempt = undefined;
     await this.#hold.release();
-    await waitOf(this.#volumes?.undoUpdate(this.#name));
+    await waitOf(this.#volumes?.undoUpdate(this.#set));
   }
 
   /** Does nothing outside an update that can be undone. Only a node on which no hold succeeds updates without one. */
@@ -285,9 +288,30 @@ export class Update {
   /** The snapshot on which this version starts instead of the present data. */
   restoreOf({ name, version }: Assignment): string | undefined {
     const wanted = this.#parts.records.definitions.local.get(name)?.value;
-    return wanted !== undefined && versionOf(wanted.spec) === version && this.#current() !== version
-      ? wanted.restore
-      : undefined;
+    if (wanted === undefined || this.#current() === version) return undefined;
+    const asked = versionOf(wanted.spec) === version ? wanted.restore : undefined;
+    if (!isGlobal(wanted.spec)) return asked;
+    const { marks = [], committed } = this.#versions();
+    if (asked !== undefined) return marks.findLast(({ from }) => from === asked)?.snapshot;
+    const { undone } = this.#ownReplica() ?? {};
+    const mark = marks.at(-1);
+    if (undone?.withData !== true || undone.version !== committed || mark?.to !== committed) return undefined;
+    // A node that was cut off during its stage may have collected data for weeks.
+    const stageMs = startPeriodOf(wanted.spec) + (wanted.spec.updateMonitorMs ?? 0) + LIMITS.probationMs;
+    return this.#parts.platform.clock.wall() - mark.at < stageMs ? mark.snapshot : undefined;
+  }
+
+  #ownReplica(): PlacedReplica | undefined {
+    const { records, platform } = this.#parts;
+    return records.placementOf(this.#name).replicas.find(({ node }) => node === platform.members.self().aid);
+  }
+
+  /** Each node of a global service has its own. */
+  #lastHealthy(): string | undefined {
+    const { records } = this.#parts;
+    if (!records.isGlobal(this.#name)) return records.placementOf(this.#name).proven[0];
+    const own = this.#ownReplica();
+    return own?.isMonitored === true ? (own.earlier ?? own.version) : own?.version;
   }
 
   #attemptOf(assignment: Assignment): Attempt | undefined {
@@ -298,19 +322,19 @@ export class Update {
   }
 
   #versions(): Partial<NonNullable<ReturnType<Volumes['versionsOf']>>> {
-    return this.#volumes?.versionsOf(this.#name) ?? {};
+    return this.#volumes?.versionsOf(this.#set) ?? {};
   }
 
   /** The version that clients last reached. */
   #current(): string | null {
-    return this.#versions().committed ?? this.#parts.records.placementOf(this.#name).proven[0] ?? null;
+    return this.#versions().committed ?? this.#lastHealthy() ?? null;
   }
 
   /** The last healthy version, if this start is an update of containers that could return to it. */
   #earlierOf({ name, version, spec }: Assignment): ServiceSpec | undefined {
     const { records, permissions } = this.#parts;
-    const { proven, versions, authors } = records.placementOf(name);
-    const [last = version] = proven;
+    const { versions, authors } = records.placementOf(name);
+    const last = this.#lastHealthy() ?? version;
     const earlier = versions[last];
     const isUpdate = last !== version && this.#current() !== version;
     if (!isUpdate || earlier === undefined || spec.containers === undefined) return undefined;

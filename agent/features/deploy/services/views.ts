@@ -8,7 +8,9 @@ import type { Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { stallOf } from './problems.ts';
 import type { Definition } from './records.ts';
-import { versionOf } from './public/versions.ts';
+import { versionOf, isGlobal } from './public/versions.ts';
+import { whyIncomplete } from './global-services.ts';
+import { replicasWanted } from './public/state-words.ts';
 
 export function listServices(parts: Parts, name: string | undefined): Promise<ServiceView[]> {
   const reports = parts.nodes.reports();
@@ -53,7 +55,17 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
       const { name: _name, ...status } = report?.replicas.find(
         (each) => each.name === name && each.version === replica.version,
       ) ?? { name, ...unreported };
-      return { node: nodes.nameOf(replica.node), aid: replica.node, version: replica.version, ...status };
+      const running = status.runningVersion ?? replica.version;
+      const other = running === version ? undefined : records.placementOf(name).versions[running]?.containers;
+      return {
+        node: nodes.nameOf(replica.node),
+        aid: replica.node,
+        version: replica.version,
+        ...status,
+        ...(replica.isMonitored === true && { isMonitored: true }),
+        ...(replica.undone?.attempt !== undefined && { failedVersion: replica.undone.version }),
+        ...(other && { images: Object.fromEntries(Object.entries(other).map(([key, { image }]) => [key, image])) }),
+      };
     }),
   );
   const usable = replicas.filter(({ aid, version: running }) => {
@@ -66,6 +78,9 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     );
   });
   const others = platform.members.list().filter(({ aid }) => !usable.some((replica) => replica.aid === aid));
+  let unplaced = null;
+  if (isGlobal(spec)) unplaced = await whyIncomplete(parts, name, spec, reports);
+  else if (usable.length < spec.replicas) unplaced = await nodes.whyNone(others, name, spec, reports);
   const previous = records.rollbackOf(entry);
   const delegation = parts.permissions.delegations.activeOf(name);
   const view = {
@@ -76,7 +91,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     version,
     links: parts.publisher.linksOf(name, spec),
     replicas: replicas.sort((a, b) => a.node.localeCompare(b.node)),
-    unplaced: usable.length < spec.replicas ? await nodes.whyNone(others, name, spec, reports) : null,
+    unplaced,
     stalled,
     author: author === undefined ? null : describePrincipal(author),
     ...(delegation && { updatedBy: nodes.nameOf(delegation.node) }),
@@ -93,6 +108,8 @@ function stateOf({ spec, version, replicas, unplaced, stalled }: Omit<ServiceVie
     replicas.some(({ state }) => state === 'failing' || state === 'unreachable')
   )
     return 'degraded';
-  if (replicas.length > spec.replicas || replicas.some((replica) => replica.version !== version)) return 'updating';
-  return replicas.filter(({ state }) => state === 'healthy').length === spec.replicas ? 'healthy' : 'starting';
+  const wanted = replicasWanted({ spec, replicas });
+  if (replicas.length > wanted || replicas.some((each) => each.version !== version || each.isMonitored === true))
+    return 'updating';
+  return replicas.filter(({ state }) => state === 'healthy').length === wanted ? 'healthy' : 'starting';
 }

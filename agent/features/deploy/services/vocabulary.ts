@@ -43,7 +43,7 @@ import { dependantsOf, nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
 import { portsOf, portWords } from './port-answer.ts';
-import { stateWord, stoppedServices } from './public/state-words.ts';
+import { stateWord, stoppedServices, replicasWanted } from './public/state-words.ts';
 import { usageAnswer } from './usage-answer.ts';
 
 const SERVICE: NameType = {
@@ -101,12 +101,12 @@ function restartWords(name: string, replicas: ServiceView['replicas']): string {
 }
 
 function stateOf(service: ServiceView): string {
-  const { name, state, replicas, spec, unplaced, stalled } = service;
+  const { name, state, replicas, unplaced, stalled } = service;
   if (stateWord(service) !== state) return `${name} is ${stateWord(service)}, so it is not running.`;
   const healthy = replicas.filter((replica) => replica.state === 'healthy').map(({ node }) => node);
   const why = unplaced ?? stalled ?? replicas.find(({ detail }) => detail !== null)?.detail ?? null;
   const where = healthy.length === 0 ? '' : `, on ${listOf(healthy)}`;
-  return `${name} is ${state}: ${String(healthy.length)} of ${counted(spec.replicas, 'replica')} healthy${where}${why === null ? '' : ` (${why})`}.`;
+  return `${name} is ${state}: ${String(healthy.length)} of ${counted(replicasWanted(service), 'replica')} healthy${where}${why === null ? '' : ` (${why})`}.`;
 }
 
 /** A lower bound, because an agent counts only from its own start. */

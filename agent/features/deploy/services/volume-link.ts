@@ -10,6 +10,8 @@ import { deliverFiles } from './deliver-files.ts';
 import type { Assignment, Records } from './records.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { isGlobal } from './public/versions.ts';
 
 export const hasVolumes = ({ volumes = {} }: ServiceSpec): boolean => Object.keys(volumes).length > 0;
 
@@ -54,14 +56,26 @@ export class VolumeLink {
     return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#volumes?.holderOf(name) : undefined;
   }
 
+  /** The name of the volumes that a replica on this node uses. */
+  setOf(name: string, spec = this.#records.definitions.local.get(name)?.value.spec): string {
+    return isGlobal(spec) ? (this.#volumes?.ownSetOf(name) ?? name) : name;
+  }
+
+  /** The names of all its existing sets of volumes. */
+  setsOf(name: string): readonly string[] {
+    return [...this.states().keys()].filter((set) => namesSet(name, set)).sort();
+  }
+
   /** Differs after the volumes were deleted and created again. Undefined without replicated volumes. */
   idOf(name: string): string | undefined {
-    return this.#volumes?.versionsOf(name)?.id;
+    return this.#volumes?.versionsOf(this.setsOf(name)[0] ?? name)?.id;
   }
 
   /** See `Volumes.keepUndoPoint`. */
   async keepUndoPoint(name: string, spec: ServiceSpec, by: Principal): Promise<void> {
-    if (hasVolumes(spec)) await (await this.#use()).keepUndoPoint(name, by);
+    if (!hasVolumes(spec)) return;
+    const volumes = await this.#use();
+    for (const set of this.setsOf(name)) await volumes.keepUndoPoint(set, by);
   }
 
   async planUndo(span: Span, caller: ApiContext): Promise<VolumeUndo> {
@@ -73,7 +87,7 @@ export class VolumeLink {
     const { name, spec } = assignment;
     const current = this.#withCurrentVolumes(name, spec);
     if (!hasVolumes(current)) return undefined;
-    const attached = await (await this.#use()).attach(name, current.volumes ?? {});
+    const attached = await (await this.#use()).attach(this.setOf(name, spec), current.volumes ?? {});
     if (!(attached instanceof Wait)) await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
     return attached;
   }

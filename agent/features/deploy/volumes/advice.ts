@@ -5,6 +5,7 @@ import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { hasVotersForFailover } from './placement.ts';
 import type { VolumeSet } from './records.ts';
+import { nodeSetName, serviceOfSet } from './public/node-sets.ts';
 
 export const show = (service: string): Remedy =>
   remedy('reads', `volume show ${service}`, ['volumes.list', { volume: service }]);
@@ -80,4 +81,16 @@ export function rescue(
     { role: roleFor(parts, [service]), assumesOff },
   );
   return advise`use the newest copy with ${useCopy}`;
+}
+
+/** Only a node of the same name continues the volumes that a global service had on a removed one. */
+export function adviceForLostNodeSet({ platform }: Parts, set: string): Advice {
+  const removal = remedy('discards', `volume remove ${set}`, ['volumes.remove', { volume: set }], {
+    role: 'admin-key',
+  });
+  const isReplaced = platform.members.online().some(({ name }) => nodeSetName(serviceOfSet(set), name) === set);
+  const restore = isReplaced ? platform.restoreAdvice(set, 'lost') : undefined;
+  return restore === undefined
+    ? advise`A new node of that name can continue from a backup. To do without that data, run ${removal}.`
+    : advise`To go on, ${restore}, or start empty with ${removal}.`;
 }

@@ -129,7 +129,9 @@ export async function prepare(set: LocalSet, wanted: VolumePlan['volumes']): Pro
     const path = paths[name];
     // The mount would hide a folder of the same name that the service already has in its home.
     const source =
-      before === undefined ? join(parts.platform.workloads.services.homeOf(service), name) : pathOf(set, name, before);
+      before === undefined
+        ? join(parts.platform.workloads.services.homeOf(set.workload), name)
+        : pathOf(set, name, before);
     if (before !== undefined && !(await disk.hasVolume(source))) throw missing(service, `its volume ${name}`);
     if (before !== undefined) keepFolderOf(set, before);
     if (before === kind) continue;

@@ -18,6 +18,7 @@ import {
   volumeName,
   type VolumeSet,
   volumeSet,
+  type Mark,
 } from './records.ts';
 import type { Wait } from './public/wait.ts';
 
@@ -179,6 +180,8 @@ export const foundVolumes = z.object({
 export type FoundVolumes = z.infer<typeof foundVolumes>;
 
 const sizes = z.record(volumeName, z.number().nullable());
+/** `SERVICE`, or `SERVICE@NODE`. */
+export const setName = serviceName;
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
 export const volumeSpace = ofVolume.extend({
@@ -234,6 +237,8 @@ export interface VolumePlan {
   >;
   /** `stopped`: scaled to 0. `removed`: no service asks for these volumes. */
   readonly use: 'running' | 'stopped' | 'removed';
+  /** A standby takes over only on the owner's command. */
+  readonly isManual?: boolean | undefined;
   /** Identities of the only nodes that may run it; empty for all. */
   readonly on: readonly string[];
   /** The reachable nodes that can start it now, followed by those in `awaitingDevice`, which lack only its device. */
@@ -319,15 +324,22 @@ export interface Volumes {
   /** What returns all volumes to their state before a node's changes. */
   planUndo(span: Span, caller: ApiContext): VolumeUndo;
   /** The volumes' id, the version that clients last reached, and the one on trial. Undefined without replicated volumes. */
-  versionsOf(
-    service: string,
-  ): { readonly id: string; readonly committed: string | undefined; readonly onTrial: string | undefined } | undefined;
+  versionsOf(service: string):
+    | {
+        readonly id: string;
+        readonly committed: string | undefined;
+        readonly onTrial: string | undefined;
+        readonly marks: readonly (Mark & { readonly at: number })[];
+      }
+    | undefined;
   /** Takes a marked snapshot. Call on the holder after `attach`, and attach again after a restore. */
   beginUpdate(service: string, update: Update): Promise<void>;
   /** Must succeed before any client reaches the version. */
   commitUpdate(service: string, version: string): Promise<void>;
   /** If this node holds volumes that are on trial, stops the service and returns them to the marked snapshot. */
   undoUpdate(service: string): Promise<void>;
+  /** The name of this node's volumes of a global service, which need not exist yet. */
+  ownSetOf(service: string): string;
   /** By service, the volumes that exist. */
   states(): ReadonlyMap<string, VolumeState>;
   /** Replaces all plans. Volumes without one stay where they are. */

@@ -100,7 +100,7 @@ export class Holder {
     const isUnused = use === 'stopped' || use === 'removed' || parts.pool.hasFailed;
     return {
       self,
-      standbys: canMove(record) ? record.standbys.filter(canTakeOver) : [],
+      standbys: canMove(record) && record.policy?.isManual !== true ? record.standbys.filter(canTakeOver) : [],
       layout: this.#layout(),
       isBusy: this.activity !== null || record.waitMs > 0,
       isShuttingDown: fence.isStopping,
@@ -347,10 +347,11 @@ export class Holder {
     assert(!standbys.includes(self), 'the holder is not its own standby');
     // A holder whose disk has failed serves nothing, but still votes.
     const mayFailOver = this.renewal.hasDiskFailed || hasVotersForFailover(parts, { holder: self, standbys });
-    const isPinned = standbys.length === 0 || !canMove(record) || !mayFailOver;
+    const isManual = (plan ?? record.policy)?.isManual === true;
+    const isPinned = isManual || standbys.length === 0 || !canMove(record) || !mayFailOver;
     return {
       ...record,
-      ...(plan !== undefined && copies > 1 && { policy: { on: plan.on, copies } }),
+      ...(plan !== undefined && copies > 1 && { policy: { on: plan.on, copies, ...(isManual && { isManual }) } }),
       standbys,
       waitMs: 0,
       isPinned,
@@ -392,12 +393,12 @@ export class Holder {
     const set = this.#set;
     this.#isStopped = true;
     try {
-      await set.parts.platform.workloads.services.stop(set.service);
+      await set.parts.platform.workloads.services.stop(set.workload);
       return await set.disk.run(async () => {
         if (keepsFence) return work();
         set.isClosed = true;
         if (set.hasSystemd && isReplicated(set.record)) await set.fence.revoke();
-        else await set.parts.platform.workloads.services.stop(set.service);
+        else await set.parts.platform.workloads.services.stop(set.workload);
         this.#mayHaveFence = false;
         return work();
       });

@@ -8,6 +8,8 @@ import type { Input, Output } from './requests.ts';
 import { checkRights, protectImport } from './rights.ts';
 import { requireOff } from './takeover.ts';
 import { keepUndoPoint, supersedeUndoPoints } from './undo-points.ts';
+import { newHolderOf } from './node-set-holders.ts';
+import { isNodeSet } from './public/node-sets.ts';
 
 type Request = Input<'volumes.import-all'>;
 
@@ -26,7 +28,7 @@ export async function importAll(
   if (takesOver) await checkTakeover(parts, record, principal);
   const node = takesOver
     ? chooseHolder(parts, service, record, preferred)
-    : (record?.holder ?? preferred ?? members.self().aid);
+    : (record?.holder ?? newHolderOf(parts, service, preferred));
   const { rpc, streams } = parts.platform.as(principal);
   // An agent that cannot import them together fails here, before the upload is read.
   const isLost = (await rpc.call(node, 'volumes.has-lost', { service }, { signal })) || takesOver;
@@ -58,6 +60,11 @@ async function checkTakeover(parts: Parts, record: VolumeSet, by: ApiContext['pr
 }
 
 function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferred: string | undefined): string {
+  if (isNodeSet(service)) {
+    if (memberOf(parts, record.holder) === undefined) return newHolderOf(parts, service, preferred);
+    const name = nameOf(parts, record.holder);
+    throw refused(`${name} is offline`, `Bring it back, or run \`robonet node forget ${name}\` and replace it.`);
+  }
   const needsPool = volumesOfKind(record, 'replicated').length > 0;
   const isAble = (node: string): boolean =>
     isOnline(parts, node) &&

@@ -27,6 +27,7 @@ import {
   withLastWindow,
 } from './split-brain.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
+import { isNodeSet, serviceOfSet } from './public/node-sets.ts';
 
 export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
 
@@ -34,7 +35,7 @@ export const folderNameOf = (service: string, id: string): string => `${service}
 export function localFolderOf({ platform, pool }: Parts, service: string, id: string): string {
   return platform.workloads.services.hasSystemd()
     ? join(pool.folder(), 'local', folderNameOf(service, id))
-    : platform.workloads.services.homeOf(service);
+    : platform.workloads.services.homeOf(serviceOfSet(service));
 }
 
 export function retentionOf({ platform }: Parts, service: string, id: string): Retention {
@@ -53,7 +54,6 @@ export class LocalSet {
   readonly id: string;
   readonly self: string;
   readonly lease: Lease;
-  readonly fence: ServiceFence;
   readonly copy: Copy;
   readonly guard: TakeoverGuard;
   /** For everything that changes the copy or the folders. */
@@ -86,7 +86,6 @@ export class LocalSet {
     this.#pin = platform.state.file({ name: `pinned-${id}.json`, isCache: true });
     this.#isPinSaved = this.#pin.isInUse && this.#pin.readJson((json) => z.string().parse(json)).value === this.self;
     this.lease = new Lease(this.self, this.#isPinSaved);
-    this.fence = fenceOf(platform.machine, service);
     this.guard = new TakeoverGuard(parts, id);
     this.copy = new Copy(pool, folderNameOf(service, id), () => ({
       retention: retentionOf(parts, service, id),
@@ -100,6 +99,17 @@ export class LocalSet {
     if (entry?.value.id !== this.id) throw refused(`the volumes of ${this.service} were removed`);
     this.lease.observe(entry, sinceBoot());
     return entry;
+  }
+
+  /** What runs on these volumes here. Another node's set must not reach this node's replica of a global service. */
+  get workload(): string {
+    if (!isNodeSet(this.service)) return this.service;
+    const isOwn = this.parts.sets.local.get(this.service)?.value.holder === this.self;
+    return isOwn ? serviceOfSet(this.service) : `_${this.id}`;
+  }
+
+  get fence(): ServiceFence {
+    return fenceOf(this.parts.platform.machine, this.workload);
   }
 
   get hasSystemd(): boolean {

@@ -17,6 +17,7 @@ import { swapRecord } from './record-writes.ts';
 import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
 import { Standby } from './standby.ts';
 import { isRecent } from './choices.ts';
+import { requireOnlySet } from './node-set-holders.ts';
 
 interface Sides {
   readonly set: LocalSet;
@@ -124,6 +125,7 @@ export class LocalVolumes {
     if (isTaken(sets.local.get(service))) return;
     const stored = await sets.get(service);
     if (isTaken(stored)) return;
+    requireOnlySet(this.#parts, service, holder);
     await this.deleteRemoved();
     const [earlier] = await this.#foldersOf(service);
     if (earlier !== undefined)

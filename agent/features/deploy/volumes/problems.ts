@@ -2,7 +2,7 @@
 import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
-import { dismissal, move, preparation, rescue, show, takeOver } from './advice.ts';
+import { dismissal, move, preparation, rescue, show, takeOver, adviceForLostNodeSet } from './advice.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
@@ -17,6 +17,7 @@ import { whyPinned } from './views.ts';
 import { usableCopies } from './placement.ts';
 import type { Sizes } from './sizes.ts';
 import { lowSpace } from './space-problems.ts';
+import { isNodeSet, serviceOfSet } from './public/node-sets.ts';
 
 interface ServiceLoss {
   readonly service: string;
@@ -67,7 +68,7 @@ export class Problems {
     const diskFailure = this.#diskFailure();
     return this.#local.all().flatMap(({ set: { service, record }, holder }): Obligation[] => {
       if (isEmpty(record)) return [];
-      const common = { subject: service, service, witness: record.holder };
+      const common = { subject: service, service: serviceOfSet(service), witness: record.holder };
       const failure = diskFailure ?? holder?.failure?.text;
       const storing: Obligation = {
         ...common,
@@ -161,6 +162,8 @@ export class Problems {
     this.#offlineSince.set(service, since);
     if (now - since < (record.isPinned ? LIMITS.silenceMsMin : LIMITS.waitingGraceMs)) return [];
     if (memberOf(parts, record.holder) === undefined) return [this.#orphaned(service, record)];
+    // It may be running there, and no other node could take it over.
+    if (isNodeSet(service)) return [];
     const holder = nameOf(parts, record.holder);
     const problem = {
       ...waitingFor(service, record.holder),
@@ -198,6 +201,7 @@ export class Problems {
 
   #adviceForOrphaned(service: string, record: VolumeSet): Advice {
     const parts = this.#parts;
+    if (isNodeSet(service)) return adviceForLostNodeSet(parts, service);
     const newest = this.#newest.get(service);
     const useCopy = newest === undefined ? undefined : rescue(parts, service, record, newest);
     if (useCopy !== undefined) return advise`To go on, ${useCopy}.`;

@@ -23,7 +23,9 @@ export const KEYS = {
 } as const;
 
 /** These three become parts of paths. */
-export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected the name of a service' });
+export const serviceName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,39}(?:@[\w-]{1,100})?$/, { error: 'expected the name of a service' });
 export const volumeName = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,63}$/, { error: 'expected the name of a volume' });
 export const snapshotId = z
   .string()
@@ -89,7 +91,9 @@ export const volumeSet = z.object({
   /** The volumes that exist. One that is listed here is never created again. */
   volumes: z.record(volumeName, volumeKind),
   /** What the service last asked for, which still holds after it is stopped. An empty `on` allows all nodes. */
-  policy: z.object({ on: z.array(z.string()).readonly(), copies: z.int().min(1) }).optional(),
+  policy: z
+    .object({ on: z.array(z.string()).readonly(), copies: z.int().min(1), isManual: z.boolean().optional() })
+    .optional(),
   /** Of the last takeover and of those before it, until they are dismissed. */
   loss: loss.nullable(),
   earlierLosses: z.array(loss).readonly().optional(),

@@ -10,7 +10,8 @@ import { isOnline, nameOf, type Parts } from './parts.ts';
 import { KEYS, removedRange, volumeName } from './records.ts';
 import type { Input, Output } from './requests.ts';
 import { newestOf, snapshotsIn } from './snapshots.ts';
-import { find, type Found, listSnapshots } from './views.ts';
+import { find, type Found, listSnapshots, findAll } from './views.ts';
+import { serviceOfSet } from './public/node-sets.ts';
 
 type Transaction = Parameters<Parts['platform']['store']['requestApproval']>[0];
 
@@ -24,16 +25,20 @@ export class Removals {
   }
 
   async remove(input: Input<'volumes.remove'>): Output<'volumes.remove'> {
-    const found = await this.#current(input.volume);
-    const { service, record, names, revision } = found;
-    const isWhole = names.length === Object.keys(record.volumes).length;
-    const writes = isWhole ? this.#removalOfAll(found) : this.#removalOfOne(found);
+    await this.#parts.sets.list('', { limit: 1 });
+    const all = findAll(this.#parts, input.volume);
+    const isWhole = all.every(({ names, record }) => names.length === Object.keys(record.volumes).length);
+    const writes = all.flatMap((found) => (isWhole ? this.#removalOfAll(found) : this.#removalOfOne(found)));
+    const sets = all.map(({ service }) => service).join(', ');
+    const volumes = [...new Set(all.flatMap(({ names }) => names))];
     const description = isWhole
-      ? `the volumes of ${service} (${names.join(', ')}) with all copies and snapshots`
-      : `the unused volume ${service}/${names.join()}`;
-    const checks = [{ kind: 'revision', key: KEYS.sets + service, equals: revision }] as const;
+      ? `the volumes of ${sets} (${volumes.join(', ')}) with all copies and snapshots`
+      : `the unused volume ${sets}/${volumes.join()}`;
+    const checks = all.map(
+      (each) => ({ kind: 'revision', key: KEYS.sets + each.service, equals: each.revision }) as const,
+    );
     const request = await this.#request({ checks, writes }, `delete ${description}`, input);
-    return { service, volumes: [...names], description, request };
+    return { service: all.length > 1 ? input.volume : sets, volumes, description, request };
   }
 
   async removeSnapshot(input: Input<'volumes.remove-snapshot'>): Output<'volumes.remove-snapshot'> {
@@ -133,7 +138,7 @@ export class Removals {
 
   #removalOfAll({ service, record, names }: Found): Transaction['writes'] {
     if (this.#usedBy(service).length > 0)
-      throw refused(`service ${service} uses them`, `Run \`robonet service stop ${service}\` first.`);
+      throw refused(`service ${service} uses them`, `Run \`robonet service stop ${serviceOfSet(service)}\` first.`);
     return [
       { kind: 'put', key: KEYS.removed + record.id, value: { service, holder: record.holder, volumes: names } },
       { kind: 'delete', key: KEYS.sets + service },

@@ -21,6 +21,8 @@ import {
 import { lossKeptIn, withCorrection } from './split-brain.ts';
 import { keepUndoPoint } from './undo-points.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
+import { newHolderOf } from './node-set-holders.ts';
+import { isNodeSet } from './public/node-sets.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
 export type Input<Name extends Method> = ParsedInputOf<Api[Name]>;
@@ -45,6 +47,7 @@ export class Requests {
     const { aid: to, name } = parts.platform.members.find(reference);
     const result = { service, from: nameOf(parts, record.holder), to: name, lostSince: null };
     if (to === record.holder) return result;
+    if (isNodeSet(service)) throw refused(`${service} belongs to ${result.from}`, 'Export its data, and import it.');
     if (!isOnline(parts, to)) throw refused(`${name} is offline`);
     if (!canReplicate(parts, to))
       throw refused(`${name} lacks btrfs-progs or systemd`, `Install btrfs-progs on ${name}.`);
@@ -136,7 +139,7 @@ export class Requests {
     const input = { service: validate(serviceName, service), name: validate(volumeName, name) };
     const existing = parts.sets.local.get(service) === undefined ? undefined : lookUp(parts, service);
     const chosen = on === undefined ? undefined : parts.platform.members.find(on).aid;
-    const holder = existing === undefined ? (chosen ?? parts.platform.members.self().aid) : this.#holderOf(existing);
+    const holder = existing === undefined ? newHolderOf(parts, service, chosen) : this.#holderOf(existing);
     const result = { ...input, node: nameOf(parts, holder), undo: null };
     if (chosen !== undefined && chosen !== holder)
       throw refused(`the volumes of ${service} are on ${result.node}`, 'Leave out --on.');

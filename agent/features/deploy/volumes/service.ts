@@ -37,6 +37,8 @@ import { localSpace } from './local-space.ts';
 import { Reclaimer } from './reclaimer.ts';
 import { nearLimit } from './space-problems.ts';
 import { deleteFile, spaceMethods } from './space-requests.ts';
+import { ownSetOf } from './node-set-holders.ts';
+import { parseSnapshot } from './snapshots.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
@@ -243,6 +245,7 @@ export function start(platform: Platform): Service<'volumes'> {
       windowOn: (service, nodes) => windowOn(parts, service, nodes),
       keepUndoPoint: (service, by) => keepUndoPoint(parts, service, by, 'data'),
       planUndo: (span, caller) => planUndo(parts, span, caller),
+      ownSetOf: (service) => ownSetOf(parts, service),
       states: () => local.states(),
       follow: (plans) => {
         parts.plans = plans;
@@ -258,7 +261,8 @@ export function start(platform: Platform): Service<'volumes'> {
       versionsOf: (service) => {
         const record = parts.sets.local.get(service)?.value;
         if (record === undefined || volumesOfKind(record, 'replicated').length === 0) return undefined;
-        return { id: record.id, committed: record.version, onTrial: record.trial?.to };
+        const marks = (record.marks ?? []).map((mark) => ({ ...mark, at: parseSnapshot(mark.snapshot).at }));
+        return { id: record.id, committed: record.version, onTrial: record.trial?.to, marks };
       },
       beginUpdate: async (service, update) => local.holder(service).beginUpdate(update),
       commitUpdate: async (service, version) => local.holder(service).commitUpdate(version),

@@ -10,7 +10,7 @@ import { isOnline, type Parts } from './parts.ts';
 import { notFound, refused } from './public/errors.ts';
 import { KEYS } from './records.ts';
 import { checkMayDeleteFiles } from './rights.ts';
-import { allOf, find } from './views.ts';
+import { find, findAll } from './views.ts';
 
 type Method = 'space' | 'set-limit' | 'delete-file' | 'prune';
 
@@ -22,7 +22,7 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
   const { rpc, store } = platform;
   return {
     'volumes.space': async ({ volume }) => {
-      const found = volume === undefined ? allOf(parts) : [find(parts, volume)];
+      const found = findAll(parts, volume);
       const responses = found.map(async ({ service, record: { holder }, names }) => {
         if (!isOnline(parts, holder)) return [];
         const all = await rpc.call(holder, 'volumes.space-here', { service }, { timeoutMs: LIMITS.responseMsMax });

@@ -54,6 +54,8 @@ export class TakeoverGuard {
     const { members } = this.#parts.platform;
     const silent = record.standbys.filter((node) => !this.#agreeing.has(node));
     if (!this.isOverdue || members.isRefused()) return silent;
+    // Its owner has put running alone before the risk of a second writer.
+    if (record.policy?.isManual === true) return [];
     const isWitnessed = hasQuorum && members.list().some(({ self, voter }) => voter && !self);
     return isWitnessed ? [] : silent.filter((node) => !this.#stateIn(record).absent.includes(node));
   }

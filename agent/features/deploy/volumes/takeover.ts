@@ -10,6 +10,7 @@ import type { LocalSet } from './local-set.ts';
 import { isAbsent, nameOf, type Parts } from './parts.ts';
 import { usableCopies } from './placement.ts';
 import { isEmpty } from './records.ts';
+import { isNodeSet } from './public/node-sets.ts';
 
 export async function takeOverFrom(
   parts: Parts,
@@ -26,7 +27,7 @@ export async function takeOverFrom(
       if (!dryRun) guard.onResponse(record, lost.aid, guard.supersededBy(record) === lost.aid);
       result.resumed.push(service);
     }
-    if (record.holder !== lost.aid || isEmpty(record)) continue;
+    if (record.holder !== lost.aid || isEmpty(record) || isNodeSet(service)) continue;
     requireAdmin(parts, principal, dryRun);
     const [copy] = await usableCopies(parts, service, record);
     if (copy === undefined || !canMove(record)) {

@@ -18,8 +18,10 @@ import { compareSnapshots, isAbandoned, newestOf, parseSnapshot } from './snapsh
 import { hasVotersForFailover, usableCopies } from './placement.ts';
 import { isRecent } from './choices.ts';
 import { snapshotWindowMs } from './pacing.ts';
+import { isNodeSet } from './public/node-sets.ts';
 
 const TOO_FEW_VOTERS = 'too few voters are online for an automatic failover';
+const MANUAL = 'its failover is manual';
 
 export interface Found {
   readonly service: string;
@@ -29,7 +31,7 @@ export interface Found {
   readonly names: readonly string[];
 }
 
-export function allOf({ sets }: Parts): readonly Found[] {
+function allOf({ sets }: Parts): readonly Found[] {
   return sets.local
     .list('')
     .entries.filter(({ value }) => !isEmpty(value))
@@ -56,14 +58,28 @@ export function lookUp(parts: Parts, reference: string): Found | undefined {
 
 export function find(parts: Parts, reference: string): Found {
   const found = lookUp(parts, reference);
-  if (found === undefined) throw notFound(`there is no volume '${reference}'`);
-  return found;
+  if (found !== undefined) return found;
+  const [service = ''] = reference.split('/');
+  const choices = nodeSetsOf(parts, service).map((each) => reference.replace(service, each.service));
+  if (choices.length === 0) throw notFound(`there is no volume '${reference}'`);
+  throw notFound(`each node has its own volumes of ${service}`, `Name one: ${choices.join(', ')}.`);
+}
+
+const nodeSetsOf = (parts: Parts, name: string): readonly Found[] =>
+  allOf(parts).filter(({ service }) => service.startsWith(`${name}@`));
+
+/** The name of a global service stands for its volumes on all nodes, and no reference for all volumes. */
+export function findAll(parts: Parts, reference: string | undefined): readonly Found[] {
+  if (reference === undefined) return allOf(parts);
+  const sets = nodeSetsOf(parts, reference);
+  return sets.length > 0 ? sets : [find(parts, reference)];
 }
 
 /** Why no standby can take over, or null. */
 export function whyPinned(parts: Parts, service: string, record: VolumeSet): string | null {
   const [local] = volumesOfKind(record, 'local');
-  if (local === undefined && record.standbys.length > 0) return record.isPinned ? TOO_FEW_VOTERS : null;
+  const cause = record.policy?.isManual === true ? MANUAL : TOO_FEW_VOTERS;
+  if (local === undefined && record.standbys.length > 0) return record.isPinned ? cause : null;
   if (local === undefined) return whyNoStandby(parts, service, record);
   if (servicePlanOf(parts, service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
   return canReplicate(parts, record.holder)
@@ -72,6 +88,7 @@ export function whyPinned(parts: Parts, service: string, record: VolumeSet): str
 }
 
 function whyNoStandby(parts: Parts, service: string, { holder }: VolumeSet): string {
+  if (isNodeSet(service)) return 'each node has its own';
   const [planned] = parts.plans.get(service)?.layout?.standbys ?? [];
   if (planned !== undefined) return `the first copy to ${nameOf(parts, planned)} has not begun`;
   const plan = servicePlanOf(parts, service);
@@ -85,18 +102,17 @@ export async function whyNoFailover(parts: Parts, service: string): Promise<stri
   const record = parts.sets.local.get(service)?.value;
   if (record === undefined) return 'its volumes do not exist yet';
   const pinned = whyPinned(parts, service, record);
-  if (pinned !== null && pinned !== TOO_FEW_VOTERS) return pinned;
+  if (pinned !== null && pinned !== TOO_FEW_VOTERS && pinned !== MANUAL) return pinned;
   const copy = (await usableCopies(parts, service, record)).find(isRecent);
   if (copy === undefined) return 'no reachable node that can run it has a recent copy';
   // A suspected voter does not pin the record yet, but must not count towards a promise to the owner.
   const hasVoters = hasVotersForFailover(parts, record, ({ self, liveness }) => self || liveness === 'up');
   if (pinned === null && hasVoters) return null;
-  return `${TOO_FEW_VOTERS}; ${nameOf(parts, copy.node)} has a copy, and takes over on your command`;
+  return `${pinned ?? TOO_FEW_VOTERS}; ${nameOf(parts, copy.node)} has a copy, and takes over on your command`;
 }
 
 export async function listVolumes(parts: Parts, reference: string | undefined): Promise<VolumeView[]> {
-  const found = reference === undefined ? allOf(parts) : [find(parts, reference)];
-  return (await Promise.all(found.map((each) => viewsOf(parts, each)))).flat();
+  return (await Promise.all(findAll(parts, reference).map((each) => viewsOf(parts, each)))).flat();
 }
 
 /** See `Volumes.windowOn`. Until the holder is chosen, it assumes the one with the longest window. */

@@ -7,6 +7,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from './storage/errors.ts';
 import type { Registry } from './registry.ts';
 import type { Scheduler } from './scheduler.ts';
+import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 const POLL_MS = 500;
 
@@ -23,20 +24,22 @@ export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by
   if (isProtected(platform, name) && !platform.authority.actsAsAdmin(by))
     throw onlyAdmins(name, 'restore its data', by);
   const acting = platform.as(by);
-  const app = (await acting.api.call('services.definitions', {})).find((each) => each.name === name);
+  const app = (await acting.api.call('services.definitions', {})).find((each) => each.name === serviceOfSet(name));
   const volumes = Object.keys(app?.spec.volumes ?? {});
   const next = `Run \`robonet backup restore ${name}\` on the computer that has the recovery key.`;
   if (volumes.length === 0)
     throw new Fault(errors['RN-BACKUP-004'], `${name} ${app === undefined ? 'is not deployed' : 'has no volumes'}`, {
       next,
     });
-  const source = newestBackup(parts, name);
+  const source = newestBackup(parts, serviceOfSet(name));
   if (source === undefined) throw new Fault(errors['RN-BACKUP-004'], `no scheduled backup holds ${name}`, { next });
   const { runner, path, at } = source;
-  const isAtomic = await checkImport(acting, name, runner);
+  const feature = await platform.use('volumes');
+  const sets = [...feature.states().keys()].filter((set) => namesSet(name, set));
+  const isAtomic = (await Array.fromAsync(sets, (set) => checkImport(acting, set, runner))).every(Boolean);
   if (dryRun) return { at };
 
-  await (await platform.use('volumes')).keepUndoPoint(name, by);
+  for (const set of sets) await feature.keepUndoPoint(set, by);
   const run = (isCheck: boolean): Promise<unknown> =>
     Array.fromAsync(acting.streams.open(runner, 'backups.restore-here', { name, path, dryRun: isCheck }));
   if (isAtomic || volumes.length === 1 || app?.spec.replicas === 0) await run(false);

@@ -4,7 +4,7 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { credentialsSchema } from './storage/credentials.ts';
 import { errors } from './storage/errors.ts';
-import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
+import { setName } from '#agent/features/deploy/volumes/contract.ts';
 import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { key as publicKey } from '#agent/features/security/secrets/public/schemas.ts';
@@ -201,7 +201,7 @@ export const contract = {
     'backups.restore-here': {
       summary: "Import an app's volumes from a scheduled backup of this node.",
       access: 'work',
-      input: z.object({ name: serviceName, path, dryRun }),
+      input: z.object({ name: setName, path, dryRun }),
       output: z.boolean(),
     },
     'backups.read-here': {
@@ -463,7 +463,7 @@ export const contract = {
       risk: 'write',
       safeguard: 'undo',
       timeline: 'restore {name} from its backup',
-      input: z.strictObject({ name: serviceName, dryRun }),
+      input: z.strictObject({ name: setName, dryRun }),
       output: z.object({ at: time }),
     },
     'backups.forget': {

@@ -7,6 +7,7 @@ import { DAY, type Millis } from '#core/time/time.ts';
 import type { AppBackup, Destination, Drill, LastRestore } from './contract.ts';
 import { ageOf, lastGoodText, shellWord } from './report.ts';
 import { SERVICE } from './state/manifest.ts';
+import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 const NAMES_SHOWN = 5;
 /** A backup without a schedule counts for this long. A schedule that stops working has a problem of its own. */
@@ -22,7 +23,7 @@ export function isCurrent({ schedule, lastGood }: Destination, now: Millis): boo
 /** Newest first. */
 function backupsOf(name: string, backups: readonly Destination[]): readonly Destination[] {
   return backups
-    .filter(({ lastGood }) => lastGood?.apps?.includes(name) === true)
+    .filter(({ lastGood }) => lastGood?.apps?.includes(serviceOfSet(name)) === true)
     .sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0));
 }
 
@@ -34,7 +35,7 @@ export function restoreAdviceFor(
 ): Advice | undefined {
   const [newest] = backupsOf(name, backups);
   if (newest === undefined) return undefined;
-  const words = `backup restore --from ${shellWord(newest.path)} ${state === 'lost' ? '--app' : '--volume'} ${name}`;
+  const words = `backup restore --from ${shellWord(newest.path)} ${state === 'lost' && !isNodeSet(name) ? '--app' : '--volume'} ${name}`;
   const restore = remedy('discards', words, ['backups.restore-app', { name }], { role: 'admin-key' });
   return advise`restore its backup (${lastGoodText(newest, now)}) with ${restore}`;
 }

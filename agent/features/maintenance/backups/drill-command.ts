@@ -82,7 +82,9 @@ export async function drillBackup(
     if (damage[0] !== undefined) return { ok: false, text: `${damage[0].name}: ${damage[0].error}` };
     const { secrets, caveats } = await checkNeeds(app, sources);
     const { spec } = savedApp.parse(app.value);
-    const names = Object.keys(spec.volumes ?? {}).map((volume) => `${app.name}/${volume}`);
+    const [set = app.name] = volumes.nodeSetsOf(app.name);
+    const scope = set === app.name ? [] : [`only the data of ${set} was tried`];
+    const names = Object.keys(spec.volumes ?? {}).map((volume) => `${set}/${volume}`);
     const copy = Buffer.from(JSON.stringify({ spec, secrets }));
     const body = joinParts([[copy], ...names.map((name) => volumes.read(name))]);
     const { ok, text } = await client.call(
@@ -90,7 +92,7 @@ export async function drillBackup(
       { name: app.name, bytes: volumes.bytesOf(names) },
       { ...patient(context), body },
     );
-    return { ok, text: [text, ...(ok ? caveats : [])].join('; ') };
+    return { ok, text: [text, ...scope, ...(ok ? caveats : [])].join('; ') };
   };
   return Array.fromAsync(apps, async (app) => {
     context.output.note(printable(`starting a copy of ${app.name} from the backup`));

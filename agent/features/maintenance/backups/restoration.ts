@@ -25,6 +25,7 @@ import { recordRestore } from './restore-record.ts';
 import type { SavedState } from './saved-state.ts';
 import { keyOf, type SavedItem, titleOf } from './state/manifest.ts';
 import { VolumeRestore } from './volume-restore.ts';
+import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 /** Among the applied items. */
 const STORED_FILES = 'stored files';
@@ -60,6 +61,7 @@ const isWhole = ({ request, invocation }: Setup): boolean =>
 /** Settings and volumes expire separately. An app that exists needs only its volumes. */
 async function hasOnlyVolumes({ backup, request, attempt, invocation }: Setup): Promise<boolean> {
   const { app, as, replace, asOf } = request;
+  if (app !== undefined && isNodeSet(app)) return replace && as === undefined;
   if (app === undefined || as !== undefined || !replace || asOf === undefined) return false;
   if (attempt !== undefined) return attempt.stateTime === undefined;
   if ((await chooseState(backup.folder, undefined, asOf, [])) !== undefined) return false;

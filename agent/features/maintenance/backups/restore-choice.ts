@@ -7,6 +7,7 @@ import { chooseGeneration, type Chosen } from './open-backup.ts';
 import type { RestoreReport, RestoreRequest, RestoreSummary } from './restore-messages.ts';
 import { SavedState } from './saved-state.ts';
 import { SERVICE } from './state/manifest.ts';
+import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 const unlessDamaged = (error: unknown): Promise<never> | undefined =>
   isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error);
@@ -46,7 +47,7 @@ export async function chooseVolumes(
   for (let chosen = number === undefined ? newest : undefined; chosen !== undefined;) {
     const { generation } = chosen;
     skipped.push(...chosen.skipped);
-    if (generation.entries.some(({ name }) => name === wanted || name.startsWith(`${wanted}/`)))
+    if (generation.entries.some(({ name }) => name === wanted || namesSet(wanted, name.split('/')[0] ?? '')))
       return { generation, skipped };
     chosen = await chooseGeneration(folder, undefined, (generation.time ?? 0) - 1).catch(unlessDamaged);
   }
@@ -74,7 +75,7 @@ export async function findNewer(
     .catch((error: unknown) => (isFault(error) ? [] : Promise.reject(error)));
   const [latest] = known
     .flatMap(({ path, lastGood }) =>
-      lastGood !== null && (name === undefined || lastGood.apps?.includes(name) === true)
+      lastGood !== null && (name === undefined || lastGood.apps?.includes(serviceOfSet(name)) === true)
         ? [{ at: lastGood.at, where: path }]
         : [],
     )

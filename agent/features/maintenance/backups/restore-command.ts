@@ -33,6 +33,7 @@ import { showPlan, showResult } from './restore-output.ts';
 import { addressOf } from './storage/address.ts';
 import { errors } from './storage/errors.ts';
 import { credentialsOf } from './target.ts';
+import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 /** `store restore` replaces no intact app, does not ask before `--volume`, and in a script leaves out what needs --yes. */
 type Spelling = 'backup restore' | 'store restore';
@@ -56,7 +57,8 @@ export async function restoreBackup(
   if (invocation.text('as') !== undefined && invocation.text('app') === undefined)
     throw new Fault('RN-CLI-001', '--as needs --app NAME');
   const from =
-    invocation.text('from') ?? (await clientFor(invocation).call('backups.locate', { app }, patient(context))).from;
+    invocation.text('from') ??
+    (await clientFor(invocation).call('backups.locate', { app: app && serviceOfSet(app) }, patient(context))).from;
   const options = (
     ['app', 'as', 'volume', 'on', 'asOf', 'generation', 'bandwidth', 'acceptRisk', 'trial'] as const
   ).map((name) => [name, invocation.value(name)]);

@@ -373,7 +373,7 @@ async function restoreContext(
     replacedNodes: new Map(absent.map((name) => [name, nodeFor(name)])),
     approve: ({ request = null }) => approve(request),
     planVolumes: (service, names, node) =>
-      attempt?.isImported === true ? NO_STEP : volumes.planService(service, names, copy?.to ?? service, node),
+      attempt?.isImported === true ? NO_STEP : volumes.planService(service, names, copy?.to ?? service, node, nodeFor),
   };
 }
 

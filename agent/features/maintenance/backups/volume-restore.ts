@@ -17,6 +17,7 @@ import { LOCAL, referenceOf, volumesOfMesh } from './volume-backup.ts';
 import type { RestoreStep } from '#agent/platform/contract/backup.ts';
 import { contentOf, verifyContent } from './chunk-series.ts';
 import { isTargetFault } from './storage/errors.ts';
+import { isNodeSet, namesSet, nodeSetName, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 type Failures = TransferReport['failed'];
 type Archive = readonly [volume: string, entries: readonly Entry[]];
@@ -85,16 +86,31 @@ export class VolumeRestore {
   async findLoss(service: string, node: string, isGivenUp: boolean): Promise<boolean> {
     const archives = this.#archivesOf(service);
     if (archives.length === 0 || !this.#hasVolumes(service)) return false;
-    if ((await this.#check(service, archives, node))?.isLost === true || isGivenUp) this.#lost = service;
+    const checked = this.nodeSetsOf(service).length > 0 ? undefined : await this.#check(service, archives, node);
+    if (checked?.isLost === true || isGivenUp) this.#lost = service;
     return this.#lost === service;
   }
 
+  /** Empty unless the service is global. */
+  nodeSetsOf(service: string): readonly string[] {
+    return [...new Set(this.#archivesOf(service).map(([volume]) => serviceOf(volume)))].filter(
+      (set) => set !== service,
+    );
+  }
+
   /** The step throws if the import fails, so that the service never starts on empty data. */
-  planService(service: string, names: readonly string[], newName: string, node: string | undefined): RestoreStep {
+  planService(
+    service: string,
+    names: readonly string[],
+    newName: string,
+    node: string | undefined,
+    nodeFor = (name: string): string => name,
+  ): RestoreStep {
+    if (this.nodeSetsOf(service).length > 0) return this.#planNodeSets(service, newName, nodeFor);
     const kept = names.map((name) => `${newName}/${name}`).filter((volume) => this.#existing.has(volume));
     if (kept.length > 0 && newName !== service)
       throw new Error(`the volume ${kept.join(', ')} exists; choose another name`);
-    const isLost = this.#lost === newName;
+    const isLost = this.#lost === serviceOfSet(newName);
     if (!isLost && kept.length === names.length) {
       const notes = kept.map((volume) => `it uses the data that is in ${volume} now (--volume replaces that)`);
       return { notes, apply: () => Promise.resolve() };
@@ -105,10 +121,33 @@ export class VolumeRestore {
     const all = newName === service ? this.#archivesOf(service) : used;
     const archives = all.filter(([volume]) => isLost || !this.#existing.has(volume));
     for (const [volume, entries] of archives) this.#planned.set(volume, entries);
-    this.#plannedOn = node;
+    this.#plannedOn = isNodeSet(service) ? undefined : node;
     return {
       notes: isLost ? ['its data returns to the backup, and any newer copy is kept as a snapshot'] : [],
       apply: () => this.#import(newName, archives, node),
+    };
+  }
+
+  /** Each node gets at most one set, and its own before that of a node which it replaces. */
+  #planNodeSets(service: string, newName: string, nodeFor: (name: string) => string): RestoreStep {
+    const formerNodes = this.nodeSetsOf(service).map((set) => set.slice(service.length + 1));
+    const steps = formerNodes.map((former): RestoreStep => {
+      const set = nodeSetName(service, former);
+      const target = nodeSetName(newName, former);
+      const names = this.#archivesOf(set).map(([volume]) => volume.slice(set.length + 1));
+      if (this.#hasVolumes(target)) {
+        const step = this.planService(set, names, target, undefined);
+        // A node that is offline keeps its data, and does not hold up the others.
+        return { ...step, apply: () => this.#attempt(`volume ${set}`, step.apply) };
+      }
+      const node = nodeFor(former);
+      const heir = formerNodes.includes(node) ? node : formerNodes.find((other) => nodeFor(other) === node);
+      if (heir === former) return this.planService(set, names, target, node);
+      return { notes: [`without ${set}, for which no node is left`], apply: () => Promise.resolve() };
+    });
+    return {
+      notes: [...new Set(steps.flatMap(({ notes = [] }) => notes))],
+      apply: () => Array.fromAsync(steps, (step) => step.apply()),
     };
   }
 
@@ -158,7 +197,9 @@ export class VolumeRestore {
   }
 
   async #replaceService(service: string): Promise<void> {
-    const others = [...this.#existing].filter((volume) => serviceOf(volume) === service && !this.#archives.has(volume));
+    const others = [...this.#existing].filter(
+      (volume) => namesSet(service, serviceOf(volume)) && !this.#archives.has(volume),
+    );
     for (const volume of others)
       this.#context.output.note(`that generation lacks ${volume}, which stays as it is and may not match the others`);
     this.#keepsOthers = true;
@@ -184,11 +225,11 @@ export class VolumeRestore {
   }
 
   #archivesOf(service: string): readonly Archive[] {
-    return [...this.#archives].filter(([volume]) => serviceOf(volume) === service);
+    return [...this.#archives].filter(([volume]) => namesSet(service, serviceOf(volume)));
   }
 
   #hasVolumes(service: string): boolean {
-    return [...this.#existing].some((volume) => serviceOf(volume) === service);
+    return [...this.#existing].some((volume) => namesSet(service, serviceOf(volume)));
   }
 
   async #importAll(archives: readonly Archive[], on = this.#invocation.text('on')): Promise<void> {
@@ -275,7 +316,7 @@ export class VolumeRestore {
     this.restored.push(volume);
   }
 
-  async #attempt(names: string | readonly string[], work: () => Promise<void>): Promise<void> {
+  async #attempt(names: string | readonly string[], work: () => Promise<unknown>): Promise<void> {
     try {
       await work();
     } catch (error) {

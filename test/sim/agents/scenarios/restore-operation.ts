@@ -12,7 +12,7 @@ import type { Scenario, World } from '../world.ts';
 import { backedUp } from './restore.ts';
 
 const KEY = `${SHARED_FOLDER}/printed.key`;
-const RESTORE_ALL = `backup restore --from ${BACKUP} --key-file ${KEY} --yes`;
+export const RESTORE_ALL = `backup restore --from ${BACKUP} --key-file ${KEY} --yes`;
 const BACK_UP = `backup run ${BACKUP} --system-disk`;
 
 const hasEnded = (world: World) =>
@@ -37,7 +37,7 @@ function cutAt(world: World, holder, victim): Promise<void> {
 }
 
 /** Only the printed key and the backup are left. */
-async function replaceMesh(world: World, owner: Owner) {
+export async function replaceMesh(world: World, owner: Owner) {
   for (const machine of world.members) owner.discard(machine);
   rmSync(`${SHARED_FOLDER}/.config`, { recursive: true });
   const machine = await world.addMachine();
@@ -46,7 +46,7 @@ async function replaceMesh(world: World, owner: Owner) {
   return machine;
 }
 
-async function printKey(world: World): Promise<string> {
+export async function printKey(world: World): Promise<string> {
   const text = readFileSync(JSON.parse(await world.must('backup key --json')).path, 'utf8');
   writeFileSync(KEY, text);
   return text;

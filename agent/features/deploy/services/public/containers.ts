@@ -17,12 +17,16 @@ export const MAIN_CONTAINER = 'main';
 export const PRIVATE_VALUES = 'APP_VALUES';
 
 /** The references to secrets in any field of the containers. */
-export function secretValuesOf({ containers = {} }: ServiceSpec): readonly Exclude<ContainerValue, string>[] {
+export function secretValuesOf({
+  containers = {},
+  nodeEnv = {},
+}: ServiceSpec): readonly Exclude<ContainerValue, string>[] {
   return Object.values(containers)
     .flatMap(({ entrypoint = [], command = [], environment = {}, healthCheck, mounts = [] }) => [
       ...[...entrypoint, ...command, ...Object.values(environment), ...(healthCheck?.command ?? [])],
       ...mounts.flatMap((mount) => (mount.type === 'text' ? [mount.content] : [])),
     ])
+    .concat(Object.values(nodeEnv).flatMap((variables) => Object.values(variables)))
     .filter((value) => typeof value !== 'string');
 }
 
@@ -99,6 +103,15 @@ export function describeProgram({ command, containers }: ServiceSpec): string {
   const describe = ({ image, command: words = [] }: ContainerSpec): string =>
     [image, ...words.map((word) => (typeof word === 'string' ? word : '***'))].join(' ');
   return containers === undefined ? command.join(' ') : Object.values(containers).map(describe).join(', ');
+}
+
+/** Where an approval lets it run. `on` has names. */
+export function describeNodes({ mode, replicas, on, needs }: ServiceSpec): string {
+  if (mode !== 'global') return `${String(replicas)} of ${on.join(', ') || 'all nodes'}`;
+  const having = needs === '' ? '' : ` that has ${needs}`;
+  return on.length > 0
+    ? `each of ${on.join(', ')}${having}`
+    : `every node${having}, including nodes that join or match later,`;
 }
 
 export function describePrivileges({ grant, secrets, containers }: ServiceSpec, name = ''): string {

@@ -118,7 +118,7 @@ export async function runDeployment(
   context: VerbContext,
 ): Promise<number | undefined> {
   const { output } = context;
-  const request = { reason: invocation.text('reason'), ...given };
+  const request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...given };
   const plan = await planDeployment(client, request, context);
   const { name, needsApproval, spec } = plan;
   const lines = plan.lines.map(printable);

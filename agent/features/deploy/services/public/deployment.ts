@@ -50,6 +50,7 @@ export const deployRequest = z.strictObject({
   ifRevision: z.int().min(0).optional().describe("the plan's `revision`; refuses if the service has changed since"),
   reason: approvalReason.optional(),
   skipPlacement: z.boolean().optional().describe('accept it even if no node can run it now'),
+  canary: serviceSpec.shape.canary.describe("replaces the definition's"),
   adopt: z.boolean().optional().describe('become its author, even if nothing else changes'),
 });
 export type DeployRequest = Readonly<Omit<z.infer<typeof deployRequest>, 'target'>> & { readonly target: Target };

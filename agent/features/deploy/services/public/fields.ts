@@ -17,12 +17,13 @@ interface ValueKind {
 const parseWhole = (text: string): Parsed<number> =>
   /^\d{1,9}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a whole number`);
 
-type KindName = 'number' | 'duration' | 'size' | 'path' | 'command';
+type KindName = 'number' | 'duration' | 'size' | 'text' | 'path' | 'command';
 
 export const VALUE_KINDS: Readonly<Record<KindName, ValueKind>> = {
   number: { parse: parseWhole },
   duration: { parse: parseDuration, format: formatLimit },
   size: { parse: parseBytes, format: formatBytes },
+  text: {},
   path: {},
   command: {},
 };
@@ -83,6 +84,43 @@ export const SERVICE_FIELDS: readonly ServiceField[] = [
     kind: 'size',
     help: "memory limit (default: half of the node's memory for a program, none for a container)",
     expected: 'a size of at least 4M, such as 256M',
+  },
+  {
+    field: 'mode',
+    name: 'mode',
+    kind: 'text',
+    help: '`global` runs it on every node that matches --on and --needs, also on later ones',
+    expected: 'global or replicated',
+  },
+  {
+    field: 'failover',
+    name: 'failover',
+    kind: 'text',
+    help: '`manual` keeps it running while its node is cut off; it then fails over only on command',
+    expected: 'automatic or manual',
+    isForApps: true,
+  },
+  {
+    field: 'canary',
+    name: 'canary',
+    kind: 'text',
+    help: 'update these nodes or labels first, such as attic-pi,ring=test',
+    expected: 'nodes or labels, with commas between them',
+    isForApps: true,
+  },
+  {
+    field: 'updateParallelism',
+    name: 'update-parallelism',
+    kind: 'number',
+    help: 'nodes that are updated at once; 0 for all',
+    expected: 'a whole number',
+  },
+  {
+    field: 'updateMonitorMs',
+    name: 'update-monitor',
+    kind: 'duration',
+    help: 'how long an updated replica must stay healthy before the update goes on',
+    expected: 'a duration of at most 24h',
   },
 ];
 

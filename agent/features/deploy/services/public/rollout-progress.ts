@@ -10,7 +10,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { startPeriodOf, stopPeriodOf } from './containers.ts';
 import type { DeploymentView } from './deployment.ts';
-import { stateWord } from './state-words.ts';
+import { stateWord, isRolledOut, replicasWanted } from './state-words.ts';
 import type { ServiceView } from './view.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
@@ -30,7 +30,7 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
     .map(({ node }) => node);
   output.line(
     printable(
-      `${view.name}: ${String(healthy.length)} of ${String(view.spec.replicas)} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`,
+      `${view.name}: ${String(healthy.length)} of ${String(replicasWanted(view))} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`,
     ),
   );
   for (const link of view.links ?? []) output.line(printable(`  ${link}`));
@@ -44,6 +44,11 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
   if (view.stalled != null) output.complain(printable(`${view.name} is stalled: ${view.stalled}`));
   if (view.unplaced !== null) output.complain(printable(`Some replicas wait for a suitable node: ${view.unplaced}`));
   if (failing.length > 0 || view.stalled != null) return EXIT.failed;
+  if (isRolledOut(view)) {
+    for (const { node } of view.replicas.filter(({ state }) => state === 'unreachable'))
+      output.line(printable(`${node} is unreachable, and catches up when it is back.`));
+    return EXIT.ok;
+  }
   return view.unplaced !== null || (!isUnderWay && view.state === 'degraded') ? EXIT.partlyFailed : EXIT.ok;
 }
 
@@ -126,7 +131,9 @@ export async function awaitReplicas(client: AgentClient, name: string, context: 
 /** Time for one replica to stop and for its successor to start. */
 export function patienceFor({ spec, previous }: ServiceView): number {
   const stopMs = Math.max(stopPeriodOf(spec), stopPeriodOf(previous ?? spec));
-  return startPeriodOf(spec) + stopMs + 3 * LIMITS.stopGraceMs;
+  return (
+    startPeriodOf(spec) + stopMs + (spec.updateMonitorMs ?? 0) + (spec.updateDelayMs ?? 0) + 3 * LIMITS.stopGraceMs
+  );
 }
 
 /** The last output of the version that failed. A line without a version is the system's, about what ran before it. */

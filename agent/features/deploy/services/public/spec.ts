@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { publishSpec } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { containersSchema } from '#agent/platform/workloads/container-spec.ts';
+import { containersSchema, containerValue } from '#agent/platform/workloads/container-spec.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { volumesSpec } from './volume-spec.ts';
@@ -13,6 +13,11 @@ export const serviceName = z
   .regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected at most 40 lowercase letters, digits and dashes' });
 const variable = z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' });
 export const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
+const nodeOrLabel = z.string().regex(/^[^\s=,]+(?:=[^\s=,]+)?$/, { error: 'expected a node, or a label as KEY=VALUE' });
+const stageMs = z
+  .int()
+  .min(0)
+  .max(24 * HOUR, { error: 'expected at most 24h' });
 
 /** A service without its name. A new field must be optional and have no default, or the versions of stored services would change. */
 export const serviceSpec = z.strictObject({
@@ -57,6 +62,15 @@ export const serviceSpec = z.strictObject({
   grant: grantSchema.optional(),
   volumes: volumesSpec.optional(),
   publish: publishSpec.optional().describe('its name on the network; changing it restarts nothing'),
+  mode: z.enum(['replicated', 'global']).optional().describe('`global`: on each matching node; `replicas` is 1 or 0'),
+  nodeEnv: z.record(nodeOrLabel, z.record(variable, containerValue)).optional().describe('variables by node or label'),
+  failover: z.enum(['automatic', 'manual']).optional().describe('`manual`: it keeps running while its node is cut off'),
+  canary: text.min(1).max(1_000).optional().describe('the nodes or labels that an update reaches first, with commas'),
+  updateParallelism: z.int().min(0).optional().describe('nodes in one stage of an update; 0 for all'),
+  updateDelayMs: stageMs.optional().describe('between stages'),
+  updateMonitorMs: stageMs.optional().describe('how long an updated replica must stay healthy'),
+  updateFailureAction: z.enum(['pause', 'rollback', 'continue']).optional().describe('for a global service'),
+  updateMaxFailureRatio: z.number().min(0).max(1).optional().describe('of its nodes, on which an update may fail'),
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });
 export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;

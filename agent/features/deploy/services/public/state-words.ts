@@ -13,3 +13,22 @@ export async function stoppedServices(api: ApiCaller): Promise<readonly string[]
   const latest = new Map((await api.call('services.history', {})).map(({ name, action }) => [name, action]));
   return [...latest].filter(([, action]) => action === 'stopped').map(([name]) => name);
 }
+
+export function replicasWanted({ spec, replicas }: Pick<ServiceView, 'spec' | 'replicas'>): number {
+  return spec.mode === 'global' && spec.replicas > 0 ? Math.max(1, replicas.length) : spec.replicas;
+}
+
+/** A global service does not wait for its offline nodes, which catch up. */
+export function isRolledOut({ state, spec, version, replicas, unplaced, stalled }: ServiceView): boolean {
+  if (spec.mode !== 'global' || spec.replicas === 0 || (unplaced ?? stalled) != null) return state === 'healthy';
+  const reachable = replicas.filter((each) => each.state !== 'unreachable');
+  const done = reachable.filter(
+    (each) => each.state === 'healthy' && each.version === version && each.isMonitored !== true,
+  );
+  return done.length > 0 && done.length === reachable.length;
+}
+
+export function versionWord({ version }: ServiceView, replica: ServiceView['replicas'][number] | undefined): string {
+  const running = replica?.runningVersion ?? replica?.version ?? version;
+  return running.slice(0, 7) + (running === version ? '' : ' (old)');
+}

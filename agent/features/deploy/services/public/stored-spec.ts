@@ -5,9 +5,11 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { serviceSpec, type ServiceSpec } from './spec.ts';
 
-export function packSpec(spec: ServiceSpec | null): ServiceSpec | Uint8Array | null {
-  const json = Buffer.from(JSON.stringify(spec));
-  return json.length <= LIMITS.storedSpecBytesMax ? spec : deflateRawSync(json);
+/** Release 0.3 would drop `mode`, and move the service to one node. It skips a definition that is wrapped in a list. */
+export function packSpec(spec: ServiceSpec | null): ServiceSpec | ServiceSpec[] | Uint8Array | null {
+  const stored = spec?.mode === undefined ? spec : [spec];
+  const json = Buffer.from(JSON.stringify(stored));
+  return json.length <= LIMITS.storedSpecBytesMax ? stored : deflateRawSync(json);
 }
 
 function unpackSpec(stored: unknown): unknown {
@@ -21,7 +23,7 @@ function unpackSpec(stored: unknown): unknown {
 }
 
 /** Reads what `packSpec` returns, and ignores the fields of newer agents. */
-export const storedSpec = z.preprocess(unpackSpec, z.object(serviceSpec.shape));
+export const storedSpec = z.preprocess((stored) => [unpackSpec(stored)].flat()[0], z.object(serviceSpec.shape));
 
 /** Which limit the definition exceeds, if any. */
 export function sizeProblemOf(spec: ServiceSpec): string | undefined {

@@ -4,6 +4,21 @@ import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceSpec } from './spec.ts';
 
+/** They say how a version is rolled out and moved, and are not part of it. */
+const POLICY_FIELDS = [
+  'failover',
+  'canary',
+  'updateParallelism',
+  'updateDelayMs',
+  'updateMonitorMs',
+  'updateFailureAction',
+  'updateMaxFailureRatio',
+] as const;
+export type Policy = Pick<ServiceSpec, (typeof POLICY_FIELDS)[number]>;
+const policyOf = (spec: Policy): Policy => Object.fromEntries(POLICY_FIELDS.map((field) => [field, spec[field]]));
+
+export const isGlobal = (spec: ServiceSpec | null | undefined): boolean => spec?.mode === 'global';
+
 /** The host ports that a replica occupies. */
 export function portsOf({ port, containers }: ServiceSpec): readonly string[] {
   const published = publishedPorts(containers).map(
@@ -22,6 +37,7 @@ export function rolledBack(current: ServiceSpec, earlier: ServiceSpec): ServiceS
   const hasNothingToPublish = containers !== undefined && port === undefined && reachablePorts(containers).length === 0;
   return {
     ...earlier,
+    ...policyOf(current),
     replicas,
     publish: current.publish ?? (hasNothingToPublish ? earlier.publish : undefined),
     volumes: volumes === undefined ? earlier.volumes : { ...earlier.volumes, ...volumes },
@@ -60,7 +76,7 @@ const versions = new WeakMap<ServiceSpec, string>();
 export function versionOf(spec: ServiceSpec): string {
   const version =
     versions.get(spec) ??
-    hash('sha256', canonicalJson({ ...spec, replicas: undefined, publish: undefined })).slice(0, 32);
+    hash('sha256', canonicalJson({ ...spec, ...policyOf({}), replicas: undefined, publish: undefined })).slice(0, 32);
   versions.set(spec, version);
   return version;
 }

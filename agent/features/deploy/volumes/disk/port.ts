@@ -71,7 +71,7 @@ export function inOrder(disk: VolumeDisk): VolumeDisk {
   const onService =
     <Input extends unknown[], Result>(call: (path: string, ...input: Input) => Promise<Result>) =>
     (path: string, ...input: Input): Promise<Result> =>
-      lock.run(/\/[a-z0-9-]+\.[0-9a-f]{12}\b/.exec(path)?.[0] ?? dirname(path), () => call(path, ...input));
+      lock.run(/\/[\w@-]+\.[0-9a-f]{12}\b/.exec(path)?.[0] ?? dirname(path), () => call(path, ...input));
   return {
     ...disk,
     convert: onMounts(disk.convert),

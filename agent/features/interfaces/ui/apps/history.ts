@@ -97,9 +97,16 @@ function describeChange(history: readonly HistoryEntry[], at: number | null): st
   return [...all].slice(0, CHANGES_SHOWN).join(' ') + more || 'Restart it.';
 }
 
-export async function snapshotsTable({ api, formatDate }: PanelRequest, { name, spec }: ServiceView): Promise<Table> {
-  const snapshots = await api.call('volumes.snapshots', { volume: name });
-  const rows = snapshots.toReversed().map((snapshot): Row => {
+export async function snapshotsTable(
+  { api, formatDate }: PanelRequest,
+  { name: app, spec }: ServiceView,
+): Promise<Table> {
+  const volumes = spec.mode === 'global' ? await api.call('volumes.list', { volume: app }) : [{ service: app }];
+  const lists = await Array.fromAsync(new Set(volumes.map(({ service }) => service)), async (name) =>
+    (await api.call('volumes.snapshots', { volume: name })).map((snapshot) => ({ name, ...snapshot })),
+  );
+  const snapshots = lists.length > 1 ? lists.flat().sort((a, b) => a.at - b.at) : lists.flat();
+  const rows = snapshots.toReversed().map(({ name, ...snapshot }): Row => {
     const input = { volume: name, snapshot: snapshot.id };
     const when = formatDate(snapshot.at);
     const restore: Action = {
@@ -117,7 +124,8 @@ export async function snapshotsTable({ api, formatDate }: PanelRequest, { name, 
         };
       },
     };
-    return { cells: [{ value: snapshot.at, unit: 'date' }, occasionOf(snapshot)], actions: [restore] };
+    const occasion = name === app ? occasionOf(snapshot) : `${occasionOf(snapshot) ?? ''} on ${snapshot.nodes.join()}`;
+    return { cells: [{ value: snapshot.at, unit: 'date' }, occasion], actions: [restore] };
   });
   return {
     kind: 'table',

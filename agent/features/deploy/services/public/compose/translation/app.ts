@@ -18,6 +18,7 @@ import { checkNetworks } from './network.ts';
 import { type PortsInUse, publishApp } from './publish.ts';
 import { numberOf, readSettings } from './settings.ts';
 import { reportUnused } from './unsupported.ts';
+import { rolloutOf } from './rollout.ts';
 
 export interface App {
   readonly name: string;
@@ -57,6 +58,12 @@ export function appOf(
   const alwaysPulled = services
     .filter(([, service]) => !pulls(service, /^missing$/) && pulls(service, /^always$/))
     .map(([name]) => name);
+  const rollout = rolloutOf(draft, [...new Map(services).values()], settings);
+  for (const volume of rollout['mode'] === undefined ? [] : mounts.seeds.keys())
+    findings.error(
+      settings.field.at,
+      `the volume ${volume} starts empty on each node, but its folder has files; mount that with :ro, or add \`volumes: {${volume}: {empty: true}}\` under x-robonet`,
+    );
   checkNetworks(draft);
   for (const [name, service] of services) {
     if (!containerName.safeParse(name).success)
@@ -81,7 +88,10 @@ export function appOf(
   if (services.length === 0)
     findings.error(model.at, 'no service is enabled; add one under `services:`, or choose a profile with --profile');
   if ((settings.fields.replicas ?? 1) > 1 && mounts.volumes.size > 0)
-    findings.error(settings.field.at, 'an app with volumes has one replica; remove `replicas`');
+    findings.error(
+      settings.field.at,
+      'an app with volumes has one replica; remove `replicas`, or use `deploy.mode: global`',
+    );
 
   const name = appName(textOf(child(model, 'name')));
   if (!serviceName.safeParse(name).success)
@@ -98,6 +108,7 @@ export function appOf(
     on,
     needs,
     ...fields,
+    ...rollout,
     secrets: Object.fromEntries(draft.secrets),
     volumes: volumes.length > 0 ? Object.fromEntries(volumes) : undefined,
   };

@@ -27,6 +27,7 @@ import {
   oneOrMore,
   record,
   text,
+  pairs,
 } from '#agent/features/deploy/services/public/compose/parser/forms.ts';
 import { nanosecondsOf } from '#agent/features/deploy/services/public/compose/parser/short-forms.ts';
 import { volumeWindowMs } from '#agent/features/deploy/services/public/volume-spec.ts';
@@ -39,6 +40,7 @@ const KINDS: Readonly<Record<ServiceField['kind'], { form: Form; read: (field: F
   number: { form: integer, read: (field) => numberOf(field) },
   duration: { form: duration, read: (field) => millisecondsOf(field) },
   size: { form: bytes, read: (field) => numberOf(field) },
+  text: { form: oneOrMore(text), read: (field) => itemsOf(field).map(textOf).join(',') },
   path: { form: text, read: textOf },
   command: { form: text, read: (field) => shellWords(textOf(field)) },
 };
@@ -57,6 +59,7 @@ const form = record({
   copies: integer,
   window: volumeWindow,
   publish: anything,
+  environment: dictionary(pairs('')),
   renamed: dictionary(text),
   volumes: dictionary(record({ copies: integer, window: volumeWindow, empty: flag })),
 });

@@ -1,0 +1,38 @@
+/** Which node holds which volumes of a global service. A node holds at most one set of it, and none has a standby. */
+import { memberOf, nameOf, type Parts } from './parts.ts';
+import { refused } from './public/errors.ts';
+import { isNodeSet, nodeSetName, serviceOfSet } from './public/node-sets.ts';
+
+/** A set keeps its name when its node is renamed. A node that replaces a removed one waits for that one's set. */
+export function ownSetOf(parts: Parts, service: string): string {
+  const { aid, name, fingerprint } = parts.platform.members.self();
+  const { entries } = parts.sets.local.list(`${service}@`);
+  const usual = nodeSetName(service, name);
+  const isTaken = entries.some(({ key, value }) => key === usual && memberOf(parts, value.holder) !== undefined);
+  return entries.find(({ value }) => value.holder === aid)?.key ?? (isTaken ? `${usual}-${fingerprint}` : usual);
+}
+
+/** Throws if `node` would have two sets for one service, which would share its fence. */
+export function requireOnlySet(parts: Parts, set: string, node: string): void {
+  const service = serviceOfSet(set);
+  const others = parts.sets.local
+    .list(service)
+    .entries.filter(({ key }) => key !== set && serviceOfSet(key) === service);
+  const rival = others.find(({ key, value }) => isNodeSet(key) !== isNodeSet(set) || value.holder === node);
+  if (rival !== undefined)
+    throw refused(
+      `${service} already has the volumes ${rival.key} on ${nameOf(parts, rival.value.holder)}`,
+      `Name those instead of ${set}. \`robonet backup get\` copies files out of a backup.`,
+    );
+}
+
+/** The node on which an import creates a set, or replaces a lost one. */
+export function newHolderOf(parts: Parts, set: string, chosen: string | undefined): string {
+  const { members } = parts.platform;
+  const namesake = members.online().find(({ name }) => nodeSetName(serviceOfSet(set), name) === set);
+  const node = chosen ?? (isNodeSet(set) ? namesake : members.self())?.aid;
+  if (node === undefined)
+    throw refused(`the node of ${set} is no online member`, 'Add it, or choose another with --on.');
+  requireOnlySet(parts, set, node);
+  return node;
+}

@@ -1,0 +1,9 @@
+/** A global service has a set of volumes on each node, named `SERVICE@NODE`. Other sets have their service's name. */
+
+/** A dot would end the name in the set's folder. */
+export const nodeSetName = (service: string, node: string): string => `${service}@${node.replaceAll('.', '_')}`;
+export const isNodeSet = (set: string): boolean => set.includes('@');
+export const serviceOfSet = (set: string): string => set.replace(/@.*/, '');
+
+/** Whether `reference` names the set or its service. */
+export const namesSet = (reference: string, set: string): boolean => [set, serviceOfSet(set)].includes(reference);
