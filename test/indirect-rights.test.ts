@@ -171,6 +171,7 @@ const ROUTES = {
   'web page': [
     ['ui.enable', { name: 'page' }, 'waits'],
     ['ui.disable', {}, 'waits'],
+    ['ui.reserve', { name, isOff: true }, 'waits'],
     [
       'ui.add-device',
       { key: `rnop1.${generateKeyPairSync('ed25519').publicKey.export({ format: 'jwk' }).x}`, role: 'manager' },
@@ -192,6 +193,7 @@ const WITHOUT_ROUTE = {
   'services.spread': 'it needs a running app; services/place.test.ts checks its refusal',
   'ui.await-pairing': 'only ui.add-device gives rights',
   'ui.open-pairing': 'only ui.add-device gives rights',
+  'ui.withdraw': 'test/device-rights.test.ts covers it',
   'volumes.prune': 'it needs btrfs; its key is among the approved ones below',
   'volumes.remove-snapshot': 'it needs btrfs; its key is among the approved ones below',
 };

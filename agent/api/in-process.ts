@@ -4,7 +4,7 @@ import type { ApiCaller, ApiRouter, CallOptions } from '#agent/platform/contract
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { authorize } from './roles.ts';
+import { authorize, principalFor } from './roles.ts';
 
 export function inProcessCaller(router: ApiRouter, principalOf: () => Principal, stopping: AbortSignal): ApiCaller {
   const call = async (
@@ -14,7 +14,7 @@ export function inProcessCaller(router: ApiRouter, principalOf: () => Principal,
   ): Promise<unknown> => {
     const route = await router(method);
     if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${method.slice(0, 80)}`);
-    const principal = principalOf();
+    const principal = principalFor(principalOf(), method);
     authorize(principal, route.spec);
     return route.invoke(validate(route.spec.input, input), {
       principal,

@@ -5,6 +5,12 @@ import { Fault } from '#core/errors/fault.ts';
 
 const RANK: Readonly<Record<Role, number>> = { viewer: 0, user: 1, admin: 2, local: 3 };
 
+/** The principal with which a method runs. A device's own methods raise it by one role. */
+export function principalFor(principal: Principal, method: string): Principal {
+  if (principal.isManager === true || principal.deviceMethods?.includes(method) !== true) return principal;
+  return principal.role === 'user' ? { ...principal, role: 'admin', isManager: true } : { ...principal, role: 'local' };
+}
+
 export function authorize(
   principal: Pick<Principal, 'kind' | 'name' | 'role' | 'via'>,
   { role, risk }: ApiMethodSpec,

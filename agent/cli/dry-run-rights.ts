@@ -57,6 +57,8 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'task-cancel': 'task cancel',
   'terminal.forward': 'forward',
   'terminal.open': 'shell',
+  'ui.add-device': 'ui confirm',
+  'ui.reserve': 'ui reserve',
   'voice.configure': 'voice phrase add, voice phrase remove',
   'volumes.recover': 'volume recover',
   'volumes.take-over-from': 'node take-over',

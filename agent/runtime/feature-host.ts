@@ -37,6 +37,7 @@ import { findDeclaration } from './declarations.ts';
 import { CallRecorder } from './call-recorder.ts';
 import { START_SLOW_MS, StartFailures, withinStartLimit } from './start-failures.ts';
 import { type Stop, stopAll } from './stop-all.ts';
+import { requestingAs } from '#mesh/driver/requester.ts';
 
 export class FeatureHost {
   readonly route: ApiRouter = (method) => this.#route('api', method);
@@ -215,6 +216,8 @@ export class FeatureHost {
       const handler = service[section]?.[method];
       assert(handler !== undefined, 'every declared method has a handler');
       if (timeline != null) this.#calls.record(timeline, input, (context as RpcContext).principal, isFrequent);
+      const caller = section === 'api' && timeline !== undefined ? (context as RpcContext).principal : undefined;
+      if (caller?.key !== undefined) return requestingAs(caller.name, () => handler(input as never, context as never));
       if (activity === undefined) return handler(input as never, context as never);
       const { from, principal } = context as RpcContext;
       const details = accountedTo(principal);

@@ -13,6 +13,7 @@ import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import type { RequestEntry } from './request.ts';
 import { stopsMesh } from './rollout.ts';
 import { type Approvals, openRequests, type RequestState } from './state.ts';
+import { splitReason } from './requester.ts';
 
 /** The voter's local knowledge. */
 export interface VoterKnowledge {
@@ -56,6 +57,9 @@ export function judgeRequest(
   if (!hasSay(order, knows.self, electorate)) refuse.push('the command is against this node, which cannot vote on it');
   if (knows.initiatorHeld) refuse.push('the requester is quarantined or has an identity conflict');
   if (knows.verdictOpen) refuse.push('a verdict against the requester or the leader is open');
+  const { requester } = splitReason(state.request.reason);
+  if (requester !== undefined && !approvals.operators.values().some(({ name }) => name === requester))
+    refuse.push(`${requester} is no longer an operator`);
   const isConfirmed = confirmedBy(approvals, state) !== undefined;
   if (signersOf(approvals, state).length === 0 && knows.initiatorLevel !== null && knows.initiatorLevel < LEVEL_MIN)
     refuse.push(`the requester is at T${knows.initiatorLevel}; T${LEVEL_MIN} is needed`);
@@ -125,13 +129,21 @@ function whyPerson(
   const others = openRequests(approvals).filter(({ request: other }) => !bytesEqual(other.id, request.id)).length;
   if (others >= LIMITS.pendingApproveMax) ask.push(`${others} other requests are pending`);
   const recent = [...approvals.requests.values()].filter(
-    ({ phase, decided, confirmations }) =>
-      phase !== 'vetoed' && confirmations.length === 0 && decided !== null && decided.at > knows.wall - HOUR,
+    (other) => wasAutomatic(other) && (other.decided?.at ?? 0) > knows.wall - HOUR,
   ).length;
   if (recent >= LIMITS.approvedPerHourMax) ask.push(`${recent} were approved in the last hour`);
   if (takesPerson(operation, electorate.voters.length) && ask.length === 0)
     ask.push('this command needs manual approval');
   return ask;
+}
+
+/** The requester's own approval counts as a person's only if no other voter was needed. */
+function wasAutomatic({ phase, decided, confirmations, request }: RequestState): boolean {
+  if (phase === 'vetoed' || decided === null || confirmations.length > 0) return false;
+  const { decisions } = decided.set;
+  return !decisions.some(
+    ({ person, voter }) => person && (decisions.length === 1 || !bytesEqual(voter, request.initiator)),
+  );
 }
 
 /** How many voters the command removes at once: one for a rollout, all targets for a command that the log applies. */

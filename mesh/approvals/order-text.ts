@@ -56,6 +56,7 @@ const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^put sentinel\/approved\/release\/.*$/, "release a node from Sentinel's restrictions"],
   [/^\S+ ui\/approved\/page$/, 'turn the web page on or off'],
   [/^put ui\/approved\/devices\/.*$/, 'pair a device'],
+  [/^\S+ ui\/approved\/reserved\/(.*)$/, 'change who may manage $1'],
   [/^\S+ ingress\/approved\/https\/.*$/, 'change the HTTPS settings'],
   [/^\S+ alerts\/.*$/, 'change the alert rules'],
   [/^put backups\/approved\/schedules\/.*$/, 'schedule a backup'],

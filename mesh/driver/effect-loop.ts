@@ -25,6 +25,7 @@ import type { Environment } from './environment.ts';
 import type { NodeEvents } from './node-events.ts';
 import type { StartReason } from './node-storage.ts';
 import { RpcServer } from './rpc-server.ts';
+import { currentRequester } from './requester.ts';
 
 /** A pending command or call. `verb` decodes a peer's response. */
 interface Pending {
@@ -107,7 +108,7 @@ export class EffectLoop {
       if (!this.#host.isRunning() || this.swarm === null)
         return reject(new Fault('RN-MESH-032', 'the node is not running'));
       const id = this.#pending.add({ verb: null, resolve, reject });
-      this.#commands.push({ kind: 'command', id, command });
+      this.#commands.push({ kind: 'command', id, command, requester: currentRequester() });
       if (this.#commands.length === 1) process.nextTick(this.#decide);
     });
   }

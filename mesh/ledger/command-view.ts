@@ -19,6 +19,7 @@ import { changeOf } from './governed.ts';
 import { electorateOf, type Ledger } from './ledger.ts';
 import { readPushArgs } from './push-args.ts';
 import { isSpecialVote } from './vote-args.ts';
+import { splitReason } from '#mesh/approvals/requester.ts';
 
 /** An identity and its display name. */
 export interface NamedView {
@@ -35,12 +36,16 @@ export interface CommandView {
   /** The full description. */
   readonly what: string;
   /** The parts of `what`, most dangerous first. The agent adds them while a store transaction waits. */
-  readonly effects?: readonly { readonly danger: string; readonly text: string }[] | undefined;
+  readonly effects?:
+    | readonly { readonly danger: string; readonly text: string; readonly isDetail?: boolean | undefined }[]
+    | undefined;
   readonly risk: string;
   readonly targets: readonly NamedView[];
   /** The total number of members. */
   readonly members: number;
   readonly by: NamedView;
+  /** The operator or device that asked, as the node `by` states it. */
+  readonly requester?: string | undefined;
   readonly reason: string;
   readonly phase: Phase;
   readonly since: Millis;
@@ -90,7 +95,7 @@ export function commandView(ledger: Ledger, state: RequestState, live?: LiveFact
     targets: order.targets.map(named),
     members: electorate.memberCount,
     by: named(request.initiator),
-    reason: request.reason,
+    ...splitReason(request.reason),
     phase: live === undefined ? state.phase : phaseAt(state, live.openMs),
     since: at,
     expiresAt: at + APPROVAL_LIMITS.validityMs,

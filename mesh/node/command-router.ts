@@ -29,7 +29,7 @@ import type { Proposals } from '#mesh/node/log/proposals.ts';
 import type { VersionGate } from '#mesh/node/log/version-gate.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
-import type { Command } from '#mesh/node/state/step.ts';
+import type { Command, OwnCommand } from '#mesh/node/state/step.ts';
 import type { LogAdoption } from '#mesh/node/voters/log-adoption.ts';
 import type { QuorumRepair } from '#mesh/node/voters/quorum-repair.ts';
 import type { VoterChanges } from '#mesh/node/voters/voter-changes.ts';
@@ -65,6 +65,10 @@ export class CommandRouter {
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
     this.#deps = deps;
+  }
+
+  onOwnCommand({ id, command, requester }: OwnCommand): void {
+    this.#deps.requests.onBehalfOf(requester, () => this.onCommand(id, command));
   }
 
   /** `by` is the requesting member; the default is this node. */

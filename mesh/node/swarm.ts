@@ -218,10 +218,10 @@ export class Swarm {
         this.#layers.connections.onBacklog(input.connection, input.bytes);
         break;
       case 'command':
-        this.#layers.commands.onCommand(input.id, input.command);
+        this.#layers.commands.onOwnCommand(input);
         break;
       case 'commands':
-        for (const { id, command } of input.commands) this.#layers.commands.onCommand(id, command);
+        for (const each of input.commands) this.#layers.commands.onOwnCommand(each);
         break;
       case 'announce-self':
         this.#node.setFacts(input.facts);

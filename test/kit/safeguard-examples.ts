@@ -204,7 +204,7 @@ export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
   'test/indirect-rights.test.ts': `secrets.set secrets.revoke volumes.set-retention volumes.remove ingress.set-https
     volumes.set-limit volumes.delete-file
     services.delegate-updates services.fill-host-path services.request-stop autoupdate.schedule-app
-    autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device
+    autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device ui.reserve
     volumes.import-all volumes.recover volumes.take-over-from backups.restore-app backups.inherit
     backups.start-restore backups.cancel-restore backups.set-up`,
   'test/sim/agents/scenarios/space.ts': 'volumes.prune',

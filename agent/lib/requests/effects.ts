@@ -32,9 +32,9 @@ export function effectsOf(writes: readonly Write[], view: ApproverView): readonl
     .flatMap(
       (write) => explain(write, writes, view) ?? [unexplained(`to the data of ${featureOf(write) || 'all features'}`)],
     )
-    .map(({ danger, text }) => ({ danger, text: printable(text) }));
+    .map((effect) => ({ ...effect, text: printable(effect.text) }));
   if (effects.length === 0) return [unexplained('it has no visible effect')];
-  const distinct = new Map(effects.map((effect) => [effect.text, effect]));
+  const distinct = new Map(effects.map((effect) => [JSON.stringify(effect), effect]));
   return [...distinct.values()].toSorted((a, b) => DANGERS.indexOf(a.danger) - DANGERS.indexOf(b.danger));
 }
 

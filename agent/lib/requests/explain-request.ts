@@ -32,7 +32,7 @@ export function stagedFor({ node }: Pick<Platform, 'node'>, entry: Uint8Array): 
 export async function explainRequest(approver: Approver, view: CommandView): Promise<CommandView> {
   if (view.phase === 'open' && REMOVALS.includes(view.operation)) return withOnlyCopies(approver, view);
   if (view.operation !== 'store-write' || view.phase !== 'open') return view;
-  const effects = await effectsOfRequest(approver, view.id);
+  const effects = (await effectsOfRequest(approver, view.id)).map(({ managedApps: _, ...shown }) => shown);
   // An approved transaction is no longer staged.
   const latest = approver.node.highRiskRequest(view.id);
   if (latest.phase !== 'open') return latest;
@@ -50,7 +50,7 @@ async function withOnlyCopies({ workloads }: Approver, view: CommandView): Promi
   return { ...view, what: [view.what, ...(await Promise.all(warnings)).flat()].join('; ') };
 }
 
-async function effectsOfRequest({ node, features, members }: Approver, id: string): Promise<readonly Effect[]> {
+export async function effectsOfRequest({ node, features, members }: Approver, id: string): Promise<readonly Effect[]> {
   const { words, bytes } = stagedFor({ node }, await node.approvals.entry(id));
   const writes = stagedWrites(createNodeCrypto(), words, bytes);
   if (writes === undefined) return [unexplained('its content is missing or was replaced')];

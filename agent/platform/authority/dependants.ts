@@ -10,10 +10,16 @@ const holder = z.strictObject({
 });
 export type Holder = z.output<typeof holder>;
 
+const ADOPTIONS = ['services.apply', 'backups.schedule', 'alerts.adopt', 'workflows.adopt'] as const;
+
 const dependant = z.strictObject({
   what: z.string().describe('such as "workflow backup"'),
   ends: z.boolean().describe('false if it stays in force until the owner acts'),
   next: z.string(),
+  adoption: z
+    .object({ method: z.enum(ADOPTIONS), input: z.record(z.string(), z.unknown()) })
+    .optional()
+    .describe('the call that makes the caller its author'),
 });
 export type Dependant = z.output<typeof dependant>;
 

@@ -68,6 +68,12 @@ export interface Preview {
   readonly steps: readonly string[];
   readonly warnings?: readonly string[];
   readonly errors?: readonly FieldError[];
+  /** Text to copy or type. */
+  readonly code?: string;
+  /** The dark modules of a QR code, by row. */
+  readonly qr?: readonly (readonly boolean[])[];
+  /** Folded. */
+  readonly details?: readonly string[];
 }
 
 export interface StoredFile {
@@ -227,6 +233,8 @@ export interface Notice<Button = Action> {
   readonly text: string;
   readonly next: string;
   readonly consequences?: readonly { readonly text: string; readonly next: string }[];
+  /** Folded. */
+  readonly details?: readonly string[];
   readonly link?: LabelledLink | undefined;
   readonly actions?: readonly Button[];
 }

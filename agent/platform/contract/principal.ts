@@ -14,7 +14,9 @@ export interface Principal {
   readonly role: Role;
   /** An operator's public key in hexadecimal. */
   readonly key?: string | undefined;
-  /** A paired device that makes a change which can be undone. It acts as an admin here, but approves nothing. */
+  /** The methods that a paired device may call here beyond its role, also through a sentence. */
+  readonly deviceMethods?: readonly string[] | undefined;
+  /** A manager within one of those methods. It acts as an admin here, but approves nothing. */
   readonly isManager?: boolean | undefined;
   /** The stored definition that acts in its name, such as `workflow backup`. */
   readonly via?: string | undefined;

@@ -8,6 +8,10 @@ export interface Effect {
   readonly danger: (typeof DANGERS)[number];
   /** Completes "NODE wants to …". */
   readonly text: string;
+  /** One setting of a change that another effect names. */
+  readonly isDetail?: boolean;
+  /** A manager may cause it, if these apps are open to managers. Undefined if it needs an admin. */
+  readonly managedApps?: readonly string[] | undefined;
 }
 
 /** Keys are relative to the feature. */
@@ -37,6 +41,7 @@ export interface WriteRule {
 export const access = (text: string): Effect => ({ danger: 'access', text });
 export const loss = (text: string): Effect => ({ danger: 'loss', text });
 export const change = (text: string): Effect => ({ danger: 'change', text });
+export const detail = (text: string): Effect => ({ ...change(text), isDetail: true });
 
 export function onPut<Value>(
   prefix: string,

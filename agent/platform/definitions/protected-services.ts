@@ -26,16 +26,31 @@ export async function protect(platform: Pick<Platform, 'store'>, service: string
   if (!isProtected(platform, service)) await platform.store.raw.put(keyOf(service), pack(true));
 }
 
-/** The role with which an operator's key was paired with the web page. It is still known after a revocation. */
-export function deviceRoleOf({ store }: Pick<Platform, 'store'>, key: string | undefined): string | undefined {
+interface PairedDevice {
+  readonly role?: string;
+  readonly isConfirmed?: boolean;
+}
+
+/** How an operator's key was paired with the web page. It is still known after a revocation. */
+export function deviceOf({ store }: Pick<Platform, 'store'>, key: string | undefined): PairedDevice | undefined {
   if (key === undefined) return undefined;
   const entry = store.raw.local.get(`ui/approved/devices/${formatPublicKey(Buffer.from(key, 'hex'))}`);
-  return entry && (unpack(entry.value) as { readonly role?: string } | null)?.role;
+  return entry && (unpack(entry.value) as PairedDevice);
+}
+
+/** Whether an admin has closed the app to managers. */
+export function isReserved({ store }: Pick<Platform, 'store'>, service: string): boolean {
+  return store.raw.local.get(`ui/approved/reserved/${service}`) !== undefined;
+}
+
+export function checkReservation(platform: Pick<Platform, 'store'>, service: string, by: Principal): void {
+  if (by.isManager === true && isReserved(platform, service))
+    throw new Fault('RN-MESH-131', `an admin has reserved ${service}`, { next: 'Ask an admin to do this.' });
 }
 
 /** For a request from another node, which does not carry `isManager`. */
 export function isPairedManager(platform: Pick<Platform, 'store'>, { key, role, via }: Principal): boolean {
-  return role === 'user' && via === undefined && deviceRoleOf(platform, key) === 'manager';
+  return role === 'user' && via === undefined && deviceOf(platform, key)?.role === 'manager';
 }
 
 /** `action` completes "only an admin may". */

@@ -35,13 +35,20 @@ export const command = z.strictObject({
   operation: text.describe('`member-remove`, `reboot`, …: `robonet policy` lists them'),
   what: text.describe('a description of the command'),
   effects: z
-    .array(z.strictObject({ danger: text.describe('`unexplained`, `access`, `loss` or `change`'), text }))
+    .array(
+      z.strictObject({
+        danger: text.describe('`unexplained`, `access`, `loss` or `change`'),
+        text,
+        isDetail: flag.optional(),
+      }),
+    )
     .optional()
     .describe('the parts of `what`, most dangerous first, while a change of stored settings or data waits'),
   risk: text.describe('its risk class: `none`, `service`, `membership`, `policy` or `irreversible`'),
   targets: z.array(named).describe('in rollout order'),
   members: count.describe('total number of members in the mesh'),
   by: named.describe('the requesting node'),
+  requester: text.optional().describe('the operator or device that asked, as that node states it'),
   reason: text,
   phase,
   since: wall,

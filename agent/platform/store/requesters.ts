@@ -2,12 +2,15 @@
 import { isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { OPERATOR_NAME } from '#mesh/approvals/operators.ts';
-import type { Store } from '#mesh/driver/store/store.ts';
+import type { PendingWrite, Store } from '#mesh/driver/store/store.ts';
 import { type Committed, STORE_ERRORS, type Transaction } from '#mesh/store/types.ts';
 import type { Authority } from '../authority/authority.ts';
 import type { Principal } from '../contract/principal.ts';
 import { systemClock } from '../time/clock.ts';
 import { KV_OPERATOR_KEY as KEY, type QuotaStore } from './store-quotas.ts';
+import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { requestingAs } from '#mesh/driver/requester.ts';
+import { pack } from '../codec/payload.ts';
 
 /** In place of an operator's name, followed by the time. Older agents ignore it. */
 const WITHOUT_KEY = '-';
@@ -40,6 +43,20 @@ export async function transactFor(store: Store, by: Principal, transaction: Tran
     if (!isFault(error, STORE_ERRORS.quota) || transaction.writes.some((write) => write.kind === 'put')) throw error;
     return store.transact(transaction);
   }
+}
+
+/** A manager's request is nobody's approval. It publishes the device's session token, with which each voter checks it. */
+export async function requestFor(
+  store: Store,
+  by: Principal,
+  transaction: Transaction,
+  reason: string,
+): Promise<PendingWrite> {
+  const operator = by.key === undefined ? undefined : by.name;
+  const pending = await requestingAs(operator, () => store.requestApproval(transaction, reason, by.isManager));
+  if (by.isManager === true && by.proof !== undefined)
+    await store.put(`ui/nodes/${by.node}/${pending.request}`, pack(by.proof), { ttlMs: APPROVAL_LIMITS.validityMs });
+  return pending;
 }
 
 /** The requesters of the transactions after a revision, by revision. */

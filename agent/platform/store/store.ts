@@ -25,7 +25,7 @@ import {
 } from '#mesh/store/types.ts';
 import { pack, unpack } from '../codec/payload.ts';
 import type { Principal } from '../contract/principal.ts';
-import { transactFor } from './requesters.ts';
+import { requestFor, transactFor } from './requesters.ts';
 import type { QuotaStore } from './store-quotas.ts';
 import { validate } from '../codec/validate.ts';
 
@@ -33,6 +33,7 @@ interface AttributedWrites<Value> {
   transact(transaction: Transaction<Value>): Promise<Committed>;
   put(key: string, value: Value, options?: Pick<PutOptions, 'ifRevision'>): Promise<Committed>;
   delete(key: string): Promise<Committed>;
+  requestApproval(transaction: Transaction<Value>, reason: string): Promise<PendingWrite>;
 }
 
 /**
@@ -79,12 +80,13 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     return new FeatureStore(this.#store, this.#prefix + prefix, this.#log, schema);
   }
 
-  /** Writes that tell the other nodes who asked for them. Use it for the feature's `undoable` keys. */
+  /** Writes that tell the other nodes who asked for them. Use it for the feature's `undoable` keys, and for managers' requests. */
   as(principal: Principal): AttributedWrites<Value> {
     const transact = async (transaction: Transaction<Value>): Promise<Committed> =>
       transactFor(this.#store, principal, this.#qualify(transaction));
     return {
       transact,
+      requestApproval: (transaction, reason) => requestFor(this.#store, principal, this.#qualify(transaction), reason),
       put: (key, value, { ifRevision } = {}) => {
         const checks: Check[] = ifRevision === undefined ? [] : [{ kind: 'revision', key, equals: ifRevision }];
         return transact({ checks, writes: [{ kind: 'put', key, value }] });

@@ -40,6 +40,7 @@ import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { Refusal } from '#mesh/node/state/step.ts';
+import { withRequester } from '#mesh/approvals/requester.ts';
 
 /** Error codes after which the command may have taken effect. */
 const UNKNOWN: ReadonlySet<FaultCode> = new Set(['RN-MESH-037', 'RN-MESH-038']);
@@ -82,6 +83,8 @@ export class ApprovalRequests {
   readonly #personal = new Set<string>();
   /** The command that is only being checked. */
   #dryRunId: number | null = null;
+  /** The operator whose command is being handled. */
+  #requester: string | undefined;
 
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
@@ -118,7 +121,7 @@ export class ApprovalRequests {
         value: previewOrder(mesh.ledger, entry, this.#node.now.wall, (aid) => this.isUp(aid)),
       });
     }
-    this.propose(order, reason, {
+    this.propose(order, withRequester(reason, this.#requester), {
       person,
       done: (failed, request) => {
         if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
@@ -160,6 +163,12 @@ export class ApprovalRequests {
     } finally {
       this.#dryRunId = null;
     }
+  }
+
+  onBehalfOf(requester: string | undefined, run: () => void): void {
+    this.#requester = requester;
+    run();
+    this.#requester = undefined;
   }
 
   isUp(aid: Aid): boolean {

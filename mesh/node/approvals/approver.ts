@@ -38,6 +38,7 @@ import { permits } from '#mesh/trust/permissions.ts';
 import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import type { ApprovalRequests } from './approval-requests.ts';
 import type { Endorsements } from './endorsements.ts';
+import { requesterText, splitReason } from '#mesh/approvals/requester.ts';
 
 /** How long a voter waits for an operator's signature, which follows its request, before it refuses or asks a person. */
 const SIGNATURE_WAIT_MS = 3_000;
@@ -171,12 +172,19 @@ export class Approver {
       this.#node.event(
         'APPROVAL_WANTED',
         'warning',
-        `${this.#node.nameOf(aidText(request.initiator))} wants to ${orderWords(mesh.ledger, order)}; manual approval is needed (${why.join('; ')}): \`robonet approve ${requestText(request.id)}\` or \`robonet deny ${requestText(request.id)}\``,
+        `${this.#requesterOf(state)} wants to ${orderWords(mesh.ledger, order)}; manual approval is needed (${why.join('; ')}): \`robonet approve ${requestText(request.id)}\` or \`robonet deny ${requestText(request.id)}\``,
         aidText(request.initiator),
         null,
         { request: number, operation: order.operation },
       );
     this.#waiting.set(number, why);
+  }
+
+  #requesterOf({ request }: RequestState): string {
+    return requesterText({
+      ...splitReason(request.reason),
+      by: { name: this.#node.nameOf(aidText(request.initiator)) },
+    });
   }
 
   #isAsking({ request }: RequestState, voter: Aid): boolean {
@@ -320,7 +328,7 @@ export class Approver {
     const data = { request: hex(request.id), operation: order.operation };
     const signers = signersOf(mesh.approvals, effect.state);
     const signed = signers.length === 0 ? '' : `, signed by ${signers.join(', ')}`;
-    const what = `${orderWords(mesh.ledger, order)} (${requestText(request.id)}, asked by ${this.#node.nameOf(by)}${signed})`;
+    const what = `${orderWords(mesh.ledger, order)} (${requestText(request.id)}, asked by ${this.#requesterOf(effect.state)}${signed})`;
     const names = (decided?.set.decisions ?? []).map(({ voter }) => this.#node.nameOf(aidText(voter))).join(', ');
     const { cancellation } = effect.state;
     if (cancellation !== null && effect.kind !== 'confirmed') {

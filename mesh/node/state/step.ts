@@ -161,9 +161,9 @@ export type SwarmInput =
   | { readonly kind: 'closed'; readonly connection: ConnectionId; readonly why: string }
   /** Bytes the transport still holds unsent for a connection. */
   | { readonly kind: 'backlog'; readonly connection: ConnectionId; readonly bytes: number }
-  | { readonly kind: 'command'; readonly id: number; readonly command: Command }
+  | ({ readonly kind: 'command' } & OwnCommand)
   /** Several, in this order, with one write for all of them (C-79). */
-  | { readonly kind: 'commands'; readonly commands: readonly { readonly id: number; readonly command: Command }[] }
+  | { readonly kind: 'commands'; readonly commands: readonly OwnCommand[] }
   /** A request to a peer. The reply has the same id. */
   | {
       readonly kind: 'ask';
@@ -301,4 +301,11 @@ export interface SwarmEffects {
   readonly reincarnate: { readonly atLeast: number; readonly why: 'restore' } | null;
   /** A flush is needed at the end of the event-loop turn. */
   readonly flushWanted: boolean;
+}
+
+export interface OwnCommand {
+  readonly id: number;
+  readonly command: Command;
+  /** The operator whom a high-risk request names. */
+  readonly requester?: string | undefined;
 }

@@ -18,6 +18,7 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import { check } from '#core/node/validation.ts';
 import { auditLog, type AuditVerdict } from '#mesh/ledger/audit.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
+import { requesterText } from '#mesh/approvals/requester.ts';
 
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
 /** In the table; `robonet audit REQUEST` shows all of it. */
@@ -91,11 +92,16 @@ function overview(commands: readonly CommandView[], dim: (text: string) => strin
   const rows = commands.map((view) => [
     shortId(view),
     formatTimestamp(view.since),
-    printable(view.operators.length === 0 ? view.by.name : `${view.operators.join(', ')} (${view.by.name})`),
+    printable(peopleOf(view)),
     shortened(commandText(view)),
     view.phase,
   ]);
   return renderTable(['REQUEST', 'REQUESTED', 'BY', 'COMMAND', 'ENDED'], rows, dim);
+}
+
+function peopleOf({ requester, operators, by }: CommandView): string {
+  const people = [...new Set([requester ?? [], operators].flat())];
+  return people.length === 0 ? by.name : `${people.join(', ')} (${by.name})`;
 }
 
 function shortened(text: string): string {
@@ -104,7 +110,7 @@ function shortened(text: string): string {
 
 /** One command's history: request, approvals and outcomes. */
 function closeUp(view: CommandView): readonly string[] {
-  const { by, reason, decisions, outcomes, entries, phase } = view;
+  const { reason, decisions, outcomes, entries, phase } = view;
   const said = decisions.map(({ name, approves, person, why }) => [
     approves ? 'approved by' : 'denied by',
     `${name}: ${person && !view.operators.some((operator) => why === `signed by ${operator}`) ? 'manually' : 'automatically'}${why === '' ? '' : ` (${why})`}`,
@@ -114,7 +120,7 @@ function closeUp(view: CommandView): readonly string[] {
   const lines = [
     [
       'requested by',
-      `${by.name}, ${formatTimestamp(view.since)}, log entry ${String(entries.request)}${reason === '' ? '' : `: ${reason}`}`,
+      `${requesterText(view)}, ${formatTimestamp(view.since)}, log entry ${String(entries.request)}${reason === '' ? '' : `: ${reason}`}`,
     ],
     ...view.operators.map((name) => ['signed by', `the operator ${name}`]),
     ...said,

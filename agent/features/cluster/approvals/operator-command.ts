@@ -7,10 +7,13 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { OPERATOR_ROLES } from '#mesh/approvals/operators.ts';
 import { ensureOperatorKey, formatPublicKey, loadOperatorKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
-import { approved, dryRun } from './public/approval.ts';
-import { dependantsOf, noteDependants } from './public/dependants.ts';
+import { approved, approvingCaller, dryRun } from './public/approval.ts';
+import { adoptAll, dependantsOf, noteDependants } from './public/dependants.ts';
 import { checkedOperator, recordOperator } from './public/operators.ts';
 import { requireQuorum } from './public/quorum.ts';
+import { agrees } from './public/run-operation.ts';
+import { currentAdmin } from './public/signing.ts';
+import type { Dependant } from '#agent/platform/authority/dependants.ts';
 
 export async function listOperators(invocation: Invocation, { output, signal, env }: VerbContext): Promise<undefined> {
   const operators = await clientFor(invocation).call('approvals.operators', {}, { signal });
@@ -68,16 +71,23 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
   requireQuorum(await client.call('status', {}, { signal: context.signal }));
   if (operator.role === 'admin' && operators.filter(({ role }) => role === 'admin').length === 1)
     context.output.note('This is the last admin. Without one, high-risk commands need `robonet approve` on a voter.');
-  const dependants = await dependantsOf(client, { key: hex(parsePublicKey(operator.key)) }, context);
-  if (invocation.flag('dryRun')) noteDependants(dependants, context);
-  if (invocation.flag('dryRun'))
-    return dryRun(client, { kind: 'operator-revoke', operator }, context, `revoke the operator ${operator.name}`);
-  const own = (await client.remote()) === undefined ? null : loadOperatorKey(context.env);
+  const isOwn = (await currentAdmin(client, context))?.name === operator.name;
+  let dependants = await dependantsOf(client, { key: hex(parsePublicKey(operator.key)) }, context);
+  const adoptable = isOwn ? [] : dependants.filter(({ adoption }) => adoption !== undefined);
+  const keeps = adoptable.length > 0 && (await wantsToKeep(invocation, adoptable, context));
+  if (invocation.flag('dryRun')) {
+    noteDependants(
+      dependants.filter((each) => !keeps || !adoptable.includes(each)),
+      context,
+    );
+    const steps = [...(keeps ? ['take these over'] : []), `revoke the operator ${operator.name}`];
+    return dryRun(client, { kind: 'operator-revoke', operator }, context, ...steps);
+  }
+  if (keeps) dependants = await adoptAll(approvingCaller(client, context), dependants);
   try {
     await approved(client, await client.call('approvals.revoke-operator', operator), context);
   } catch (error) {
     // Revoking one's own key closes the connection. A refused login shows that it worked.
-    const isOwn = own !== null && formatPublicKey(own.key.publicKey) === operator.key;
     if (
       !isOwn ||
       !isFault(await client.call('approvals.operators', {}).catch((refusal: unknown) => refusal), 'RN-MESH-131')
@@ -88,4 +98,18 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
   context.output.line(`Revoked the operator ${printable(operator.name)}.`);
   noteDependants(dependants, context);
   return undefined;
+}
+
+async function wantsToKeep(
+  invocation: Invocation,
+  saved: readonly Dependant[],
+  context: VerbContext,
+): Promise<boolean> {
+  context.output.note(
+    'They last changed these, which --keep takes over:',
+    ...saved.map(({ what }) => printable(`  ${what}`)),
+  );
+  if (invocation.flag('keep')) return true;
+  const asks = process.stdin.isTTY && process.stdout.isTTY && !invocation.flag('yes') && !invocation.flag('dryRun');
+  return asks && agrees('Keep them running, with your rights?', context.signal);
 }

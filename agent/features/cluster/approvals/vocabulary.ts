@@ -40,7 +40,7 @@ async function auditAnswer(
     .toSorted((a, b) => b.since - a.since)
     .map((view) => ({
       time: momentWords(view.since),
-      by: view.operators.join(', ') || view.by.name,
+      by: view.requester ?? (view.operators.join(', ') || view.by.name),
       command: view.what,
       result: view.phase,
     }));

@@ -25,7 +25,9 @@ export async function acceptRisks(
     const codes = accepted.local.list('').entries.map(({ key }) => key);
     if (before === undefined) throw refusal(`${code} is not accepted`, codes);
     if (dryRun) return { code, texts: [], request: null };
-    const { request } = await accepted.requestApproval({ writes: [{ kind: 'delete', key: code }] }, 'report a risk');
+    const { request } = await accepted
+      .as(principal)
+      .requestApproval({ writes: [{ kind: 'delete', key: code }] }, 'report a risk');
     return { code, texts: [], request };
   }
   const acceptable = problems.filter(({ risks }) => risks !== undefined);
@@ -39,7 +41,7 @@ export async function acceptRisks(
   const texts = matching.map(({ text }) => text);
   if (dryRun) return { code, texts, request: null };
   const writes = [{ kind: 'put', key: code, value: [...risks].slice(-RISKS_MAX) }] as const;
-  const { request } = await accepted.requestApproval({ writes }, 'accept a risk');
+  const { request } = await accepted.as(principal).requestApproval({ writes }, 'accept a risk');
   return { code, texts, request };
 }
 

@@ -4,7 +4,7 @@ import { ACCEPTED_KEYS } from './public/risks.ts';
 
 export const rules: readonly WriteRule[] = [
   onPut(ACCEPTED_KEYS, z.array(z.string()), (code, risks) => [
-    change(`stop reporting ${code} for ${risks.join(', ')}`),
+    { ...change(`stop reporting ${code} for ${risks.join(', ')}`), managedApps: [] },
   ]),
-  onDelete(ACCEPTED_KEYS, (code) => [change(`report ${code} again`)]),
+  onDelete(ACCEPTED_KEYS, (code) => [{ ...change(`report ${code} again`), managedApps: [] }]),
 ];

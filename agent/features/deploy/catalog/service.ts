@@ -99,7 +99,7 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
         const apps = matches.filter((entry) => hostsFor(entry, all).length > 0).map((entry) => listing.parse(entry));
         return { apps, unfit: matches.length - apps.length };
       },
-      'catalog.show': async ({ app, timeZone }, { principal }) => {
+      'catalog.show': async ({ app, timeZone }) => {
         const entry = await find(app);
         const name = entry.id.replace(/.*\//, '');
         const template = new Template(entry, {
@@ -109,10 +109,7 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
           on: [],
           takenPorts: await portsInUse(platform),
         });
-        // Private values would keep this device from installing and editing the app by itself.
-        const needsAdmin = principal.isManager === true && members.list().filter(({ voter }) => voter).length > 1;
-        const suggestions = needsAdmin ? {} : template.generated;
-        const variables = template.variables.map((each) => ({ ...each, suggested: suggestions[each.name] }));
+        const variables = template.variables.map((each) => ({ ...each, suggested: template.generated[each.name] }));
         const images = [...new Set(Object.values(entry.services).map(({ image }) => image))];
         return { ...listing.parse(entry), name, description: entry.description, notes: entry.notes, images, variables };
       },

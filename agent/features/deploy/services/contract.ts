@@ -665,4 +665,7 @@ declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     services: typeof contract;
   }
+  interface Provided {
+    services: { isOpenToManagers(name: string): boolean };
+  }
 }

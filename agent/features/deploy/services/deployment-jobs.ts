@@ -98,7 +98,7 @@ export class Jobs {
     this.#jobs.delete(ended.view.id);
   }
 
-  async #run(job: Job, { draft, commit }: Planned): Promise<void> {
+  async #run(job: Job, { plan, draft, commit }: Planned): Promise<void> {
     const { platform, records } = this.#parts;
     const { view, by, cancellation } = job;
     const signal = AbortSignal.any([platform.signal, cancellation.signal]);
@@ -109,8 +109,11 @@ export class Jobs {
         view.progress = [...view.progress, text].slice(-PROGRESS_LINES);
       },
       awaitApproval: async (request) => {
+        const settled = platform.approvals.settled(request, signal);
+        // The voters approve a manager's change by themselves.
+        if (!plan.needsApproval) await Promise.race([settled, platform.clock.sleep(LIMITS.responseMsMax, { signal })]);
         Object.assign(view, { phase: 'approval', request });
-        const outcome = await platform.approvals.settled(request, signal);
+        const outcome = await settled;
         if (outcome.phase !== 'done') throw failureOf(outcome);
         Object.assign(view, { phase: 'preparing', request: null });
       },

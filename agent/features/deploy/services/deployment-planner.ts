@@ -17,6 +17,8 @@ import { dataEffects, windowEffects } from './deployment-data-effects.ts';
 import type { Draft } from './deployment-draft.ts';
 import { effectsOf } from './deployment-effects.ts';
 import { sourceOf, wantedSpec } from './deployment-targets.ts';
+import { checkReservation } from '#agent/platform/definitions/protected-services.ts';
+import { reachesBeyondItself } from './public/versions.ts';
 
 type Input = ParsedInputOf<Api['services.plan']>;
 
@@ -60,7 +62,8 @@ export async function makePlan(
 
   const { spec, applied } = preview;
   const { change, version } = applied;
-  const needsApproval = applied.needsApproval || pendingSecret !== undefined;
+  const isManaged = parts.permissions.isManagedBy(name, by) && !reachesBeyondItself(name, spec);
+  const needsApproval = !isManaged && (applied.needsApproval || pendingSecret !== undefined);
   const source = target.kind === 'compose' ? target.source : undefined;
   const earlierSource = source && (await earlierSourceOf(draft));
   const planned = { spec, isUnchanged: change === 'unchanged', needsApproval, source, earlierSource };
@@ -112,6 +115,7 @@ export async function checkFiles(
 }
 
 function emptyDraft(parts: Parts, name: string, { principal: by, signal }: ApiContext): Draft {
+  checkReservation(parts.platform, name, by);
   return {
     parts,
     name,

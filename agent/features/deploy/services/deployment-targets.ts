@@ -55,9 +55,7 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
   if (reference === undefined)
     throw refused(`the mesh has no Compose file of ${name}`, 'Run `robonet app up` in its folder.');
   const editedFiles = Object.keys(target.files ?? {});
-  // An edited app could send its private values anywhere, so a manager needs the rights of the node that serves it.
-  const reader = editedFiles.length === 0 ? by : { ...by, isManager: false };
-  const { source } = await wholeSource(parts.platform, name, reference.digest, reader);
+  const { source } = await wholeSource(parts.platform, name, reference.digest, by);
   const privateFiles = by.isManager === true ? (await loadSource(parts.platform, reference.digest)).withheld : [];
   if (privateFiles.length > 0)
     draft.restrictedEdit = {

@@ -196,19 +196,7 @@ test("a member's comment in a protected app is refused, not dropped", async () =
   expect(error?.message).toContain('only an admin may save');
 });
 
-test('a manager may replace private values, but not edit a file that could show them', async () => {
-  await deploy('diary', compose({ environment: { KEY: '${KEY}' } }, { '.env': 'KEY=hidden' }));
-  const { api } = a
-    .platform('ui')
-    .as({ kind: 'operator', name: 'phone', node: b.node.status().self.aid, role: 'admin', isManager: true });
-  const check = (edit) => api.call('services.check', { name: 'diary', target: { kind: 'edit', ...edit } });
-  expect(await check({ variables: { KEY: 'other' } })).toMatchObject({ errors: [] });
-  await expect(check({ files: { 'compose.yaml': composeFile({ restart: '${KEY}' }) } })).rejects.toThrow(
-    'only an admin',
-  );
-});
-
-test('a manager on the only voter edits an app, but sees no private value', async () => {
+test('a manager edits an app, but sees no private value', async () => {
   const name = 'journal';
   await deploy(name, compose({ environment: { KEY: '${KEY}' } }, { '.env': 'KEY=hunter1' }));
   const { api } = a

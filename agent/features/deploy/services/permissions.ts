@@ -4,7 +4,14 @@ import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { deviceRoleOf, isProtected, protect, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
+import {
+  deviceOf,
+  isPairedManager,
+  isProtected,
+  isReserved,
+  protect,
+  PROTECTED_KEYS,
+} from '#agent/platform/definitions/protected-services.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './public/spec.ts';
@@ -70,12 +77,15 @@ export class Permissions {
 
   /** The services that stop, or need a review, when the holder's rights end. */
   dependants(holder: Holder): Dependant[] {
-    return this.#records.all().flatMap(({ key: name, value }) => {
+    return this.#records.all().flatMap(({ key: name, value, revision }) => {
       const authors = this.#authorsOf(name, value).filter((each) => dependsOn(each, holder));
       if (authors.length === 0) return [];
       const ends = holder.isBan || authors.some((each) => !this.#survivesRevocation(name, value.spec, each));
-      const what = ends ? `service ${name}` : `the author of ${name}, which keeps running`;
-      return [{ what, ends, next: `robonet service update ${name} --adopt` }];
+      const what = ends ? `service ${name}` : `the authorship of ${name}, which keeps running`;
+      const input = { name, spec: value.spec, ifRevision: revision, adopt: true };
+      return [
+        { what, ends, next: `robonet service update ${name} --adopt`, adoption: { method: 'services.apply', input } },
+      ];
     });
   }
 
@@ -92,6 +102,20 @@ export class Permissions {
   /** Whether it is protected, and the principal is no admin. */
   isClosedTo(name: string, principal: Principal): boolean {
     return this.isProtected(name) && !this.#platform.authority.actsAsAdmin(principal);
+  }
+
+  /** Whether it has no grant and is not reserved. A removed app counts as it last was, because its data stays. */
+  isOpenToManagers(name: string): boolean {
+    const last =
+      this.#records.definitions.local.get(name)?.value.spec ??
+      this.#records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec;
+    return !isReserved(this.#platform, name) && (last == null || !reachesBeyondItself(name, last));
+  }
+
+  /** Whether the principal, of this node or another, is a manager who may change the app without an admin. */
+  isManagedBy(name: string, by: Principal): boolean {
+    const isManager = by.isManager === true || isPairedManager(this.#platform, by);
+    return isManager && deviceOf(this.#platform, by.key)?.isConfirmed === true && this.isOpenToManagers(name);
   }
 
   /** Whether it is protected after this change. Null is a stop. */
@@ -228,7 +252,7 @@ export class Permissions {
 
   /** A lost phone must not stop the apps. An admin approved a manager's grant, but an admin device approved its own. */
   #survivesRevocation(name: string, spec: ServiceSpec, author: Author | undefined): boolean {
-    const role = deviceRoleOf(this.#platform, author?.key);
+    const role = deviceOf(this.#platform, author?.key)?.role;
     return role === 'manager' || (role === 'admin' && !reachesBeyondItself(name, spec));
   }
 

@@ -8,7 +8,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
+import { checkReservation, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
@@ -32,7 +32,7 @@ import {
   KEYS,
   describeRestore,
 } from './records.ts';
-import { isPrivileged, reachesBeyondItself, rolledBack, versionOf } from './public/versions.ts';
+import { isPrivileged, rolledBack, versionOf } from './public/versions.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, putFallback, removedVersion } from './removed-version.ts';
 import { replacedSources } from './replaced-sources.ts';
@@ -124,7 +124,9 @@ export class Registry {
       if (!dryRun) await this.#noteUnchanged(request, spec, revision, by);
       return { applied: { change: 'unchanged', diff, version, needsApproval: false, request: null }, spec, effects };
     }
-    const needsApproval = needsGrant || (delegated === undefined && permissions.isClosedTo(name, by));
+    // Dropping a grant would otherwise give a manager the app's data.
+    const exceedsManager = by.isManager === true && isNewVersion && !permissions.isOpenToManagers(name);
+    const needsApproval = needsGrant || exceedsManager || (delegated === undefined && permissions.isClosedTo(name, by));
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0
         ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
@@ -178,9 +180,7 @@ export class Registry {
           ...(needsGrant ? permissions.approve(name, [{ spec, author }, ...fallbacks]) : []),
         ],
       };
-      // The only voter would take a manager's request for an admin's approval.
-      const needsAdmin = by.isManager === true && reachesBeyondItself(name, spec);
-      const pending = await platform.store.requestApproval(transaction, reason ?? summary, needsAdmin);
+      const pending = await platform.store.as(by).requestApproval(transaction, reason ?? summary);
       return { applied: { ...applied, request: pending.request }, spec, effects };
     }
     const isSameProgram = before !== undefined && versionOf({ ...before, generation: spec.generation }) === version;
@@ -251,6 +251,7 @@ export class Registry {
 
   async remove(name: string, by: Principal, action: ChangeAction, dryRun = false): Promise<void> {
     const { platform, permissions } = this.#parts;
+    checkReservation(platform, name, by);
     const removal = this.#removal(name, by, action);
     if (permissions.isClosedTo(name, by))
       throw new Fault(

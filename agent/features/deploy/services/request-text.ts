@@ -4,11 +4,13 @@ import { doubtAbout } from '#agent/features/deploy/images/contract.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { describePrivileges, describeProgram, describeNodes } from './public/containers.ts';
 import { describeField, fieldDiffs } from './public/difference.ts';
-import type { ServiceSpec } from './public/spec.ts';
-import { isPrivileged, versionOf } from './public/versions.ts';
+import { serviceName, type ServiceSpec } from './public/spec.ts';
+import { isPrivileged, reachesBeyondItself, versionOf } from './public/versions.ts';
 import {
   access,
   change,
+  detail,
+  type Effect,
   type Explanation,
   loss,
   onDelete,
@@ -43,6 +45,12 @@ const bookkeeping = (key: string, context: WriteContext): Explanation =>
 const ofRemoved = (name: string, { after }: WriteContext): Explanation =>
   after(KEYS.definitions + name) === undefined ? [] : undefined;
 
+/** Marks the effects of a definition that a manager may ask for. */
+function ofDefinition(name: string, spec: ServiceSpec, effects: readonly Effect[]): readonly Effect[] {
+  const needsAdmin = !serviceName.safeParse(name).success || reachesBeyondItself(name, spec);
+  return needsAdmin ? effects : effects.map((effect) => ({ ...effect, managedApps: [name] }));
+}
+
 /** An approval must be for a definition that the approver reads, and for no more replicas. */
 function approval(key: string, context: WriteContext, replicas = 0): Explanation {
   const [name = ''] = key.split('/');
@@ -57,10 +65,12 @@ function approval(key: string, context: WriteContext, replicas = 0): Explanation
 function explainFallback(name: string, { replicas, versions }: Placement, context: WriteContext): Explanation {
   const next = isChanged(name, context) ? specIn(context.after(KEYS.definitions + name)) : undefined;
   if (next === undefined || replicas.length > 0) return undefined;
-  return Object.values(versions).flatMap((spec) => [
-    access(`if that fails, run ${name} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
-    ...fieldDiffs(next, spec).map((field) => change(`if that fails, ${describeSetting(field)}`)),
-  ]);
+  return Object.values(versions).flatMap((spec) =>
+    ofDefinition(name, spec, [
+      access(`if that fails, run ${name} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
+      ...fieldDiffs(next, spec).map((field) => detail(`if that fails, ${describeSetting(field)}`)),
+    ]),
+  );
 }
 
 function explainDelegation(key: string, value: Delegation, { current, nameOf }: WriteContext): Explanation {
@@ -109,13 +119,13 @@ function explainDefinition(
     return doubt === undefined ? [] : access(`use as ${image} an image that ${doubt}`);
   });
   const danger = isPrivileged(spec) ? access : change;
-  return [
+  return ofDefinition(name, spec, [
     danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
     ...doubts,
     ...(spec.replicas === 0 ? [loss(`stop the service ${name} and keep its definition`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
-    ...fields.map((field) => change(describeSetting(field))),
-  ];
+    ...fields.map((field) => detail(describeSetting(field))),
+  ]);
 }
 
 export const rules: readonly WriteRule[] = [
@@ -135,7 +145,7 @@ export const rules: readonly WriteRule[] = [
     if (!isChanged(name, context)) return undefined;
     const known = deployments.safeParse(context.current(KEYS.deployments + name)).data?.sources ?? [];
     const isKnown = sources.every(({ digest }) => known.some((other) => other.digest === digest));
-    return isKnown ? [] : [change(`store new Compose files for ${name}`)];
+    return isKnown ? [] : [{ ...detail(`store new Compose files for ${name}`), managedApps: [name] }];
   }),
   ...[KEYS.histories, PROTECTED_KEYS].map((prefix) =>
     onPut(prefix, z.unknown(), (name, _, context) => bookkeeping(name, context)),

@@ -1,7 +1,7 @@
 /** The services feature inside the running agent. */
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { checkReservation, onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { listCatalogUpdates } from './catalog-updates.ts';
@@ -149,9 +149,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     return [first, ...others];
   };
   const checkRights = (name: string, principal: Principal, action: string): void => {
+    checkReservation(platform, name, principal);
     if (parts.permissions.isClosedTo(name, principal)) throw onlyAdmins(name, action, principal);
   };
+  /** The node that serves a manager plans the change, and needs the app's private files for that. */
+  const planner = (name: string, by: Principal): Principal =>
+    parts.permissions.isManagedBy(name, by) ? { ...by, isManager: true } : by;
   return {
+    provides: { isOpenToManagers: (name) => parts.permissions.isOpenToManagers(name) },
     api: {
       'services.definitions': () => records.all().map(({ key, value }) => ({ name: key, spec: value.spec })),
       'services.drill': (request, context) => drills.run(request, context),
@@ -241,9 +246,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     },
     streams: {
       'services.private-source': ({ name, digest }, { principal }) =>
-        sendPrivatePart(platform, name, digest, principal),
+        sendPrivatePart(platform, name, digest, planner(name, principal)),
       async *'services.compare-files'(query, { principal, upload }) {
-        checkRights(query.name, principal, 'read its volumes');
+        checkRights(query.name, planner(query.name, principal), 'read its volumes');
         for await (const listing of upload) yield await compareHere(platform, query, listing);
       },
       'services.exec-here': (command, { principal, upload, signal }) =>

@@ -1,6 +1,12 @@
 /** Who may read, replace and move the volumes of a protected service. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { isProtected, onlyAdmins, protect, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import {
+  checkReservation,
+  isProtected,
+  onlyAdmins,
+  protect,
+  USE_ADMIN_KEY,
+} from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Parts } from './parts.ts';
 import { serviceName } from './records.ts';
@@ -16,6 +22,7 @@ export function checkRights(
   principal: Principal,
   action: 'export' | 'replace' | 'move' | 'dismiss a loss in',
 ): void {
+  if (principal.isManager === true) checkReservation(parts.platform, serviceOf(parts, reference), principal);
   if (principal.kind === 'agent' || parts.platform.authority.actsAsAdmin(principal)) return;
   const service = serviceOf(parts, reference);
   if (isProtected(parts.platform, service)) throw onlyAdmins(service, `${action} its volumes`, principal);

@@ -34,6 +34,8 @@ export type Interpretation =
       readonly kind: 'refusal';
       readonly reason: 'unknown-word' | 'incomplete' | 'unsupported' | 'not-an-order';
       readonly message: string;
+      /** The command that does it in a terminal. */
+      readonly command?: readonly string[];
     };
 
 export interface SentenceResult {

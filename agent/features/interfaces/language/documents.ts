@@ -71,7 +71,7 @@ export const outputs = defineOutputs({
       message: text,
       choices: z.array(text).describe('whole sentences that have a plan'),
     }),
-    z.strictObject({ kind: z.literal('refusal'), reason: text, message: text }),
+    z.strictObject({ kind: z.literal('refusal'), reason: text, message: text, command: z.array(text).optional() }),
   ]),
   'language.run': z.strictObject({
     id: text,

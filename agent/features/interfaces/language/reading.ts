@@ -89,6 +89,7 @@ export interface Rejection {
   readonly choices: readonly string[];
   /** A prohibition, or a question about a change. */
   readonly isNotAnOrder?: boolean;
+  readonly command?: readonly string[] | undefined;
   readonly nodeSet?: NodeSet | undefined;
   /** An unknown word may be a name that could not be loaded. */
   readonly lacksNames?: true;

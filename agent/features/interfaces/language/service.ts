@@ -44,7 +44,8 @@ export function start(platform: Platform): Service<'language'> {
         : undefined;
     if (errand === undefined && command === undefined) return { mesh, reading };
     const message = `${errand?.action ?? 'this'} needs a terminal: use \`robonet ${command?.join(' ') ?? 'do'}\``;
-    return { mesh, reading: { kind: 'refused', message, choices: [] } };
+    const isWhole = reading.kind === 'graph' && reading.graph.length === 1;
+    return { mesh, reading: { kind: 'refused', message, choices: [], command: isWhole ? command : undefined } };
   };
   return {
     api: {
@@ -108,7 +109,7 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
 }
 
 function rejectionOf(rejection: Rejection): Interpretation {
-  const { kind, choices, isNotAnOrder } = rejection;
+  const { kind, choices, isNotAnOrder, command } = rejection;
   const message = messageOf(rejection);
   if (choices.length > 0) return { kind: 'choices', message, choices };
   const reason =
@@ -119,5 +120,5 @@ function rejectionOf(rejection: Rejection): Interpretation {
       : kind === 'unknown'
         ? 'unknown-word'
         : 'incomplete';
-  return { kind: 'refusal', reason, message };
+  return { kind: 'refusal', reason, message, ...(command && { command }) };
 }

@@ -47,7 +47,7 @@ export async function perform(
   return awaitRequest(session, request, action.done ?? `${label}: done.`);
 }
 
-function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {
+export function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {
   return async (method, input) => {
     const result = await session.client.call(method, input, { timeoutMs: 0 });
     const { request: only, requests = [only] } = (result ?? {}) as { request?: unknown; requests?: unknown[] };

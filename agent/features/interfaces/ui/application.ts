@@ -14,7 +14,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
-import { perform } from './actions.ts';
+import { approvingCaller, perform } from './actions.ts';
 import { pairingId, type PairingOffer, pairingOffer } from './contract.ts';
 import { Jobs } from './jobs.ts';
 import { UI_LIMITS } from './limits.ts';
@@ -25,12 +25,15 @@ import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
 import { Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
 import { forPage } from './wording.ts';
+import { addDevice, freeName } from './public/pairing.ts';
 
 export interface Logins {
   sessionOf(headers: IncomingHttpHeaders): Session | undefined;
   /** Only where the mesh serves the page. */
   readonly devices?: {
     challenge(): Challenge;
+    /** The public keys of the printed codes. */
+    recoveryKeys(): readonly string[];
     offer(id: string, offer: PairingOffer): Promise<void>;
     signOut(headers: IncomingHttpHeaders): Promise<void>;
   };
@@ -112,6 +115,7 @@ function addLoginRoutes(app: Hono<HttpEnv>, logins: Logins): void {
     await devices.offer(id, offer);
     return sendJson(c, 200, {});
   });
+  app.post('/api/recovery-keys', (c) => sendJson(c, 200, devices.recoveryKeys()));
   app.post('/api/sign-out', async (c) => {
     if (logins.sessionOf(c.env.incoming.headers) === undefined) throw notSignedIn();
     await devices.signOut(c.env.incoming.headers);
@@ -172,6 +176,14 @@ function addSessionRoutes(
   post('run', z.object({ sentence: text, plan: text }), ({ sentence, plan }, { session, jobs }) =>
     jobs.start((browser) => session.protect(runSentence(session, sentence, plan, browser))),
   );
+  if (logins.devices !== undefined)
+    post('recover', pairingOffer.pick({ key: true }), ({ key }, { session, jobs }) =>
+      jobs.start(async (browser) => {
+        const name = await freeName(session.client, 'recovered-phone');
+        await addDevice(approvingCaller(session, browser), { name, key, role: 'admin' });
+        return { message: `${name} is paired.` };
+      }),
+    );
   post('upload-complete', uploadEnd, (input, { session }) =>
     session.client.call('objects.upload-complete', input, { timeoutMs: 0 }),
   );

@@ -1,11 +1,11 @@
 /** The page returns at its name and with its certificate authority, so the browsers' keys stay valid. */
-import type * as z from 'zod';
+import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { deviceView } from './contract.ts';
 import { Devices } from './devices.ts';
-import { type PageRecord, pageRecord } from './records.ts';
+import { type PageRecord, pageRecord, RESERVED_KEYS } from './records.ts';
 
-const savedDevice = deviceView.pick({ name: true, role: true });
+const savedDevice = deviceView.pick({ name: true, role: true, isConfirmed: true, isRecoveryCode: true });
 
 const devices: StateKind<z.infer<typeof savedDevice>> = {
   kind: 'paired device',
@@ -14,11 +14,19 @@ const devices: StateKind<z.infer<typeof savedDevice>> = {
     new Devices(platform)
       .list()
       .filter(({ isSignedOut }) => !isSignedOut)
-      .map(({ key, name, role }) => ({ name: key, label: name, value: { name, role }, needs: [`operator ${name}`] })),
-  plan: async ({ name: key, value: { name, role } }, { api, approve }) => {
+      .map((each) => ({
+        name: each.key,
+        label: each.name,
+        value: savedDevice.strip().parse(each),
+        needs: [`operator ${each.name}`],
+      })),
+  plan: async ({ name: key, value: { name, role, isConfirmed = false, isRecoveryCode } }, { api, approve }) => {
     const namesake = (await api.call('approvals.operators', {})).find((each) => each.name === name);
     if (namesake !== undefined && namesake.key !== key) return 'another operator has that name now';
-    return { grants: [`the role ${role}`], apply: () => api.call('ui.add-device', { key, role }).then(approve) };
+    return {
+      grants: [`the role ${role}`],
+      apply: () => api.call('ui.add-device', { key, role, isConfirmed, isRecoveryCode }).then(approve),
+    };
   },
 };
 
@@ -38,5 +46,16 @@ const page: StateKind<PageRecord> = {
   }),
 };
 
+const reservations: StateKind<true> = {
+  kind: 'reservation',
+  schema: z.literal(true),
+  list: ({ store }) =>
+    store
+      .at(RESERVED_KEYS, z.literal(true))
+      .local.list('')
+      .entries.map(({ key, value }) => ({ name: key, value })),
+  plan: ({ name }, { api, approve }) => ({ apply: () => api.call('ui.reserve', { name }).then(approve) }),
+};
+
 /** A page that is off reserves its name only while devices are paired, so they come first. */
-export const kinds: readonly StateKind[] = [devices, page];
+export const kinds: readonly StateKind[] = [reservations, devices, page];

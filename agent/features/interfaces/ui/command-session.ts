@@ -61,10 +61,6 @@ export class CommandSession implements Session {
     return this.#client;
   }
 
-  get operatorText(): string {
-    return this.operator === undefined ? 'the owner of this node' : `${this.operator.name} (${this.operator.role})`;
-  }
-
   /** Concurrent callers share one call. After a failure the next call connects anew, to any member that answers. */
   status(): Promise<StatusAnswer> {
     this.#status ??= readStatus(this.#client)

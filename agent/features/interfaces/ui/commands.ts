@@ -27,12 +27,13 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'pair',
-    summary: 'sign a phone or browser in, by QR code',
+    summary: 'sign a phone or browser in, by a QR code or a typed one',
     description:
       'The device makes its own key and becomes an operator; `robonet operator revoke NAME` ends that. A manager may do what can be undone.',
     arguments: [{ form: '[name]', text: "the device's name (default: phone)" }],
     options: [
       { flags: '--role <role>', text: 'what the device may do', choices: DEVICE_ROLES, default: 'manager' },
+      { flags: '--recovery', text: 'instead print a lasting code that signs any browser in as an admin' },
       { flags: '-y, --yes', text: 'pair an admin without asking' },
       dryRunOption,
     ],
@@ -42,6 +43,24 @@ const verbs: readonly VerbSpec[] = [
     ],
     exits: [agentSilent, notApproved, [EXIT.failed, 'the page is off, or the code expired']],
     run: async (invocation, context) => (await import('./pair-command.ts')).pairDevice(invocation, context),
+  },
+  {
+    name: 'confirm',
+    summary: "give a manager that release 0.3 paired today's rights",
+    arguments: [{ form: '<name>', text: "the device's name" }],
+    options: [dryRunOption],
+    examples: [['robonet ui confirm phone', 'it may then change apps that have passwords']],
+    exits: [agentSilent, notApproved],
+    run: async (invocation, context) => (await import('./pair-command.ts')).confirmDevice(invocation, context),
+  },
+  {
+    name: 'reserve',
+    summary: 'keep managers from changing an app',
+    arguments: [{ form: '<app>', text: "the app's name" }],
+    options: [{ flags: '--off', text: 'end the reservation' }, dryRunOption],
+    examples: [['robonet ui reserve vault', 'only admins may change, stop or restore it']],
+    exits: [agentSilent, notApproved],
+    run: async (invocation, context) => (await import('./pair-command.ts')).reserveApp(invocation, context),
   },
   {
     name: 'devices',

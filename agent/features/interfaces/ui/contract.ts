@@ -2,9 +2,11 @@
 import * as z from 'zod';
 import { publishedName } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
-import { nothing } from '#agent/platform/contract/inputs.ts';
+import { nothing, requestNumber } from '#agent/platform/contract/inputs.ts';
 import { DEVICE_ROLES } from './device-roles.ts';
 import { errors } from './errors.ts';
+import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
+import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 
 const digest = z.string().regex(/^[\w-]{43}$/);
 const key = z.string().regex(/^rnop1\.[\w-]{43}$/);
@@ -18,6 +20,9 @@ export const deviceView = z.strictObject({
   role,
   pairedAt: z.number(),
   isSignedOut: z.boolean(),
+  isConfirmed: z.boolean().optional().describe('false while a manager has only the rights of release 0.3'),
+  isRecoveryCode: z.boolean().optional().describe('its key is derived from a printed code'),
+  pairedBy: z.string().optional().describe("an operator's public key in hexadecimal"),
 });
 export type DeviceView = z.infer<typeof deviceView>;
 
@@ -32,12 +37,17 @@ export const contract = {
   errors,
   events: { PAGE_ACTION: 'a button was pressed on a paired device' },
   api: {
+    'ui.dependants': dependantsMethod,
     'ui.status': {
       summary: "The address of the mesh's web page, and the paired devices.",
       role: 'viewer',
       risk: 'read',
       input: nothing,
-      output: z.object({ url: z.string().nullable().describe('null while it is off'), devices: z.array(deviceView) }),
+      output: z.object({
+        url: z.string().nullable().describe('null while it is off'),
+        devices: z.array(deviceView),
+        reserved: z.array(z.string()).optional().describe('the apps that managers may not change'),
+      }),
     },
     'ui.enable': {
       summary: "Serve the web page at NAME.local; by default under the mesh's name.",
@@ -81,8 +91,39 @@ export const contract = {
       risk: 'high',
       safeguard: 'approval',
       timeline: 'add a device',
-      input: z.strictObject({ key, role }),
+      input: z.strictObject({
+        key,
+        role,
+        isConfirmed: z.boolean().default(true),
+        isRecoveryCode: z.boolean().default(false),
+      }),
       output: z.object({ request }),
+    },
+    'ui.reserve': {
+      summary: 'Keep managers from changing an app, or let them again.',
+      role: 'admin',
+      risk: 'high',
+      safeguard: 'approval',
+      timeline: 'change who may manage {name}',
+      input: z.strictObject({ name: serviceName, isOff: z.boolean().default(false) }),
+      output: z.object({ request }),
+    },
+    'ui.withdraw': {
+      summary: "Cancel one of the caller's own requests, through any node.",
+      role: 'user',
+      risk: 'write',
+      safeguard: 'transient',
+      timeline: 'withdraw the request {request}',
+      input: z.strictObject({ request: requestNumber }),
+      output: z.null(),
+    },
+  },
+  rpc: {
+    'ui.withdraw-here': {
+      summary: 'Cancel a request that this node made for the caller.',
+      access: 'work',
+      input: z.object({ request: requestNumber }),
+      output: z.null(),
     },
   },
 } as const satisfies Contract;

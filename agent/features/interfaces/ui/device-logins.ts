@@ -57,6 +57,7 @@ export function deviceLogins(platform: Platform, devices: Devices): Logins {
           expiresAt: Math.round(wall) + SESSION_MS,
         };
       },
+      recoveryKeys: () => devices.list().flatMap(({ key, isRecoveryCode }) => (isRecoveryCode === true ? key : [])),
       offer: (id: string, offer: PairingOffer) => devices.offer(id, offer),
       async signOut(headers) {
         const key = keyOf(headers);

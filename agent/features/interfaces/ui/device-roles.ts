@@ -5,11 +5,14 @@ import type { OperatorRole } from '#mesh/approvals/operators.ts';
 export const DEVICE_ROLES = ['manager', 'viewer', 'admin'] as const;
 export type DeviceRole = (typeof DEVICE_ROLES)[number];
 
+export const roleNamed = (typed: string | undefined): DeviceRole =>
+  DEVICE_ROLES.find((each) => each === typed) ?? 'manager';
+
 /** A manager's key is a user's, so that its signature approves nothing. */
 export const operatorRoleOf = (role: DeviceRole): OperatorRole => (role === 'manager' ? 'user' : role);
 
 /** The admin methods that a manager may call. Add one only if its effect can be undone. */
-export const MANAGER_METHODS: ReadonlySet<string> = new Set<keyof Api>([
+const MANAGER_METHODS: readonly (keyof Api)[] = [
   'services.check',
   'services.plan',
   'services.deploy',
@@ -23,4 +26,20 @@ export const MANAGER_METHODS: ReadonlySet<string> = new Set<keyof Api>([
   'volumes.dismiss',
   'backups.run',
   'backups.restore-app',
-]);
+  'status.accept',
+];
+
+/** Beyond the role of its key. An admin device has no terminal on a node in which to repair a lost quorum. */
+export const DEVICE_METHODS: Readonly<Record<DeviceRole, readonly (keyof Api)[]>> = {
+  viewer: [],
+  manager: MANAGER_METHODS,
+  admin: ['repair-quorum', 'follow-log'],
+};
+
+export const RIGHTS: Readonly<Record<DeviceRole, string>> = {
+  viewer: 'A viewer can look, and change nothing.',
+  manager:
+    'A manager runs apps, files and backups. It may change each app that has no grant and is not reserved, and so could obtain its passwords.',
+  admin:
+    "An admin device can do and approve everything. The nodes supply the page's code, so one compromised node could use this device to take over the mesh.",
+};

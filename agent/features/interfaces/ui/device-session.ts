@@ -10,15 +10,16 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Order } from '#mesh/approvals/request.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
 import type { DeviceView } from './contract.ts';
-import { MANAGER_METHODS, operatorRoleOf } from './device-roles.ts';
+import { DEVICE_METHODS, operatorRoleOf } from './device-roles.ts';
 import type { Devices } from './devices.ts';
 import type { Browser } from './jobs.ts';
 import type { Decision, Session } from './session.ts';
+import { principalFor } from '#agent/api/roles.ts';
 
 export class DeviceSession implements Session {
   readonly client: ApiCaller = {
-    call: async (method, input, options) => this.#apiFor(method).call(method, input, options),
-    stream: (method, input, options) => this.#apiFor(method).stream(method, input, options),
+    call: async (method, input, options) => this.#api().call(method, input, options),
+    stream: (method, input, options) => this.#api().stream(method, input, options),
   };
   /** The device's latest session token, with which other nodes believe its name. */
   token: string | undefined;
@@ -32,14 +33,12 @@ export class DeviceSession implements Session {
     this.#key = key;
   }
 
-  get operatorText(): string {
-    const { name, role } = this.#device();
-    return `${name} (${role})`;
+  get operator(): DeviceView {
+    return this.#device();
   }
 
   roleFor(method: string): Role {
-    const { role } = this.#device();
-    return role === 'manager' && MANAGER_METHODS.has(method) ? 'admin' : operatorRoleOf(role);
+    return principalFor(this.#principal(), method).role;
   }
 
   status(): Promise<StatusAnswer> {
@@ -91,15 +90,11 @@ export class DeviceSession implements Session {
 
   #principal(): Principal {
     const { name, role } = this.#device();
-    return this.#platform.authority.ofClient(
-      { name, role: operatorRoleOf(role), key: parsePublicKey(this.#key) },
-      this.token,
-    );
+    const login = { name, role: operatorRoleOf(role), key: parsePublicKey(this.#key) };
+    return { ...this.#platform.authority.ofClient(login, this.token), deviceMethods: DEVICE_METHODS[role] };
   }
 
-  #apiFor(method: string): ApiCaller {
-    const principal = this.#principal();
-    const role = this.roleFor(method);
-    return this.#platform.as(role === principal.role ? principal : { ...principal, role, isManager: true }).api;
+  #api(): ApiCaller {
+    return this.#platform.as(this.#principal()).api;
   }
 }

@@ -6,15 +6,15 @@ import { hex } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
 import { type DeviceView, type PairingOffer, pairingOffer } from './contract.ts';
-import { type DeviceRole, operatorRoleOf } from './device-roles.ts';
+import { operatorRoleOf } from './device-roles.ts';
 import { errors } from './errors.ts';
 import { UI_LIMITS } from './limits.ts';
-import { deviceRecord } from './records.ts';
+import { type DeviceRecord, deviceRecord } from './records.ts';
 
 export class Devices {
   readonly #platform: Platform;
   /** By public key. A record counts only while that key is an operator's with the matching role. */
-  readonly #paired: FeatureStore<z.infer<typeof deviceRecord>>;
+  readonly #paired: FeatureStore<DeviceRecord>;
   readonly #signedOut: FeatureStore<true>;
   /** By pairing id. Null until a browser has offered its key. */
   readonly #pairings: FeatureStore<PairingOffer | null>;
@@ -39,17 +39,17 @@ export class Devices {
   }
 
   /** Returns the request to approve. */
-  async add(key: string, role: DeviceRole): Promise<string> {
-    const value = { role, pairedAt: this.#platform.clock.now().wall };
+  async add(key: string, record: Omit<DeviceRecord, 'pairedAt'>): Promise<string> {
+    const value = { ...record, pairedAt: this.find(key)?.pairedAt ?? this.#platform.clock.now().wall };
     const pending = await this.#paired.requestApproval(
       { writes: [{ kind: 'put', key, value }] },
-      `pair a device as ${role}`,
+      `pair a device as ${record.role}`,
     );
     return pending.request;
   }
 
   async signOut(key: string): Promise<void> {
-    await this.#signedOut.put(key, true);
+    if (this.find(key)?.isRecoveryCode !== true) await this.#signedOut.put(key, true);
   }
 
   async openPairing(id: string): Promise<void> {
@@ -82,5 +82,7 @@ export class Devices {
 }
 
 function codeExpired(): Fault {
-  return new Fault(errors['RN-UI-003'], 'the pairing code has expired or was already used');
+  return new Fault(errors['RN-UI-003'], 'the pairing code is wrong, has expired or was already used', {
+    next: 'Check it, or ask an admin for a new one.',
+  });
 }

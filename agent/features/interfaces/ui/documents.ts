@@ -11,10 +11,11 @@ export const documents = {
     ...listenerSchema.shape,
   }).describe('`ui`, once it listens'),
   'ui-status': documentOf('ui-status', contract.api['ui.status'].output.shape).describe(
-    '`ui enable`, `ui disable` and `ui devices`',
+    '`ui enable`, `ui disable`, `ui confirm`, `ui reserve` and `ui devices`',
   ),
   'ui-pairing': documentOf('ui-pairing', {
-    url: z.string().describe('to open on the device; contains the code'),
+    url: z.string().describe('to open on the device; contains the code, unless that is for recovery'),
+    code: z.string().describe('to type on the device'),
   }).describe('`ui pair`, while it waits'),
   'ui-paired': documentOf('ui-paired', deviceView.pick({ name: true, role: true, key: true }).shape).describe(
     '`ui pair`, at its end',

@@ -1,5 +1,5 @@
 /** Limits of the web page's server. */
-import { MINUTE, SECOND } from '#core/time/time.ts';
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 /** Default TCP port of the web page. */
 export const UI_PORT = 7480;
@@ -13,6 +13,8 @@ export const UI_LIMITS = {
   pairingMs: 10 * MINUTE,
   /** A device then signs a new challenge. */
   loginMs: 5 * MINUTE,
+  /** A manager's change that needs longer to fetch its images waits for an admin. */
+  preparationMsMax: 2 * HOUR,
   /** A download must begin within this time. */
   downloadTicketMs: 2 * MINUTE,
   /** Wait for the browser to sign, or to fetch an action's outcome. */

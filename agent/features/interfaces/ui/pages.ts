@@ -74,11 +74,12 @@ export class Pages {
     const blocks = await this.#session.whileReachable(
       this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]),
     );
+    const { operator } = this.#session;
     const { mesh, self, problems } = snapshot.status;
     return {
       mesh: mesh?.name ?? 'No mesh',
       via: self.name,
-      operator: this.#session.operatorText,
+      operator: operator === undefined ? 'the owner of this node' : `${operator.name} (${operator.role})`,
       panels: this.#panels.map((panel) => ({
         id: panel.id,
         title: panel.title,
@@ -120,6 +121,7 @@ export class Pages {
     await this.#health();
     return {
       status: await this.#session.status(),
+      operator: this.#session.operator?.name ?? '',
       alerts: (await this.#alerts())?.alerts,
       metrics: async () => (await this.#metrics())?.nodes ?? [],
     };

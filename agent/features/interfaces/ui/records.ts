@@ -8,4 +8,16 @@ export const pageRecord = z.object({ name: publishedName, isOn: z.boolean() });
 export type PageRecord = z.infer<typeof pageRecord>;
 
 /** Under `approved/devices/PUBLIC_KEY`. */
-export const deviceRecord = z.object({ role: z.enum(DEVICE_ROLES), pairedAt: z.number() });
+export const deviceRecord = z.object({
+  role: z.enum(DEVICE_ROLES),
+  pairedAt: z.number(),
+  /** An admin has given it today's rights of a manager. Release 0.3 gave fewer. */
+  isConfirmed: z.boolean().default(false),
+  isRecoveryCode: z.boolean().default(false),
+  /** The key of the operator who paired it, in hexadecimal. */
+  pairedBy: z.string().optional(),
+});
+export type DeviceRecord = z.infer<typeof deviceRecord>;
+
+/** Followed by an app's name. */
+export const RESERVED_KEYS = 'approved/reserved/';

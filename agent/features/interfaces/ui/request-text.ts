@@ -1,5 +1,6 @@
+import * as z from 'zod';
 import { access, change, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
-import { deviceRecord, pageRecord } from './records.ts';
+import { deviceRecord, pageRecord, RESERVED_KEYS } from './records.ts';
 
 export const rules: readonly WriteRule[] = [
   onPut('approved/page', pageRecord, (_, { name, isOn }) => [
@@ -7,4 +8,6 @@ export const rules: readonly WriteRule[] = [
   ]),
   onDelete('approved/page', () => [loss('turn the web page off, and free its name')]),
   onPut('approved/devices/', deviceRecord, (key, { role }) => [access(`pair the device ${key} as ${role}`)]),
+  onPut(RESERVED_KEYS, z.literal(true), (name) => [change(`reserve ${name} for admins`)]),
+  onDelete(RESERVED_KEYS, (name) => [access(`let managers change ${name}`)]),
 ];

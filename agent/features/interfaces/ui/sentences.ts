@@ -1,18 +1,40 @@
 /** The sentence box: a plan first, and then a run of exactly that plan. */
 import { stepsOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { awaitRequest } from './actions.ts';
+import { awaitRequest, perform } from './actions.ts';
 import { errors } from './errors.ts';
 import type { Browser } from './jobs.ts';
 import type { Outcome, Plan } from './panels/protocol.ts';
 import type { Session } from './session.ts';
+import { startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import type { Interpretation } from '#agent/features/interfaces/language/contract.ts';
+import type { Action } from '#agent/platform/contract/panel.ts';
+import { updateAction } from './apps/changes.ts';
 
 /** Each page's last sentence, as it was typed and after a correction was applied. */
 const latest = new WeakMap<Session['client'], { readonly typed: string; readonly meant: string }>();
 
+/** The button for a sentence that would otherwise need a terminal. */
+function buttonFor(api: Session['client'], plan: Interpretation): Action | undefined {
+  const [group, verb, name, ...options] = (plan.kind === 'refusal' ? plan.command : undefined) ?? [];
+  if (group !== 'app' || name === undefined || options.length > 0) return undefined;
+  if (verb === 'start') return startAction(api, { name });
+  return verb === 'update' ? updateAction(api, { name }) : undefined;
+}
+
 export async function planSentence({ client }: Session, sentence: string): Promise<Plan> {
   const plan = await client.call('language.plan', { sentence, previous: latest.get(client)?.meant });
   latest.set(client, { typed: sentence, meant: (plan.kind === 'plan' ? plan.sentence : undefined) ?? sentence });
+  const preview = await buttonFor(client, plan)?.preview?.({});
+  if (preview !== undefined) {
+    const { id = '', steps, warnings = [], errors: wrong = [] } = preview;
+    if (steps.length === 0) return { kind: 'unclear', message: wrong[0]?.text ?? 'Nothing would change.', choices: [] };
+    return { kind: 'plan', id, summary: [...steps, ...warnings].join(' '), changes: true };
+  }
+  if (plan.kind === 'refusal' && plan.command?.[0] === 'app' && plan.command[1] === 'install') {
+    const link = { panel: 'catalog', item: plan.command[2] };
+    return { kind: 'unclear', message: 'Check its settings, then install it.', choices: [], link };
+  }
   if (plan.kind !== 'plan')
     return { kind: 'unclear', message: plan.message, choices: plan.kind === 'choices' ? plan.choices : [] };
   const steps = plan.steps.map((step, index) => {
@@ -38,6 +60,8 @@ export async function runSentence(
   const last = latest.get(client);
   const sentence = last?.typed === typed ? last.meant : typed;
   const plan = await client.call('language.plan', { sentence });
+  const button = buttonFor(client, plan);
+  if (button !== undefined) return perform(session, button, { values: {}, plan: confirm }, browser);
   if (plan.kind !== 'plan' || plan.id !== confirm)
     throw new Fault(errors['RN-UI-002'], 'the plan has changed', { next: 'Plan the sentence again.' });
   if (plan.needsConfirmation) session.record(plan.summary);

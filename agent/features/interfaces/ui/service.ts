@@ -6,7 +6,8 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Devices } from './devices.ts';
 import { errors } from './errors.ts';
-import { type PageRecord, pageRecord } from './records.ts';
+import { type PageRecord, pageRecord, RESERVED_KEYS } from './records.ts';
+import { approveForManagers } from './manager-requests.ts';
 
 const KEY = 'page';
 
@@ -15,6 +16,8 @@ export function start(platform: Platform): Service<'ui'> {
   const devices = new Devices(platform);
   const current = (): PageRecord | undefined => records.local.get(KEY)?.value;
   const hasDevices = (): boolean => devices.list().some(({ isSignedOut }) => !isSignedOut);
+  const reserved = (): string[] =>
+    platform.store.local.list(RESERVED_KEYS).entries.map(({ key }) => key.slice(RESERVED_KEYS.length));
   const handle = lazyHandler(platform, devices);
   let isPublished = false;
   const publish = (): void =>
@@ -25,8 +28,11 @@ export function start(platform: Platform): Service<'ui'> {
       const page = current();
       ingress.setPage(page && { name: page.name, ...(page.isOn && { handle }) });
     });
-  const unsubscribe = records.onChange(KEY, publish);
+  const approve = (): void =>
+    platform.health.loop("approving managers' changes").runUntilDone(() => approveForManagers(platform));
+  const subscriptions = [records.onChange(KEY, publish), platform.store.onChange('nodes/', approve)];
   publish();
+  approve();
 
   const change = async (value: PageRecord | undefined, reason: string): Promise<string> => {
     const write =
@@ -37,7 +43,11 @@ export function start(platform: Platform): Service<'ui'> {
     api: {
       'ui.status': () => {
         const page = current();
-        return { url: page?.isOn === true ? `https://${page.name}.local` : null, devices: devices.list() };
+        return {
+          url: page?.isOn === true ? `https://${page.name}.local` : null,
+          devices: devices.list(),
+          reserved: reserved(),
+        };
       },
       'ui.enable': async ({ name: chosen, dryRun }) => {
         const before = (await records.get(KEY))?.value;
@@ -60,9 +70,38 @@ export function start(platform: Platform): Service<'ui'> {
       },
       'ui.open-pairing': ({ id }) => devices.openPairing(id).then(() => null),
       'ui.await-pairing': ({ id }, { signal }) => devices.awaitOffer(id, signal),
-      'ui.add-device': async ({ key, role }) => ({ request: await devices.add(key, role) }),
+      'ui.add-device': async ({ key, ...record }, { principal }) => ({
+        request: await devices.add(key, { ...record, pairedBy: principal.key }),
+      }),
+      'ui.dependants': ({ key }) =>
+        devices
+          .list()
+          .filter(({ pairedBy }) => key !== undefined && pairedBy === key)
+          .map(({ name }) => ({
+            what: `the access of ${name}, unless you know that device`,
+            ends: false,
+            next: `robonet operator revoke ${name}`,
+          })),
+      'ui.reserve': async ({ name, isOff }) => {
+        const key = RESERVED_KEYS + name;
+        const write = isOff ? ({ kind: 'delete', key } as const) : ({ kind: 'put', key, value: true } as const);
+        return { request: (await platform.store.requestApproval({ writes: [write] }, '')).request };
+      },
+      'ui.withdraw': ({ request }, { principal }) =>
+        platform.as(principal).rpc.call(platform.node.highRiskRequest(request).by.aid, 'ui.withdraw-here', { request }),
     },
-    stop: unsubscribe,
+    rpc: {
+      'ui.withdraw-here': ({ request }, { principal }) => {
+        if (principal.key === undefined || principal.name !== platform.node.highRiskRequest(request).requester)
+          throw new Fault('RN-MESH-131', 'only its requester may withdraw a request', {
+            next: 'An admin can deny it.',
+          });
+        return platform.node.approvals.cancel(request).then(() => null);
+      },
+    },
+    stop: () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    },
   };
 }
 

@@ -13,8 +13,8 @@ export interface Decision {
 
 export interface Session {
   readonly client: ApiCaller<ClientOptions>;
-  /** Such as `ada (admin)`. */
-  readonly operatorText: string;
+  /** Undefined on a node's own socket. */
+  readonly operator: { readonly name: string; readonly role: string } | undefined;
   /** The role with which the session calls this method. */
   roleFor(method: string): Role;
   status(): Promise<StatusAnswer>;

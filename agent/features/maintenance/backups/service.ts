@@ -128,10 +128,14 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         registry
           .schedules()
           .filter(({ author, host }) => dependsOn(author, holder) || host === holder.node)
-          .map(({ path, hostName }) => ({
-            what: `the backup to ${path} on ${hostName}`,
+          .map(({ host, hostName, author: _, ...settings }) => ({
+            what: `the backup to ${settings.path} on ${hostName}`,
             ends: true,
             next: 'Schedule it again with `robonet backup run FOLDER --on NODE --every 1d`.',
+            adoption: {
+              method: 'backups.schedule' as const,
+              input: { ...settings, ...(host !== ANY_NODE && { node: host }) },
+            },
           })),
       'backups.list': () => registry.list(),
       'backups.apps': apps,

@@ -197,7 +197,8 @@ export class Authorship {
   dependants(holder: Holder): Dependant[] {
     const stored = storedIn(this.#platform);
     const ends = stored !== undefined && dependsOn(stored.author, holder) && sendsAnything(stored.settings);
-    return ends ? [{ what: 'the delivery of alerts', ends, next: 'robonet alerts adopt' }] : [];
+    const adoption = { method: 'alerts.adopt', input: {} } as const;
+    return ends ? [{ what: 'the delivery of alerts', ends, next: 'robonet alerts adopt', adoption }] : [];
   }
 
   /** Why neither alerts nor the heartbeat are sent, or null. */

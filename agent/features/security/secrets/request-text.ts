@@ -1,6 +1,12 @@
 import { envelope } from './public/schemas.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
-import { change, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import { change, type Effect, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import { appOfSecret } from './public/app-secrets.ts';
+
+function ofSecret(name: string, effect: Effect): readonly Effect[] {
+  const app = appOfSecret(name);
+  return [app === undefined ? effect : { ...effect, managedApps: [app] }];
+}
 
 export const rules: readonly WriteRule[] = [
   onPut('approved/', envelope, (name, { readers }, { current, nameOf }) => {
@@ -8,9 +14,12 @@ export const rules: readonly WriteRule[] = [
       readers.map(({ aid }) => nameOf(aid)),
       Infinity,
     )}`;
-    return [current(`approved/${name}`) === undefined ? change(text) : loss(`${text}, replacing its value`)];
+    return ofSecret(
+      name,
+      current(`approved/${name}`) === undefined ? change(text) : loss(`${text}, replacing its value`),
+    );
   }),
-  onDelete('approved/', (name) => [loss(`revoke the secret ${name}`)]),
+  onDelete('approved/', (name) => ofSecret(name, loss(`revoke the secret ${name}`))),
   onDelete(
     'nodes/',
     (uses, { after }) => {

@@ -129,14 +129,16 @@ export function start(platform: Platform): Service<'secrets'> {
           });
         return collectReaders(platform, { nodes, areNamed: !all, known });
       },
-      'secrets.set': async ({ name, envelope: sealed, replaces }) => {
+      'secrets.set': async ({ name, envelope: sealed, replaces }, { principal }) => {
         const value = { ...sealed, setAt: clock.now().wall };
         const replaced = replaces.filter((other) => other !== name);
         const reason = `set the secret ${name}${replaced.length === 0 ? '' : ` and revoke ${replaced.join(', ')}`}`;
-        const { request } = await store.requestApproval(
-          { writes: [{ kind: 'put', key: `approved/${name}`, value }, ...replaced.flatMap(deletionOf)] },
-          reason,
-        );
+        const { request } = await store
+          .as(principal)
+          .requestApproval(
+            { writes: [{ kind: 'put', key: `approved/${name}`, value }, ...replaced.flatMap(deletionOf)] },
+            reason,
+          );
         return { request };
       },
       'secrets.revoke': async ({ name }) => {

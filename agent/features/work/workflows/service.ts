@@ -149,6 +149,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
             what: `workflow ${key}`,
             ends: dependsOn(value.author, holder),
             next: `robonet workflow adopt ${key}`,
+            adoption: { method: 'workflows.adopt' as const, input: { name: key } },
           })),
       'workflows.list': ({ name }) => ({
         workflows: registry.list().filter((one) => name === undefined || one.name === name),

@@ -181,7 +181,7 @@ export const vocabulary: Vocabulary = {
         const rows = [
           ...approvals
             .filter(({ phase }) => phase === 'open')
-            .map(({ id, what, by }) => ({ what: `${what}, asked by ${by.name}`, id })),
+            .map(({ id, what, by, requester = by.name }) => ({ what: `${what}, asked by ${requester}`, id })),
           ...requests.map(({ name, fingerprint }) => ({ what: `${name} asks to join`, id: fingerprint })),
           ...(await api.call('workflows.approvals', {})).map(({ run, workflow, message }) => ({
             what: `${workflow} asks: ${message}`,

@@ -9,6 +9,7 @@ import { isPending } from '#mesh/approvals/state.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { cancel, shortId } from './approval.ts';
 import { currentAdmin, sign } from './signing.ts';
+import { requesterText } from '#mesh/approvals/requester.ts';
 
 const CANCEL_WAIT_MS = 10_000;
 
@@ -44,7 +45,10 @@ export async function answerRequest(
       throw new Fault('RN-MESH-074', `request ${shortId(before)} is not waiting for approval`);
     if (!signs && !(await client.call('status', {}, { signal })).self.voter)
       throw new Fault('RN-MESH-074', 'this node is not a voter; run this on a voter');
-    return sayWould(context, `${approves ? 'approve' : 'deny'} the request from ${before.by.name}: ${before.what}`);
+    return sayWould(
+      context,
+      `${approves ? 'approve' : 'deny'} the request from ${requesterText(before)}: ${before.what}`,
+    );
   }
   if (signs)
     await sign(client, admin, 'confirm', before.id, (order, text) => {
@@ -59,7 +63,9 @@ export async function answerRequest(
     : client.call('answer', answer, { signal }));
   output.document('answered', { approves, command: { ...view, what: before.what } });
   output.line(
-    printable(`${approves ? 'approved' : 'denied'}: ${before.what} (${shortId(view)}, requested by ${view.by.name}).`),
+    printable(
+      `${approves ? 'approved' : 'denied'}: ${before.what} (${shortId(view)}, requested by ${requesterText(view)}).`,
+    ),
   );
   if (approves && !signs && view.phase === 'open')
     output.note(`${String(view.given)} of ${String(view.needed)} approvals so far`);

@@ -1,7 +1,7 @@
 /** High-risk commands at the command line: previews them, signs them, shows what they wait for, and cancels them on Ctrl-C. */
 import { existsSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
-import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
+import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -15,6 +15,7 @@ import { commandText, failureWords, nextOf } from './command-words.ts';
 import { compareOrder } from './intent.ts';
 import { missingQuorum, quorumAdvice } from './quorum.ts';
 import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts';
+import { requesterText } from '#mesh/approvals/requester.ts';
 
 const POLL_MS = 100;
 /** Most requests finish within this time and need no progress message. */
@@ -54,6 +55,14 @@ export async function dryRun(
   context.output.line(printable(`Would ${would.join(', then ')}. ${await outlook(client, command, context)}`));
   context.output.document('dry-run', { would });
   return undefined;
+}
+
+/** Calls a method, and has the request that it returns approved. */
+export function approvingCaller(client: AgentClient, context: VerbContext): ApiCaller['call'] {
+  return async (method, input) => {
+    const value = await client.call(method, input, { signal: context.signal });
+    return approved(client, { request: (value as { request?: string } | null)?.request ?? null, value }, context);
+  };
 }
 
 /** Signs the request if the user is an admin, and waits until it is done. Throws if it fails, or if a target reports nothing for `patienceMs`. */
@@ -221,7 +230,7 @@ export function commandTable(commands: readonly CommandView[], dim: (text: strin
   const rows = commands.map((view) => [
     shortId(view),
     commandText(view),
-    printable(view.by.name),
+    printable(requesterText(view)),
     view.targets.length === 0 ? '-' : `${String(view.targets.length)} of ${String(view.members)}`,
     `${String(view.given)} of ${String(view.needed)}`,
     view.phase === 'open'

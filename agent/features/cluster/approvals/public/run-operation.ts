@@ -48,10 +48,17 @@ export async function confirm(signal: AbortSignal): Promise<void> {
     throw new Fault('RN-CLI-001', 'this command needs confirmation, and there is no terminal to ask', {
       next: 'Add --yes.',
     });
+  if (!(await agrees('Continue?', signal))) throw notConfirmed();
+}
+
+export async function agrees(question: string, signal: AbortSignal): Promise<boolean> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D reject the question.
-  const answer = await terminal.question('Continue? [y/N] ', { signal }).catch(() => '');
+  const answer = await terminal.question(`${question} [y/N] `, { signal }).catch(() => undefined);
   terminal.close();
-  if (!/^y(es)?$/i.test(answer.trim()))
-    throw new Fault('RN-CLI-003', 'not confirmed', { effect: 'Nothing was requested.', changedNothing: true });
+  if (answer === undefined) throw notConfirmed();
+  return /^y(es)?$/i.test(answer.trim());
 }
+
+const notConfirmed = (): Fault =>
+  new Fault('RN-CLI-003', 'not confirmed', { effect: 'Nothing was requested.', changedNothing: true });

@@ -10,6 +10,7 @@ import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import { advertisedDevices, advertisedSkills } from '#mesh/node/links/facts-codec.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
+import { requesterText } from '#mesh/approvals/requester.ts';
 
 export const LOG_BEHIND = 'LOG_BEHIND';
 
@@ -455,13 +456,15 @@ function waiting({ requests }: StatusView): readonly Problem[] {
 }
 
 function commands({ approvals, self }: StatusView): readonly Problem[] {
-  return approvals.flatMap(({ id, what, by, asksHere, given, needed, phase, waitingFor }) => {
+  return approvals.flatMap((view) => {
+    const { id, by, asksHere, given, needed, phase, waitingFor } = view;
+    const what = view.effects?.flatMap(({ text, isDetail }) => (isDetail === true ? [] : text)).join('; ') ?? view.what;
     const number = id.slice(0, 8);
     if (phase !== 'open' && phase !== 'certified') return [];
     if (asksHere === null || phase !== 'open') {
       const awaited =
         phase === 'open' ? `approval (${String(Math.min(given, needed))} of ${String(needed)} voters)` : waitingFor;
-      const text = `request ${number} (${what}) ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
+      const text = `request ${number}${view.requester === undefined ? '' : ` of ${view.requester}`} (${what}) ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
       const cancel = remedy('dismisses', `requests cancel ${number}`, ['approvals.cancel', { request: id }], {
         role: 'local',
         node: by.name,
@@ -476,7 +479,7 @@ function commands({ approvals, self }: StatusView): readonly Problem[] {
       problem(
         'APPROVAL_WANTED',
         'warning',
-        `${by.name} wants to ${what} (${String(given)} of ${String(needed)} approvals)`,
+        `${requesterText(view)} wants to ${what} (${String(given)} of ${String(needed)} approvals)`,
         advise`Run ${deny} or ${approve}: ${asksHere.join('; ')}.`,
       ),
     ];

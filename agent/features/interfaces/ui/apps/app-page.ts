@@ -15,6 +15,7 @@ import { editActions } from './edits.ts';
 import { confirmedState, readFacts, troubleOf } from './facts.ts';
 import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
 import { versionWord } from '#agent/features/deploy/services/public/state-words.ts';
+import { reserveAction } from '../device-actions.ts';
 
 export async function appPage(request: PanelRequest & Snapshot, name: string): Promise<Blocks> {
   const { api } = request;
@@ -34,6 +35,7 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
     stopOrStartAction(api, app),
     replicas === 0 ? removeAction(app) : restartAction(api, app),
     ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app, deployment)]),
+    await reserveAction(api, name),
   ];
   return [
     { kind: 'notices', notices: noticesOf(request, app, deployment) },

@@ -60,7 +60,7 @@ export function pasteAction(api: ApiCaller): Action {
   }));
 }
 
-export function updateAction(api: ApiCaller, { name }: ServiceView): Action {
+export function updateAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>): Action {
   const request = { name, target: { kind: 'update' } } as const;
   return deployAction(api, { label: 'Update', input: request }, () => ({
     request,

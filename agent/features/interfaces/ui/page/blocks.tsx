@@ -8,7 +8,7 @@ import { CellView, Prose } from './cell.tsx';
 import { ChartView } from './chart.tsx';
 import { GraphView } from './graph.tsx';
 import { MapView } from './map.tsx';
-import { NoticeView } from './notice.tsx';
+import { Folded, NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
 import { TableView } from './table.tsx';
 import { UploadButton } from './upload.tsx';
@@ -156,6 +156,7 @@ function Notices({ notices }: { notices: readonly Notice<Button>[] }): JSX.Eleme
           ))}
         </ul>
       )}
+      <Folded lines={notice.details} />
       {notice.link && <LinkButton link={notice.link} />}
       <Buttons buttons={notice.actions} />
     </NoticeView>

@@ -1,8 +1,11 @@
 /** This browser's key. It cannot be exported, and only this origin can use it. */
 import { type Challenge, loginMessage } from '../panels/protocol.ts';
+import { recoveryMessage } from '../codes.ts';
 
 const STORE = 'keys';
 const ENTRY = 'device';
+/** What precedes the seed of an Ed25519 key (RFC 8410). */
+const PKCS8_PREFIX = 'MC4CAQAwBQYDK2VwBCIEIA';
 
 const utf8 = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
 
@@ -12,6 +15,9 @@ function encode(bytes: ArrayBuffer): string {
     .replaceAll('/', '_')
     .replaceAll('=', '');
 }
+
+const decode = (base64url: string): Uint8Array<ArrayBuffer> =>
+  Uint8Array.from(atob(base64url.replaceAll('-', '+').replaceAll('_', '/')), (character) => character.charCodeAt(0));
 
 function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
   return new Promise((resolve, reject) => {
@@ -37,21 +43,29 @@ async function sign({ privateKey }: CryptoKeyPair, message: BufferSource): Promi
   return encode(await crypto.subtle.sign('Ed25519', privateKey, message));
 }
 
-async function publicKeyOf({ publicKey }: CryptoKeyPair): Promise<string> {
+export async function publicKeyOf({ publicKey }: CryptoKeyPair): Promise<string> {
   return encode(await crypto.subtle.exportKey('raw', publicKey));
 }
 
 /** Takes and returns base64url. */
 export async function signMessage(message: string): Promise<string | undefined> {
   const pair = await loadKey();
-  const binary = atob(message.replaceAll('-', '+').replaceAll('_', '/'));
-  return (
-    pair &&
-    sign(
-      pair,
-      Uint8Array.from(binary, (character) => character.charCodeAt(0)),
-    )
-  );
+  return pair && sign(pair, decode(message));
+}
+
+/** Web Crypto need not derive a public key, so this looks for it among those that the mesh knows. */
+export async function keyOfCode(code: string, known: readonly string[]): Promise<CryptoKeyPair | undefined> {
+  const seed = new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(recoveryMessage(code))));
+  const encoded = Uint8Array.of(...decode(PKCS8_PREFIX), ...seed);
+  const privateKey = await crypto.subtle.importKey('pkcs8', encoded, 'Ed25519', false, ['sign']);
+  const signature = await crypto.subtle.sign('Ed25519', privateKey, seed);
+  for (const key of known) {
+    const publicKey = await crypto.subtle.importKey('raw', decode(key.replace('rnop1.', '')), 'Ed25519', true, [
+      'verify',
+    ]);
+    if (await crypto.subtle.verify('Ed25519', publicKey, signature, seed)) return { privateKey, publicKey };
+  }
+  return undefined;
 }
 
 /** The code itself is never sent. */

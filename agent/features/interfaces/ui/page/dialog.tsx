@@ -6,7 +6,7 @@ import type { Button, Message, Route } from '../panels/protocol.ts';
 import { noticeOf, post } from './api.ts';
 import { Prose } from './cell.tsx';
 import { FieldView } from './field.tsx';
-import { NoticeView } from './notice.tsx';
+import { Folded, NoticeView } from './notice.tsx';
 
 interface Props {
   route: Route;
@@ -128,6 +128,9 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
                 ))}
               </ul>
             )}
+            {preview.qr && <QrCode rows={preview.qr} />}
+            {preview.code && <pre class="copyable typed-code">{preview.code}</pre>}
+            <Folded lines={preview.details} />
             {preview.warnings?.map((text, index) => (
               <NoticeView key={index} tone="warning" text="" next={text} />
             ))}
@@ -153,5 +156,13 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
         </footer>
       </form>
     </dialog>
+  );
+}
+
+function QrCode({ rows }: { rows: readonly (readonly boolean[])[] }): JSX.Element {
+  return (
+    <svg class="qr" role="img" aria-label="QR code" viewBox={`0 0 ${rows.length} ${rows.length}`}>
+      <path d={rows.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join('')} />
+    </svg>
   );
 }

@@ -15,3 +15,13 @@ export function NoticeView({ tone, text, next, children }: Message & { children?
     </div>
   );
 }
+
+export function Folded({ lines = [] }: { lines: readonly string[] | undefined }): JSX.Element | null {
+  if (lines.length === 0) return null;
+  return (
+    <details class="folded">
+      <summary>Details</summary>
+      <pre>{lines.join('\n')}</pre>
+    </details>
+  );
+}

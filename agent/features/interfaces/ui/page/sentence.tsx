@@ -8,6 +8,7 @@ import { GraphView } from './graph.tsx';
 import { Icon } from './icon.tsx';
 import { NoticeView } from './notice.tsx';
 import { TableView } from './table.tsx';
+import { hrefOf } from './route.ts';
 
 interface State {
   readonly sentence: string;
@@ -35,6 +36,9 @@ export function Sentence({ onRun }: { onRun: () => void }): JSX.Element {
     setText(sentence);
     void request({ sentence }, async () => ({ plan: await post<Plan>('plan', { sentence }) }));
   };
+  useEffect(() => {
+    if (state?.plan?.kind === 'unclear' && state.plan.link) location.hash = hrefOf(state.plan.link);
+  }, [state?.plan]);
   const run = (current: State, plan: string): void => {
     card.current?.focus();
     void request(current, async () => ({
@@ -71,7 +75,7 @@ export function Sentence({ onRun }: { onRun: () => void }): JSX.Element {
           <p id="plan-title" class="summary">
             <Prose text={plan === undefined ? state.sentence : plan.kind === 'plan' ? plan.summary : plan.message} />
           </p>
-          {plan?.kind === 'plan' && <GraphView graph={plan.graph} />}
+          {plan?.kind === 'plan' && plan.graph && <GraphView graph={plan.graph} />}
           <div role="status">
             {isBusy && <NoticeView tone="active" text={plan === undefined ? 'Planning…' : 'Running…'} next="" />}
             {error && <NoticeView tone="critical" text={error.message} next={error.next} />}

@@ -1,12 +1,16 @@
 /** What a browser sees until it has a token or is paired. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { isServedByMesh, noticeOf, pause, post, RequestError, saveToken } from './api.ts';
-import { createKey, offerOf, saveKey } from './device.ts';
+import { isServedByMesh, noticeOf, pause, post, runJob, saveToken } from './api.ts';
+import { createKey, keyOfCode, offerOf, publicKeyOf, saveKey } from './device.ts';
 import { NoticeView } from './notice.tsx';
 import { parseRoute } from './route.ts';
+import { formatCode, lettersOf, RECOVERY_LETTERS } from '../codes.ts';
+import type { Message } from '../panels/protocol.ts';
 
 const CONFIRMATION_POLLS = 600;
+/** Safari on iOS deletes the key of a site that was not visited for a while, but not that of a Home Screen app. */
+const losesKey = 'standalone' in navigator && navigator.standalone === false && navigator.maxTouchPoints > 0;
 
 function Card({ title, children }: { title: string; children: ComponentChildren }): JSX.Element {
   return (
@@ -28,14 +32,7 @@ export function SignIn({ onSaved }: { onSaved: () => void }): JSX.Element {
     onSaved();
     setTimeout(() => setAttempts(attempts + 1), 1_000);
   };
-  if (isServedByMesh())
-    return (
-      <Card title="This device is not paired">
-        <p>
-          Ask an admin to run <code>robonet ui pair</code>. Then scan its QR code, or open its link here.
-        </p>
-      </Card>
-    );
+  if (isServedByMesh()) return <Pairing code="" />;
   return (
     <Card title="Sign in to roboNet">
       <form onSubmit={submit}>
@@ -55,41 +52,69 @@ export function SignIn({ onSaved }: { onSaved: () => void }): JSX.Element {
   );
 }
 
+/** `code` is from a link. Without one, it is typed. */
 export function Pairing({ code }: { code: string }): JSX.Element {
-  const [error, setError] = useState<unknown>();
-  useEffect(() => void pair(code).then(() => location.reload(), setError), [code]);
+  const [typed, setTyped] = useState(code);
+  const [message, setMessage] = useState<Message>();
+  const start = (event?: Event): void => {
+    event?.preventDefault();
+    setMessage({ tone: 'active', text: 'Waiting for the pairing to be confirmed…', next: '' });
+    pair(typed === code ? code : formatCode(lettersOf(typed))).then(
+      () => location.reload(),
+      (error: unknown) => setMessage(noticeOf(error)),
+    );
+  };
+  useEffect(() => {
+    history.replaceState(null, '', '#/');
+    if (code !== '' && !losesKey) start();
+  }, []);
   return (
-    <Card title="Pairing this device">
-      <div role="status">
-        {error === undefined ? (
-          <p>
-            Waiting for <code>robonet ui pair</code> to confirm it…
-          </p>
-        ) : (
-          <NoticeView {...noticeOf(error)} />
-        )}
-      </div>
-      {error !== undefined && <a href="./">Go to the start page</a>}
+    <Card title={code === '' ? 'This device is not paired' : 'Pairing this device'}>
+      {losesKey && (
+        <NoticeView
+          tone="warning"
+          text="Safari forgets this pairing if you stay away for a while."
+          next="To keep it, copy the code, tap Share and Add to Home Screen, and sign in from the new icon."
+        />
+      )}
+      <form onSubmit={start}>
+        <p>An admin gets a code for you under Devices. Your printed sign-in code works too.</p>
+        <label>
+          Code
+          <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} autocomplete="off" required />
+        </label>
+        <div role="status">{message && <NoticeView {...message} />}</div>
+        <button class="primary" disabled={message?.tone === 'active'}>
+          Sign in
+        </button>
+      </form>
+      {message?.tone === 'critical' && code !== '' && <a href="./">Go to the start page</a>}
     </Card>
   );
 }
 
+/** The code's key pairs the browser's own. Where it cannot, as without a quorum, the browser keeps using it. */
+async function recover(code: string, own: CryptoKeyPair): Promise<void> {
+  const printed = await keyOfCode(code, await post<string[]>('recovery-keys', {}));
+  if (printed === undefined) throw new Error('This code is wrong, or was revoked.');
+  await saveKey(printed);
+  const [{ status }] = await Promise.allSettled([runJob('recover', { key: `rnop1.${await publicKeyOf(own)}` })]);
+  if (status === 'fulfilled') await saveKey(own);
+}
+
 async function pair(code: string): Promise<void> {
-  history.replaceState(null, '', '#/');
   const key = await createKey().catch(() => {
-    throw new RequestError(
-      { message: 'This browser cannot make a key.', next: 'Update it, and scan the code again.' },
-      0,
-    );
+    throw new Error('This browser cannot make a key. Update it, and try again.');
   });
+  void navigator.storage?.persist?.();
+  if (lettersOf(code).length === RECOVERY_LETTERS) return recover(code, key);
   // A link with a wrong code must not cost a paired device its key.
   await post('pair', await offerOf(key, code));
   await saveKey(key);
-  void navigator.storage.persist();
   for (let polls = 0; polls < CONFIRMATION_POLLS; polls += 1) {
     const [{ status }] = await Promise.allSettled([post('page', parseRoute(''))]);
     if (status === 'fulfilled') return;
     await pause(1_000);
   }
-  throw new RequestError({ message: 'The pairing was not confirmed.', next: 'Run `robonet ui pair` again.' }, 0);
+  throw new Error('The pairing was not confirmed. Ask for a new code.');
 }

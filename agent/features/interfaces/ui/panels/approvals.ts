@@ -1,10 +1,11 @@
 /** Machines that ask to join, and high-risk requests. */
 import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
-import type { Action, Table } from '#agent/platform/contract/panel.ts';
+import type { Action, Notice, Table } from '#agent/platform/contract/panel.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import { confirmAction } from './add-node.ts';
 import { type CorePanel, type Snapshot, time } from './shared.ts';
+import { requesterText } from '#mesh/approvals/requester.ts';
 
 const REASON = [{ name: 'reason', label: 'Reason', optional: true }];
 
@@ -16,7 +17,7 @@ export const approvalsPanel: CorePanel = {
   id: 'approvals',
   title: 'Approvals',
   badge: waitingCount,
-  async load({ status: { requests, approvals, pending } }) {
+  async load({ status: { requests, approvals, pending }, operator, formatDate }) {
     const others = pending.filter((board) => !requests.some(({ fingerprint }) => fingerprint === board.fingerprint));
     const unjoined: Table = {
       kind: 'table',
@@ -27,15 +28,15 @@ export const approvalsPanel: CorePanel = {
       })),
       empty: '',
     };
+    const notices = approvals.map((view) =>
+      requestNotice(view, view.requester === operator, formatDate(view.expiresAt)),
+    );
     return [
-      waitingMachines(requests),
       {
-        kind: 'table',
-        title: 'High-risk requests',
-        columns: ['Request', 'Command', 'Asked by', "Requester's reason", 'State', 'Expires'],
-        rows: approvals.map(requestRow),
-        empty: 'No request is waiting. `robonet audit` lists earlier ones.',
+        kind: 'notices',
+        notices: notices.length > 0 ? notices : [{ tone: 'good', text: 'No request is waiting.', next: '' }],
       },
+      waitingMachines(requests),
       ...(others.length === 0 ? [] : [unjoined]),
     ];
   },
@@ -75,26 +76,29 @@ function machineRow({ name, fingerprint, address, capabilities, since }: Admissi
   };
 }
 
-function requestRow(view: CommandView): Table['rows'][number] {
-  const { id, what, by, reason, phase, given, needed, waitingFor, expiresAt } = view;
+function requestNotice(view: CommandView, isOwn: boolean, expiry: string): Notice {
+  const { id: request, what, reason, phase, given, needed, waitingFor, effects = [{ danger: '', text: what }] } = view;
+  const main = effects.filter(({ isDetail }) => isDetail !== true).map(({ text }) => text);
   const answer = (label: string, approves: boolean): Action => ({
     label,
     method: 'answer',
-    input: { request: id, approves },
-    confirm: `${label} this request from ${by.name}: ${what}?`,
-    ...(approves ? {} : { fields: REASON, danger: true }),
+    input: { request, approves },
+    confirm: `${label} this request from ${requesterText(view)}?`,
+    ...(approves ? { preview: () => Promise.resolve({ steps: main }) } : { fields: REASON, danger: true }),
   });
+  const withdraw: Action = { label: 'Withdraw', method: 'ui.withdraw', input: { request }, done: 'It is withdrawn.' };
   const isOpen = phase === 'open';
-  const state = isOpen ? `${given} of ${needed} approvals` : waitingFor == null ? 'running' : `waits for ${waitingFor}`;
+  const progress = waitingFor == null ? 'It is running.' : `It waits for ${waitingFor}.`;
   return {
-    cells: [
-      { text: shortId(view), code: true },
-      what,
-      by.name,
-      reason || null,
-      { text: state, tone: isOpen ? 'warning' : 'active' },
-      time(isOpen ? expiresAt : null),
+    tone: isOpen ? 'warning' : 'active',
+    text: `Request from ${requesterText(view)}`,
+    next: isOpen ? `It needs an admin's approval by ${expiry}.` : progress,
+    consequences: main.map((text) => ({ text, next: '' })),
+    details: [
+      ...effects.filter(({ isDetail }) => isDetail).map(({ text }) => text),
+      ...(reason === '' ? [] : [`The requester's reason: ${reason}`]),
+      `Request ${shortId(view)} has ${given} of ${needed} voters.`,
     ],
-    actions: isOpen ? [answer('Approve', true), answer('Deny', false)] : [answer('Stop', false)],
+    actions: isOpen ? [answer('Approve', true), isOwn ? withdraw : answer('Deny', false)] : [answer('Stop', false)],
   };
 }

@@ -98,9 +98,9 @@ export type Plan =
       readonly id: string;
       readonly summary: string;
       readonly changes: boolean;
-      readonly graph: Graph;
+      readonly graph?: Graph;
     }
-  | { readonly kind: 'unclear'; readonly message: string; readonly choices: readonly string[] };
+  | { readonly kind: 'unclear'; readonly message: string; readonly choices: readonly string[]; readonly link?: Link };
 
 export interface Failure {
   readonly error: { readonly message: string; readonly next: string };

@@ -9,6 +9,8 @@ import type { PageBlock } from './protocol.ts';
 
 /** Read once for each page. */
 export interface Snapshot {
+  /** The name of the person or device that looks. Empty for the owner of a node. */
+  readonly operator: string;
   readonly status: StatusAnswer;
   /** The firing ones; undefined if they could not be read. */
   readonly alerts: readonly AlertView[] | undefined;

@@ -160,9 +160,9 @@ async function waitingItems(client: AgentClient, approves: boolean, signal: Abor
   return [
     ...approvals
       .filter(({ phase }) => phase === 'open')
-      .map(({ id, what, by }): Item => ({
+      .map(({ id, what, by, requester = by.name }): Item => ({
         id,
-        label: `${what}, asked by ${by.name}`,
+        label: `${what}, asked by ${requester}`,
         action: { kind: 'request', request: id, approves },
       })),
     ...steps.map(({ run, step, workflow, message }): Item => ({

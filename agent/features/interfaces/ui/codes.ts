@@ -1,0 +1,17 @@
+/** Codes that a person can type, in Crockford's base 32. The browser uses this file too. */
+export const CODE_LETTERS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+/** Every member can read a code's digest or public key, so both lengths must withstand guessing offline. */
+export const PAIRING_LETTERS = 16;
+export const RECOVERY_LETTERS = 28;
+
+export const lettersOf = (typed: string): string =>
+  typed
+    .toUpperCase()
+    .replace(/[^\dA-Z]/g, '')
+    .replaceAll('O', '0')
+    .replace(/[IL]/g, '1');
+
+export const formatCode = (letters: string): string => letters.replace(/.{4}(?=.)/g, '$&-');
+
+/** Its SHA-256 is the seed of the code's Ed25519 key. */
+export const recoveryMessage = (code: string): string => `robonet-sign-in-code\0${code}`;

@@ -1,0 +1,127 @@
+/** The buttons that give and end access. */
+import { hash } from 'node:crypto';
+import { encode } from 'uqr';
+import type { OperatorView } from '#agent/features/cluster/approvals/contract.ts';
+import { adoptAll, dependantsOf } from '#agent/features/cluster/approvals/public/dependants.ts';
+import type { Dependant } from '#agent/platform/authority/dependants.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
+import { hex } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { parsePublicKey } from '#mesh/driver/operator-key.ts';
+import { lettersOf, RECOVERY_LETTERS } from './codes.ts';
+import { DEVICE_ROLES, RIGHTS, roleNamed } from './device-roles.ts';
+import { errors } from './errors.ts';
+import * as pairing from './public/pairing.ts';
+
+const TIMELINE_LINES = 1_000;
+
+export function pairAction(api: ApiCaller): Action {
+  const nameIn = ({ name = '' }: Values): Promise<string> =>
+    pairing.freeName(
+      api,
+      name
+        .trim()
+        .replace(/\s+/g, '-')
+        .replace(/^-+|[^\p{L}\p{N}_-]/gu, '')
+        .slice(0, 40) || 'phone',
+    );
+  return {
+    label: 'Pair a device',
+    submit: 'Pair',
+    primary: true,
+    method: 'ui.add-device',
+    input: {},
+    fields: [
+      { name: 'name', label: 'Name', value: 'phone' },
+      { name: 'role', label: 'Role', choices: DEVICE_ROLES.map((value) => ({ value, label: value })) },
+    ],
+    async preview(values) {
+      const url = await pairing.pageAddress(api);
+      const code = pairing.newCode();
+      await pairing.openPairing(api, code);
+      const steps = [...pairing.pairingSteps(url), `Then press Pair here, to let ${await nameIn(values)} in.`];
+      const qr = encode(`${url}/#pair=${code}`, { border: 3 }).data;
+      return { id: code, code, qr, steps, warnings: [RIGHTS[roleNamed(values['role'])]] };
+    },
+    async run({ values, plan: code = '', progress, callApproved }) {
+      progress(`Waiting for the device. Its code is ${code}`);
+      const key = await pairing.receiveKey(api, code);
+      const name = await nameIn(values);
+      await pairing.addDevice(callApproved, { name, key, role: roleNamed(values['role']) });
+      return { message: `${name} is paired.` };
+    },
+  };
+}
+
+export function recoveryCodeAction(api: ApiCaller): Action {
+  return {
+    label: 'Print a sign-in code',
+    submit: 'I have saved it',
+    method: 'ui.add-device',
+    input: {},
+    async preview() {
+      const code = pairing.newCode(RECOVERY_LETTERS);
+      return { id: code, code, steps: [pairing.recoveryAdvice(await pairing.pageAddress(api))] };
+    },
+    async run({ plan: code = '', callApproved }) {
+      if (lettersOf(code).length !== RECOVERY_LETTERS) throw new Fault(errors['RN-UI-002'], 'no code was shown');
+      const name = await pairing.freeName(api, 'printed-code');
+      await pairing.addDevice(callApproved, {
+        name,
+        key: pairing.recoveryKeyOf(code),
+        role: 'admin',
+        isRecoveryCode: true,
+      });
+      return { message: `The code works until you revoke ${name}.` };
+    },
+  };
+}
+
+export function revokeAction({ api, formatDate }: PanelRequest, operator: OperatorView): Action {
+  const { name, key } = operator;
+  const list = (): Promise<readonly Dependant[]> => dependantsOf(api, { key: hex(parsePublicKey(key)) }, {});
+  const idOf = (dependants: readonly Dependant[]): string => hash('sha256', JSON.stringify(dependants));
+  const warningOf = ({ what, ends }: Dependant): string =>
+    ends ? `This stops until you take it over: ${what}.` : `You must still change ${what}.`;
+  const choices = [
+    { value: 'yes', label: 'Keep them running' },
+    { value: 'no', label: 'Let me check them later' },
+  ];
+  return {
+    label: 'Revoke',
+    method: 'approvals.revoke-operator',
+    input: operator,
+    danger: true,
+    fields: [{ name: 'keep', label: `The apps, backups and alerts that ${name} set up`, choices }],
+    async preview({ keep }) {
+      const dependants = await list();
+      const kept = dependants.filter(({ adoption }) => keep === 'yes' && adoption !== undefined);
+      const { lines } = await api.call('logs.timeline', { limit: TIMELINE_LINES });
+      const calls = lines.filter(({ text }) => text.startsWith(`METHOD_CALLED: ${name} `)).toReversed();
+      return {
+        id: idOf(dependants),
+        steps: [`${name} loses its access to the mesh.`, ...kept.map(({ what }) => `You take over ${what}.`)],
+        warnings: dependants.filter((each) => !kept.includes(each)).map(warningOf),
+        details: calls.map(({ at, text }) => text.replace('METHOD_CALLED', formatDate(at))),
+      };
+    },
+    async run({ values: { keep }, plan, callApproved }) {
+      const dependants = await list();
+      if (keep === 'yes' && plan !== idOf(dependants))
+        throw new Fault(errors['RN-UI-002'], `what ${name} set up has just changed, and ${name} is not revoked yet`);
+      const left = keep === 'yes' ? await adoptAll(callApproved, dependants) : dependants;
+      await callApproved('approvals.revoke-operator', operator);
+      return {
+        message: [`${name} is revoked.`, ...left.map(warningOf)].join(' '),
+        tone: left.length > 0 ? 'warning' : 'good',
+      };
+    },
+  };
+}
+
+export async function reserveAction(api: ApiCaller, name: string): Promise<Action> {
+  const isOff = (await api.call('ui.status', {})).reserved?.includes(name) === true;
+  const confirm = isOff ? `Let managers change ${name} again?` : `Let only admins change, stop and restore ${name}?`;
+  return { label: isOff ? 'End the reservation' : 'Reserve', method: 'ui.reserve', input: { name, isOff }, confirm };
+}

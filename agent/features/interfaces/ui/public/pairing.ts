@@ -1,0 +1,79 @@
+/** The steps of a pairing, for the command and the page (docs/internals/ui.md#devices). */
+import { createHmac, hash, randomBytes } from 'node:crypto';
+import { checkedOperator } from '#agent/features/cluster/approvals/public/operators.ts';
+import { TRUST_PATH } from '#agent/features/deploy/ingress/public/https.ts';
+import type { ActionContext } from '#agent/platform/contract/panel.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { formatPublicKey } from '#mesh/driver/operator-key.ts';
+import { CODE_LETTERS, formatCode, PAIRING_LETTERS, recoveryMessage } from '../codes.ts';
+import { type DeviceRole, operatorRoleOf } from '../device-roles.ts';
+import { errors } from '../errors.ts';
+import { UI_LIMITS } from '../limits.ts';
+import type { DeviceView } from '../contract.ts';
+
+type Api = ActionContext['api'];
+
+const idOf = (code: string): string => hash('sha256', code, 'base64url');
+
+export function newCode(letters = PAIRING_LETTERS): string {
+  return formatCode(Array.from(randomBytes(letters), (byte) => CODE_LETTERS[byte % CODE_LETTERS.length]).join(''));
+}
+
+export function recoveryKeyOf(code: string): string {
+  return formatPublicKey(createNodeCrypto().signKey(hash('sha256', recoveryMessage(code), 'buffer')).publicKey);
+}
+
+/** Under the mesh's domain, if that has a certificate. */
+export async function pageAddress(api: Api): Promise<string> {
+  const { url } = await api.call('ui.status', {});
+  if (url === null)
+    throw new Fault(errors['RN-UI-003'], 'the web page is off', { next: 'Run `robonet ui enable` first.' });
+  return (await api.call('ingress.list', {})).find(({ links }) => links.includes(url))?.links[0] ?? url;
+}
+
+export function pairingSteps(url: string): readonly string[] {
+  const trust = `On a new device, first install the mesh's certificate from ${url.replace('https:', 'http:')}${TRUST_PATH}`;
+  const scan = `Scan the QR code, or open ${url} and type the code. It works once, within ${formatDuration(UI_LIMITS.pairingMs)}.`;
+  return url.endsWith('.local') ? [trust, scan] : [scan];
+}
+
+export const recoveryAdvice = (url: string): string =>
+  `Print this code or write it down, and keep it safe. Whoever types it at ${url} becomes an admin. It is not shown again.`;
+
+export const openPairing = (api: Api, code: string): Promise<null> => api.call('ui.open-pairing', { id: idOf(code) });
+
+export async function receiveKey(api: Api, code: string, signal?: AbortSignal): Promise<string> {
+  const { key, proof } = await api.call(
+    'ui.await-pairing',
+    { id: idOf(code) },
+    { ...(signal && { signal }), timeoutMs: 0 },
+  );
+  // Every member can read the id, and could offer a key of its own.
+  if (proof !== createHmac('sha256', code).update(key).digest('base64url'))
+    throw new Fault(errors['RN-UI-003'], 'a key was offered by someone who has not seen the code');
+  return key;
+}
+
+/** The device's record has no effect until its key is an operator's, so an interruption leaves it no rights. */
+export async function addDevice(
+  callApproved: ActionContext['callApproved'],
+  { name, ...device }: { name: string; role: DeviceRole; key: string; isRecoveryCode?: boolean },
+): Promise<void> {
+  const operator = checkedOperator(name, operatorRoleOf(device.role), device.key);
+  await callApproved('ui.add-device', device);
+  await callApproved('approvals.add-operator', operator);
+}
+
+export async function freeName(api: Api, wanted: string): Promise<string> {
+  const taken = (await api.call('approvals.operators', {})).map(({ name }) => name);
+  let name = wanted;
+  for (let number = 2; taken.includes(name); number += 1) name = `${wanted}-${number}`;
+  return name;
+}
+
+export function stateOf({ role, isSignedOut, isConfirmed }: DeviceView): 'signed out' | 'unconfirmed' | 'paired' {
+  if (isSignedOut) return 'signed out';
+  return role === 'manager' && isConfirmed === false ? 'unconfirmed' : 'paired';
+}
