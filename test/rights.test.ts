@@ -10,7 +10,8 @@ import * as z from 'zod';
 import { features as builtIn } from '#agent/features.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
-import { addOperator } from '#test/kit/operators.ts';
+import { addOperator, growVoters } from '#test/kit/operators.ts';
+import { DEVICE_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';
 
 const PROBE = { probe: true };
 const STEPS_PER_RUN = 150;
@@ -99,6 +100,7 @@ const phrases = {
 describe('with real agents', { timeout: 240_000 }, () => {
   let mesh: TestAgents;
   const principals = {};
+  const planIds = {};
   const platform = (index = 0) => mesh.agents[index].platform('workflows');
   const attempt = (api, method: string) =>
     specs.get(method).streams === undefined ? api.call(method, PROBE) : Array.fromAsync(api.stream(method, PROBE));
@@ -131,27 +133,19 @@ describe('with real agents', { timeout: 240_000 }, () => {
     );
 
   beforeAll(async () => {
-    mesh = await startAgents(['attic', 'shed'], { features: [...builtIn.map(probed), phrases] });
+    mesh = await startAgents(['attic', 'shed'], { outsiders: ['cellar'], features: [...builtIn.map(probed), phrases] });
     principals.local = platform().authority.ofClient(undefined, undefined);
     for (const role of ['viewer', 'user', 'admin'])
       principals[role] = (await addOperator(mesh, role, role)).principalOn(0);
+    principals.manager = { ...principals.user, deviceMethods: DEVICE_METHODS.manager };
+    principals['admin device'] = { ...principals.admin, deviceMethods: DEVICE_METHODS.admin };
   }, 120_000);
   afterAll(() => mesh.stop());
 
   describe.each(ROLES)('the role %s', (role) => {
     const api = () => platform().as(principals[role]).api;
 
-    it('reaches exactly its methods directly', async () => {
-      expect(await tryAll(api())).toEqual(allowed(role));
-    });
-
-    it('reaches no more through a sentence', async () => {
-      const unary = methods.filter((method) => specs.get(method).streams === undefined);
-      const say = async (sentence: string) =>
-        api().call('language.run', { sentence, confirm: (await api().call('language.plan', { sentence })).id });
-      const found = await reachedBy(() => Promise.all(unary.map((method) => say(sentenceOf(method)).catch(refusal))));
-      expect(found).toEqual(allowed(role).filter((method) => unary.includes(method)));
-    });
+    let plainSteps;
 
     it("gives a stored definition (alert receiver, plugin, worker, key) at most a user's methods, on any node", async () => {
       const author = platform().authority.sign(principals[role], 'subject');
@@ -162,8 +156,11 @@ describe('with real agents', { timeout: 240_000 }, () => {
     });
 
     it.each(['step', 'compensation', 'trigger'])('reaches no more through a workflow %s', async (path) => {
+      plainSteps ??= acceptedSteps(api(), (step) => step);
       const accepted = Object.entries(
-        await acceptedSteps(api(), (step) => (path === 'compensation' ? { sleep: 0, compensate: step } : step)),
+        await (path === 'compensation'
+          ? acceptedSteps(api(), (step) => ({ sleep: 0, compensate: step }))
+          : plainSteps),
       );
       const run = async (name: string, steps) => {
         if (path === 'compensation') steps.fail = { approval: 'never', timeout: 0.001, after: Object.keys(steps) };
@@ -212,5 +209,31 @@ describe('with real agents', { timeout: 240_000 }, () => {
     await expect(platform().api.call('schedule-add', { sentence: 'probe', steps })).rejects.toMatchObject({
       code: 'RN-AGENT-008',
     });
+  });
+
+  describe.each([1, 2, 3])('with %i voters', (voters) => {
+    beforeAll(() => growVoters(mesh, voters), 120_000);
+
+    it.each([...ROLES, 'manager', 'admin device'])(
+      '%s reaches exactly its methods, directly and by sentences',
+      async (who) => {
+        const { role, deviceMethods = [] } = principals[who];
+        const { api } = platform().as(principals[who]);
+        const ofRole = allowed(role);
+        const expected = methods.filter((method) => ofRole.includes(method) || deviceMethods.includes(method));
+        expect(await tryAll(api)).toEqual(expected);
+
+        // Sentences are slow, so each number of voters takes a third of them.
+        const said = methods.filter(
+          (method, index) => specs.get(method).streams === undefined && index % 3 === voters - 1,
+        );
+        const say = async (sentence: string) => {
+          planIds[sentence] ??= (await api.call('language.plan', { sentence })).id;
+          return api.call('language.run', { sentence, confirm: planIds[sentence] });
+        };
+        const found = await reachedBy(() => Promise.all(said.map((method) => say(sentenceOf(method)).catch(refusal))));
+        expect(found).toEqual(expected.filter((method) => said.includes(method)));
+      },
+    );
   });
 });

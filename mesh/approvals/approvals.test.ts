@@ -505,6 +505,24 @@ describe('a voter’s own check', () => {
     ).toBe('refuse');
   });
 
+  test.each([
+    [['ada'], 'ada', false],
+    [THREE, 'ada', true],
+    [THREE, 'bob', false],
+  ])("Q-15: among %j, ada's requests that a person approved at %s count as automatic: %s", (voters, person, counts) => {
+    const log = new ApprovalLog(electorateOf(voters));
+    for (let number = 0; number < LIMITS.approvedPerHourMax; number += 1) {
+      const done = requestOf('ada', quorumSet('reboot', Math.min(2, voters.length)), {}, `${number}`);
+      log.ask(done);
+      log.commit(done, voters.map((voter) => decisionOf(voter, done, true, voter === person)));
+      expect(log.state(done).phase).toBe('done');
+    }
+    const next = requestOf('ada', restartOf('ada'));
+    log.ask(next);
+    const { why } = judgeRequest(log.approvals, log.electorate, log.state(next), knowledge);
+    expect(why.includes('10 were approved in the last hour')).toBe(counts);
+  });
+
   test('Q-15: it asks where many wait, or were approved lately', () => {
     const busy = new ApprovalLog(electorateOf([...THREE, 'dee']));
     for (const name of ['ada', 'bob', 'cy']) busy.ask(requestOf(name, restartOf('cy')));

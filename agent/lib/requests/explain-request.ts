@@ -32,7 +32,8 @@ export function stagedFor({ node }: Pick<Platform, 'node'>, entry: Uint8Array): 
 export async function explainRequest(approver: Approver, view: CommandView): Promise<CommandView> {
   if (view.phase === 'open' && REMOVALS.includes(view.operation)) return withOnlyCopies(approver, view);
   if (view.operation !== 'store-write' || view.phase !== 'open') return view;
-  const effects = (await effectsOfRequest(approver, view.id)).map(({ managedApps: _, ...shown }) => shown);
+  const all = await effectsOfRequest(approver, view.id);
+  const effects = all.map(({ danger, text, isDetail }) => ({ danger, text, ...(isDetail && { isDetail }) }));
   // An approved transaction is no longer staged.
   const latest = approver.node.highRiskRequest(view.id);
   if (latest.phase !== 'open') return latest;

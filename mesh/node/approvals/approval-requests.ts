@@ -221,12 +221,9 @@ export class ApprovalRequests {
       reason,
       basis,
     };
-    return makeRequest(
-      crypto,
-      self.signKey,
-      { ...terms, notAfterIndex: basis + validityEntries(mesh.electorate) },
-      order,
-    );
+    // The leader refuses the full validity while its own disk is behind the basis.
+    const notAfterIndex = basis + Math.floor(0.99 * validityEntries(mesh.electorate));
+    return makeRequest(crypto, self.signKey, { ...terms, notAfterIndex }, order);
   }
 
   /** Whether a user made the request on this node, in this run. */

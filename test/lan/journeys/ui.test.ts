@@ -108,7 +108,7 @@ test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the 
   const phone = (await open(new URL(command.stdout().split('\n')[0]), socket, { ...PHONE, ignoreHTTPSErrors: true }))
     .page;
   await go('Approvals', phone);
-  await shows('High-risk requests', phone);
+  await shows('Waiting machines', phone);
   await shows('admission: token', phone);
   expect(await phone.getByRole('button', { name: /^(Approve|Deny) / }).count()).toBe(0);
   await phone.getByLabel('Question or command').fill('reboot pi-shed');

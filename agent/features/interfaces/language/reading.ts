@@ -89,7 +89,8 @@ export interface Rejection {
   readonly choices: readonly string[];
   /** A prohibition, or a question about a change. */
   readonly isNotAnOrder?: boolean;
-  readonly command?: readonly string[] | undefined;
+  /** The words of the command that does exactly this. */
+  readonly words?: readonly string[] | undefined;
   readonly nodeSet?: NodeSet | undefined;
   /** An unknown word may be a name that could not be loaded. */
   readonly lacksNames?: true;

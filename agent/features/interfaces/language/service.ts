@@ -45,7 +45,7 @@ export function start(platform: Platform): Service<'language'> {
     if (errand === undefined && command === undefined) return { mesh, reading };
     const message = `${errand?.action ?? 'this'} needs a terminal: use \`robonet ${command?.join(' ') ?? 'do'}\``;
     const isWhole = reading.kind === 'graph' && reading.graph.length === 1;
-    return { mesh, reading: { kind: 'refused', message, choices: [], command: isWhole ? command : undefined } };
+    return { mesh, reading: { kind: 'refused', message, choices: [], words: isWhole ? command : undefined } };
   };
   return {
     api: {
@@ -109,7 +109,7 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
 }
 
 function rejectionOf(rejection: Rejection): Interpretation {
-  const { kind, choices, isNotAnOrder, command } = rejection;
+  const { kind, choices, isNotAnOrder, words: command } = rejection;
   const message = messageOf(rejection);
   if (choices.length > 0) return { kind: 'choices', message, choices };
   const reason =

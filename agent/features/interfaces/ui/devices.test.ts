@@ -16,8 +16,10 @@ import { tinyImage } from '#test/lan/stage/container-image.ts';
 import { DeviceSession } from './device-session.ts';
 import { Devices } from './devices.ts';
 import { UI_LIMITS } from './limits.ts';
-import { createKey, loginHeaders, offerOf } from './page/device.ts';
+import { createKey, keyOfCode, loginHeaders, offerOf } from './page/device.ts';
 import { problemNotices } from './panels/problems.ts';
+import { formatCode, lettersOf } from './codes.ts';
+import { pageAddress, pairingSteps, recoveryKeyOf } from './public/pairing.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
 let mesh, attic, server, origin, published, manager, admin;
@@ -93,16 +95,23 @@ async function pair(...words) {
   const offer = await offerOf(keys, code);
   await send('pair', offer);
   expect(await ended).toContain('Paired');
+  return signIn(keys, offer, code);
+}
+
+async function signIn(keys, offer, code) {
   const headers = await loginHeaders(keys, await challenge());
   const post = async (path, input) => (await send(path, input, headers)).json();
   const buttons = async (route) =>
     (await post('page', route)).blocks
       .flatMap((block) => block.rows ?? block.cards ?? block.notices ?? [block])
       .flatMap(({ actions = [] }) => actions);
-  const press = async (route, label, values = {}) => {
+  const press = async (route, label, values = {}, onPlan = vi.fn()) => {
     const { id } = (await buttons(route)).find((button) => button.label === label);
-    const { id: plan } = await post('preview', { route, id, values });
-    let state = await post('action', { route, id, values, plan });
+    const preview = await post('preview', { route, id, values });
+    await onPlan(preview);
+    return follow(await post('action', { route, id, values, plan: preview.id }));
+  };
+  const follow = async (state) => {
     while (state.job) {
       const signed =
         state.sign && (await crypto.subtle.sign('Ed25519', keys.privateKey, Buffer.from(state.sign, 'base64url')));
@@ -119,6 +128,7 @@ async function pair(...words) {
     post,
     buttons,
     press,
+    follow,
     api: new DeviceSession(platform, new Devices(platform), offer.key).client,
   };
 }
@@ -148,6 +158,47 @@ test("a login needs the device's signature of a fresh challenge of this node, fr
   const lifetime = vi.spyOn(UI_LIMITS, 'loginMs', 'get').mockReturnValue(0);
   expect(await statusWith(manager.headers)).toBe(401);
   lifetime.mockRestore();
+});
+
+test("an admin's phone pairs a device by a typed code", async () => {
+  const keys = await createKey();
+  const type = async ({ code }) =>
+    send('pair', await offerOf(keys, formatCode(lettersOf(code.toLowerCase().replaceAll('-', ' ')))));
+  const outcome = await admin.press(
+    { panel: 'devices' },
+    'Pair a device',
+    { name: "Kim's phone", role: 'viewer' },
+    type,
+  );
+  expect(outcome).toEqual({ message: 'Kims-phone is paired.' });
+  expect(await statusWith(await loginHeaders(keys, await challenge()))).toBe(200);
+  expect(await manager.buttons({ panel: 'devices' })).toEqual([]);
+  expect((await attic.robonet(['operator', 'revoke', 'tablet', '--dry-run'])).err).toContain('revoke Kims-phone');
+  await attic.robonet(['operator', 'revoke', 'Kims-phone']);
+});
+
+test('a printed code pairs a new admin until it is revoked', async () => {
+  const onPlan = vi.fn();
+  await admin.press({ panel: 'devices' }, 'Print a sign-in code', {}, onPlan);
+  const [[{ code }]] = onPlan.mock.calls;
+  const keysOf = async (typed) => keyOfCode(typed, await (await send('recovery-keys', {})).json());
+  expect(await keysOf(`${code}0`)).toBeUndefined();
+  const printed = await signIn(await keysOf(code), { key: recoveryKeyOf(code) });
+  await printed.post('sign-out', {});
+
+  const { key } = await offerOf(await createKey(), code);
+  expect((await manager.post('recover', { key })).error.message).toContain('needs the role admin');
+  expect(await printed.follow(await printed.post('recover', { key }))).toEqual({
+    message: 'recovered-phone is paired.',
+  });
+  for (const name of ['printed-code', 'recovered-phone']) await attic.robonet(['operator', 'revoke', name]);
+  expect(await statusWith(printed.headers)).toBe(401);
+});
+
+test('with a domain, pairing uses it and needs no certificate', async () => {
+  const links = ['https://home.example.org', 'https://home.local'];
+  const url = await pageAddress({ call: async (method) => (method === 'ui.status' ? { url: links[1] } : [{ links }]) });
+  expect(pairingSteps(url)).toEqual([expect.stringContaining(`open ${links[0]} and type`)]);
 });
 
 test("a device's key cannot be exported", async () => {
@@ -227,7 +278,9 @@ test("a manager's grant waits even on the only voter, until an admin device sign
   await manager.api.call('services.deploy', { name: 'reader', target: { kind: 'spec', spec } });
   await eventually(async () => expect((await attic.robonet(['events'])).out).toContain('manual approval is needed'));
   const [{ id: request }] = attic.node.status().approvals;
-  expect(await manager.buttons({ panel: 'approvals' })).toEqual([]);
+  expect((await manager.post('page', { panel: 'approvals' })).blocks[0].notices).toMatchObject([
+    { text: 'Request from phone (via attic)', consequences: expect.any(Array), actions: [{ label: 'Withdraw' }] },
+  ]);
   await admin.press({ panel: 'approvals' }, 'Approve');
   await eventually(async () =>
     expect(await attic.client.call('request', { request })).toMatchObject({ phase: 'done', operators: ['tablet'] }),

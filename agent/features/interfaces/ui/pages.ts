@@ -24,7 +24,7 @@ import { formatDate, knownTimeZone } from './panels/dates.ts';
 import { noticeOf, problemNotices } from './panels/problems.ts';
 import { type Button, MORE_PANEL, type Page, type PageBlock, type Route, START_PANEL } from './panels/protocol.ts';
 import { recent } from './recent.ts';
-import type { Session } from './session.ts';
+import { operatorText, type Session } from './session.ts';
 
 /** The browser draws it from the list of panels. */
 const morePanel: CorePanel = { id: MORE_PANEL, title: 'More', load: () => Promise.resolve([{ kind: 'toolbar' }]) };
@@ -74,12 +74,11 @@ export class Pages {
     const blocks = await this.#session.whileReachable(
       this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]),
     );
-    const { operator } = this.#session;
     const { mesh, self, problems } = snapshot.status;
     return {
       mesh: mesh?.name ?? 'No mesh',
       via: self.name,
-      operator: operator === undefined ? 'the owner of this node' : `${operator.name} (${operator.role})`,
+      operator: operatorText(this.#session),
       panels: this.#panels.map((panel) => ({
         id: panel.id,
         title: panel.title,

@@ -28,3 +28,6 @@ export interface Session {
   /** Waits for slow work, but fails as soon as the mesh stops answering. */
   whileReachable<Value>(work: Promise<Value>): Promise<Value>;
 }
+
+export const operatorText = ({ operator }: Session): string =>
+  operator === undefined ? 'the owner of this node' : `${operator.name} (${operator.role})`;

@@ -17,6 +17,7 @@ import { createApplication } from './application.ts';
 import { errors } from './errors.ts';
 import { UI_LIMITS, UI_PORT } from './limits.ts';
 import { CommandSession } from './command-session.ts';
+import { operatorText } from './session.ts';
 
 export async function serveUi(
   invocation: Invocation,
@@ -45,7 +46,7 @@ export async function serveUi(
     output.line(...links);
     output.note(
       printable(
-        `Open this in a browser. Anyone with the address acts as ${session.operatorText}. Ctrl-C stops the server.`,
+        `Open this in a browser. Anyone with the address acts as ${operatorText(session)}. Ctrl-C stops the server.`,
       ),
       ...securityNotes(info),
       ...(env['SSH_CONNECTION'] !== undefined && isLoopback(listen.host)

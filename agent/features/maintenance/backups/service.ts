@@ -6,7 +6,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import { authorOf } from '#agent/features/storage/objects/public/author.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import { type AppBackup, type Destination, fileListing, lastRestore, type Place } from './contract.ts';
+import { type AppBackup, type Destination, fileListing, lastRestore, type Place, scheduleSettings } from './contract.ts';
 import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
@@ -128,13 +128,13 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         registry
           .schedules()
           .filter(({ author, host }) => dependsOn(author, holder) || host === holder.node)
-          .map(({ host, hostName, author: _, ...settings }) => ({
+          .map(({ host, hostName, ...settings }) => ({
             what: `the backup to ${settings.path} on ${hostName}`,
             ends: true,
             next: 'Schedule it again with `robonet backup run FOLDER --on NODE --every 1d`.',
             adoption: {
               method: 'backups.schedule' as const,
-              input: { ...settings, ...(host !== ANY_NODE && { node: host }) },
+              input: { ...scheduleSettings.parse(settings), ...(host !== ANY_NODE && { node: host }) },
             },
           })),
       'backups.list': () => registry.list(),
