@@ -72,6 +72,7 @@ declare module '#core/node/command-line/invocation.ts' {
     pushToTalk: true;
     quiet: true;
     readOnly: true;
+    recovery: true;
     recursive: true;
     renew: true;
     repeatable: true;

@@ -202,9 +202,9 @@ test("with a dead voter, a manager edits, and an admin's phone revokes a device 
   const { id, steps, details } = await action.preview(values);
   expect(steps).toContain('You take over service granted.');
   expect(details.join()).toContain('lost asked to schedule a backup');
-  const run = (plan) => perform(tablet.session, action, { values, plan }, tablet.browser);
-  await expect(run('outdated')).rejects.toThrow('has just changed');
-  expect(await run(id)).toEqual({ message: 'lost is revoked.', tone: 'good' });
+  await lost.api.call('services.apply', { name: 'late', spec: { command: ['true'], replicas: 0 } });
+  const { message } = await perform(tablet.session, action, { values, plan: id }, tablet.browser);
+  expect(message).toBe('lost is revoked. You must still change the authorship of late, which keeps running.');
   expect(await a.client.call('backups.list', {})).toMatchObject([{ schedule: { author: 'tablet', ended: null } }]);
   const { key } = tablet.principalOn(0);
   expect(await a.client.call('services.dependants', { key })).toMatchObject([{ what: 'service granted' }]);

@@ -158,9 +158,7 @@ describe('with real agents', { timeout: 240_000 }, () => {
     it.each(['step', 'compensation', 'trigger'])('reaches no more through a workflow %s', async (path) => {
       plainSteps ??= acceptedSteps(api(), (step) => step);
       const accepted = Object.entries(
-        await (path === 'compensation'
-          ? acceptedSteps(api(), (step) => ({ sleep: 0, compensate: step }))
-          : plainSteps),
+        await (path === 'compensation' ? acceptedSteps(api(), (step) => ({ sleep: 0, compensate: step })) : plainSteps),
       );
       const run = async (name: string, steps) => {
         if (path === 'compensation') steps.fail = { approval: 'never', timeout: 0.001, after: Object.keys(steps) };

@@ -514,7 +514,10 @@ describe('a voter’s own check', () => {
     for (let number = 0; number < LIMITS.approvedPerHourMax; number += 1) {
       const done = requestOf('ada', quorumSet('reboot', Math.min(2, voters.length)), {}, `${number}`);
       log.ask(done);
-      log.commit(done, voters.map((voter) => decisionOf(voter, done, true, voter === person)));
+      log.commit(
+        done,
+        voters.map((voter) => decisionOf(voter, done, true, voter === person)),
+      );
       expect(log.state(done).phase).toBe('done');
     }
     const next = requestOf('ada', restartOf('ada'));

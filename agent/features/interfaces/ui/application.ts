@@ -62,7 +62,7 @@ const click = z.object({
   route,
   id: text,
   values: z.record(z.string(), z.string()).default({}),
-  plan: text.optional(),
+  plan: z.string().optional(),
 });
 
 const LARGE_BODIES = ['preview', 'action', 'upload-complete'];

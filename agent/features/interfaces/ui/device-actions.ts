@@ -81,7 +81,7 @@ export function recoveryCodeAction(api: ApiCaller): Action {
 export function revokeAction({ api, formatDate }: PanelRequest, operator: OperatorView): Action {
   const { name, key } = operator;
   const list = (): Promise<readonly Dependant[]> => dependantsOf(api, { key: hex(parsePublicKey(key)) }, {});
-  const idOf = (dependants: readonly Dependant[]): string => hash('sha256', JSON.stringify(dependants));
+  const idOf = (dependant: Dependant): string => hash('sha256', JSON.stringify(dependant), 'base64url').slice(0, 12);
   const warningOf = ({ what, ends }: Dependant): string =>
     ends ? `This stops until you take it over: ${what}.` : `You must still change ${what}.`;
   const choices = [
@@ -100,17 +100,19 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
       const { lines } = await api.call('logs.timeline', { limit: TIMELINE_LINES });
       const calls = lines.filter(({ text }) => text.startsWith(`METHOD_CALLED: ${name} `)).toReversed();
       return {
-        id: idOf(dependants),
+        id: kept.map(idOf).join(),
         steps: [`${name} loses its access to the mesh.`, ...kept.map(({ what }) => `You take over ${what}.`)],
         warnings: dependants.filter((each) => !kept.includes(each)).map(warningOf),
-        details: calls.map(({ at, text }) => text.replace('METHOD_CALLED', formatDate(at))),
+        details: [
+          `Its actions among the last ${lines.length} events of the reachable nodes:`,
+          ...calls.map(({ at, text }) => text.replace('METHOD_CALLED', formatDate(at))),
+        ],
       };
     },
-    async run({ values: { keep }, plan, callApproved }) {
-      const dependants = await list();
-      if (keep === 'yes' && plan !== idOf(dependants))
-        throw new Fault(errors['RN-UI-002'], `what ${name} set up has just changed, and ${name} is not revoked yet`);
-      const left = keep === 'yes' ? await adoptAll(callApproved, dependants) : dependants;
+    async run({ plan = '', callApproved }) {
+      // What it has changed since the plan is not taken over.
+      const seen = (await list()).map((each) => (plan.includes(idOf(each)) ? each : { ...each, adoption: undefined }));
+      const left = await adoptAll(callApproved, seen);
       await callApproved('approvals.revoke-operator', operator);
       return {
         message: [`${name} is revoked.`, ...left.map(warningOf)].join(' '),

@@ -6,7 +6,14 @@ import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts
 import { authorOf } from '#agent/features/storage/objects/public/author.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import { type AppBackup, type Destination, fileListing, lastRestore, type Place, scheduleSettings } from './contract.ts';
+import {
+  type AppBackup,
+  type Destination,
+  fileListing,
+  lastRestore,
+  type Place,
+  scheduleSettings,
+} from './contract.ts';
 import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
