@@ -4,8 +4,10 @@ import { loadProgram } from './load-program.ts';
 
 const binding = process.send === undefined ? undefined : process.env['ROBONET_BIND'];
 // The colonize role runs the provisioner from this executable. The commands that it starts are `robonet` again.
-const isProvisioner = process.env['ROBONET_PROGRAM'] === 'provision';
+const role = process.env['ROBONET_PROGRAM'];
 delete process.env['ROBONET_PROGRAM'];
-if (isProvisioner) void import('#provisioner/commands/program.ts').then(({ program }) => runProcess(program));
+if (role === 'provision') void import('#provisioner/commands/program.ts').then(({ program }) => runProcess(program));
+else if (role === 'proxy')
+  void import('#agent/features/deploy/ingress/interim-proxy.ts').then(({ serveInterim }) => serveInterim());
 else if (binding === undefined) void loadProgram(processArguments()[0]).then(runProcess);
 else void import('#agent/platform/workloads/ports.ts').then(({ passPort }) => passPort(binding));

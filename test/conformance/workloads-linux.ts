@@ -8,7 +8,8 @@ async function main(host: string): Promise<void> {
   const cases = workloadCases({
     startAgent: () => linuxMachine({ stateDirectory: '/var/lib/robonet', runDirectory: '/run/robonet' }),
     sleep,
-    isReached: async (port) => (await probe({ host, port, timeoutMs: 2_000 })).failure === null,
+    isReached: async (port) =>
+      (await probe({ host, port, http: { path: '/', host }, timeoutMs: 2_000 })).failure === null,
   });
   for (const [name, run] of Object.entries(cases)) {
     console.log(name);

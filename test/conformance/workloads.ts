@@ -141,6 +141,19 @@ export function workloadCases({ startAgent, sleep, isReached }: Subject): Record
       assert.deepEqual([machine.use(PORT_HOLDS).isActive('shop'), await isReached(PORT)], [false, true]);
     },
 
+    async 'port hold: counts the requests of clients, and not those of the agent'() {
+      const holds = machine.use(PORT_HOLDS);
+      assert.equal(await holds.isUnused('shop'), false);
+      for (let round = 0; round < 2; round += 1) {
+        await holds.countTraffic('shop');
+        const host = await manager().addressOf('shop', 'web');
+        const { status } = await manager().probe({ host, port: 8080, http: { path: '/', host }, timeoutMs: 9_000 });
+        assert.deepEqual([status, await holds.isUnused('shop')], [200, true]);
+        await isReached(PORT);
+        assert.equal(await holds.isUnused('shop'), false);
+      }
+    },
+
     async 'service manager: a new agent adopts the app, and stops only its unhealthy container'() {
       assert.deepEqual(await manager().adopt(), ['shop']);
       await ready();

@@ -3,8 +3,9 @@ import { Update } from '#agent/features/deploy/services/update.ts';
 /** For a replica that has no earlier version and no volumes. */
 export function idleUpdate(): Update {
   const parts = {
+    platform: {},
     volumes: { featureFor: () => undefined },
     records: { placementOf: () => ({ proven: [], versions: {} }), definitions: { local: new Map() } },
   };
-  return new Update(parts as never, 'shop', { isActive: false, release: () => undefined } as never);
+  return new Update(parts as never, 'shop', { isActive: () => false, release: () => undefined } as never);
 }

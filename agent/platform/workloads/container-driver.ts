@@ -204,6 +204,9 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const name = this.#find(service, container);
     if (options.oneOff === true) return this.#runOnce(service, name, command, options);
     if (command.length === 0 && options.archive === undefined) throw new Error('give a command');
+    // Podman also copies the files of a container that has exited.
+    const canCopy = options.archive !== undefined && this.#folderOf(service).read(`${name}.pid`) !== undefined;
+    if (!canCopy && !this.#monitorOf(service).isAlive(name)) throw new Error(`container ${name} is not running`);
     return spawnConfined(execInContainer(podmanName(service, name), command, options), true);
   }
 
@@ -301,7 +304,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     if (found !== undefined) return found;
     throw new Error(
       names.length === 0
-        ? `service ${service} has no containers on this node`
+        ? `service ${service} has no containers on this node; it may be starting or moving`
         : `name one of its containers: ${names.join(', ')}`,
     );
   }

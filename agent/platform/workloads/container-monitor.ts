@@ -31,7 +31,7 @@ const LISTENING_MS = 30 * SECOND;
 
 const NAME_PROBLEMS = {
   starting: 'its containers do not resolve each other yet',
-  unhealthy: 'its containers cannot resolve each other',
+  unhealthy: 'its containers cannot resolve each other (a firewall must accept UDP ports 53 and 10053 from podman*)',
   healthy: undefined,
 };
 
@@ -148,7 +148,7 @@ export class ContainerMonitor {
     const parent = invocationOf(unitOf(service));
     const starter = folder.read('waiting') === undefined ? undefined : invocationOf(starterUnit(service));
     const isStarting = starter !== undefined && starter !== '';
-    const alive = containers.map(({ name }) => this.#isAlive(name));
+    const alive = containers.map(({ name }) => this.isAlive(name));
     const ofContainers = containers.map(({ name }, index) => {
       const exit = folder.read(`${name}.exit`);
       return isStarting && exit === undefined
@@ -171,7 +171,7 @@ export class ContainerMonitor {
   }
 
   /** The unit's main process, conmon, outlives the container while Podman cleans up. */
-  #isAlive(name: string): boolean {
+  isAlive(name: string): boolean {
     return existsSync(`/proc/${this.#pidOf(name)}`);
   }
 
@@ -183,7 +183,7 @@ export class ContainerMonitor {
     if (unit['SubState']?.startsWith('auto-restart') === true) return 'restarting';
     const upMs =
       Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
-    if (unit['SubState'] !== 'running' || !this.#isAlive(name)) return 'starting';
+    if (unit['SubState'] !== 'running' || !this.isAlive(name)) return 'starting';
     if (upMs < UPTIME_MS_MIN) {
       clearTimeout(this.#uptimeTimer);
       this.#uptimeTimer = systemClock

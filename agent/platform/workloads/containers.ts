@@ -107,6 +107,8 @@ export interface ContainerEngine {
   restart(service: string, container: string | undefined): Promise<void>;
   /** On the service's private network. Undefined if it has none there. */
   addressOf(service: string, container: string): Promise<string | undefined>;
+  /** The TCP ports on which its containers listen at all addresses of the host's network, in ascending order. */
+  hostPorts(service: string): Promise<readonly number[]>;
   /** Applies them to the running containers. It costs nothing if they are unchanged. */
   setPeers(service: string, peers: readonly Peer[]): Promise<void>;
   /** Closes to sandboxes the unpublished ports of services that release 0.2 started. */

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { PublishedPort } from './container-spec.ts';
 import { readProc } from './processes.ts';
+import { runAsRoot } from './root-script.ts';
 
 type Protocol = 'tcp' | 'udp';
 
@@ -11,6 +12,8 @@ export interface Listener {
   readonly isLoopback: boolean;
   /** Hexadecimal, in little-endian words. */
   readonly address: string;
+  readonly uid: number;
+  readonly inode: string;
 }
 
 /** Ports inside a container that the node publishes. */
@@ -26,18 +29,17 @@ const WAITING = { tcp: '0A', udp: '07' };
 const LOOPBACK = /^(?:(?:0{16}FFFF0000)?\w{6}7F|0{24}01000000)$/;
 
 export function listenersIn(table: string, protocol: Protocol): readonly Listener[] {
-  return [...table.matchAll(new RegExp(`^ *\\d+: (\\w+):(\\w{4}) \\S+ ${WAITING[protocol]} `, 'gm'))].map(
-    ([, address = '', port = '']) => ({
-      port: Number.parseInt(port, 16),
-      protocol,
-      isLoopback: LOOPBACK.test(address),
-      address,
-    }),
-  );
+  return table.split('\n').flatMap((line) => {
+    const [, local = '', , state, , , , uid, , inode = ''] = line.trim().split(/\s+/);
+    if (state !== WAITING[protocol]) return [];
+    const [address = '', hexPort = ''] = local.split(':');
+    const port = Number.parseInt(hexPort, 16);
+    return { port, protocol, isLoopback: LOOPBACK.test(address), address, uid: Number(uid), inode };
+  });
 }
 
 /** `process` is a process ID or `self`. */
-export function listenersOf(process: string): readonly Listener[] {
+export function listenersOf(process: string, protocols: readonly Protocol[] = ['tcp', 'udp']): readonly Listener[] {
   const read = (name: string): string => {
     try {
       return readFileSync(`/proc/${process}/net/${name}`, 'latin1');
@@ -47,7 +49,18 @@ export function listenersOf(process: string): readonly Listener[] {
       throw error;
     }
   };
-  return (['tcp', 'udp'] as const).flatMap((protocol) => listenersIn(read(protocol) + read(`${protocol}6`), protocol));
+  return protocols.flatMap((protocol) => listenersIn(read(protocol) + read(`${protocol}6`), protocol));
+}
+
+/** The TCP ports of a service's containers in the host's network. */
+export async function hostPortsIn(service: string, addresses: 'any' | 'wildcard'): Promise<readonly number[]> {
+  const lines = (await runAsRoot({ script: 'ss -Hltn --cgroup', words: [] })).split('\n');
+  const own = lines.filter((line) => line.includes(`/robonet-container-${service}.`));
+  const socket = addresses === 'any' ? /:(\d+)\s/ : /\s(?:\*|0\.0\.0\.0):(\d+)\s/;
+  return own
+    .flatMap((line) => socket.exec(line)?.[1] ?? [])
+    .map(Number)
+    .sort((a, b) => a - b);
 }
 
 /** The numbers of its TCP and UDP sockets. They are cheap, while each list scans the kernel's table for all namespaces. */

@@ -6,9 +6,11 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
 import { join } from 'node:path';
 import type { PublishedPort } from './container-spec.ts';
+import { tableOf as networkTableOf } from './container-network.ts';
+import { hostPortsIn } from './listening.ts';
 import { runAsRoot } from './root-script.ts';
 import { MINUTE } from '#core/time/time.ts';
-import type { Machine, Port } from '../machine/machine.ts';
+import type { Port } from '../machine/machine.ts';
 import { Semaphore } from '../control/concurrency.ts';
 
 export interface Hold {
@@ -70,36 +72,35 @@ function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gate
 `;
 }
 
+/** The agent's own requests come from the gateway, and a proxy's check of the port carries no data. */
+const counterOf = (service: string, gateway: string): string => `
+add chain ${networkTableOf(service)} received { type filter hook postrouting priority 0; }
+flush chain ${networkTableOf(service)} received
+table ${networkTableOf(service)} {
+  chain received {
+    ip daddr != ${gateway}/24 accept
+    tcp flags & psh == 0 accept
+    ip saddr != ${gateway}/24 meta l4proto != icmp counter
+    ip saddr ${gateway} ct direction reply meta l4proto tcp counter
+  }
+}`;
+
 export interface PortHolds {
   isActive(service: string): boolean;
   /** Call it again as the containers start. Throws if nftables is not usable. */
   apply(service: string, hold: Hold): Promise<void>;
   release(service: string): Promise<void>;
+  /** Counts the data that reaches its private network from now on, also over connections that the app opens. */
+  countTraffic(service: string): Promise<void>;
+  /** Whether that count is zero. It is lost when the whole service stops. */
+  isUnused(service: string): Promise<boolean>;
 }
 
 export const PORT_HOLDS: Port<PortHolds> = {
   name: 'the firewall',
-  deadlines: { apply: 2 * MINUTE, release: 2 * MINUTE },
+  deadlines: { apply: 2 * MINUTE, release: 2 * MINUTE, countTraffic: MINUTE, isUnused: MINUTE },
   linux: ({ runDirectory }) => new NftablesHolds(runDirectory),
 };
-
-/** The hold of one service. */
-export interface PortHold {
-  readonly isActive: boolean;
-  apply(hold: Hold): Promise<void>;
-  release(): Promise<void>;
-}
-
-export function portHoldOf(machine: Machine, service: string): PortHold {
-  const holds = machine.use(PORT_HOLDS);
-  return {
-    get isActive() {
-      return holds.isActive(service);
-    },
-    apply: (hold) => holds.apply(service, hold),
-    release: () => holds.release(service),
-  };
-}
 
 class NftablesHolds implements PortHolds {
   readonly #runDirectory: string;
@@ -119,8 +120,8 @@ class NftablesHolds implements PortHolds {
   apply(service: string, hold: Hold): Promise<void> {
     return this.#inOrder.run(async () => {
       const known = read(this.#markerOf(service)).match(/\d+/g)?.map(Number) ?? [];
-      const hostPorts = [...new Set([...known, ...(hold.usesHostNetwork ? await hostListenersOf(service) : [])])];
-      const rules = rulesOf(service, hold, hostPorts, read(join(this.#runDirectory, 'containers', service, 'gateway')));
+      const hostPorts = [...new Set([...known, ...(hold.usesHostNetwork ? await hostPortsIn(service, 'any') : [])])];
+      const rules = rulesOf(service, hold, hostPorts, this.#gatewayOf(service));
       if (rules === this.#applied.get(service)) return;
       writeFileSync(this.#markerOf(service), hostPorts.join(' '));
       if (hold.published.length > 0 || hold.usesHostNetwork) await runAsRoot({ script: 'nft "$1"', words: [rules] });
@@ -137,16 +138,23 @@ class NftablesHolds implements PortHolds {
     });
   }
 
+  async countTraffic(service: string): Promise<void> {
+    await runAsRoot({ script: 'nft "$1"', words: [counterOf(service, this.#gatewayOf(service))] });
+  }
+
+  async isUnused(service: string): Promise<boolean> {
+    const rules = await runAsRoot({ script: 'nft "list chain $1 received" || true', words: [networkTableOf(service)] });
+    return rules.includes('counter packets 0 ') && !/counter packets [1-9]/.test(rules);
+  }
+
+  #gatewayOf(service: string): string {
+    return read(join(this.#runDirectory, 'containers', service, 'gateway'));
+  }
+
   /** Exists while there may be rules. It lists the ports that were found in the host's network. */
   #markerOf(service: string): string {
     return join(this.#runDirectory, `hold-${service}`);
   }
-}
-
-async function hostListenersOf(service: string): Promise<readonly number[]> {
-  const lines = (await runAsRoot({ script: 'ss -Hltn --cgroup', words: [] })).split('\n');
-  const own = lines.filter((line) => line.includes(`/robonet-container-${service}.`));
-  return own.flatMap((line) => /:(\d+)\s/.exec(line)?.[1] ?? []).map(Number);
 }
 
 const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8').trim() : '');

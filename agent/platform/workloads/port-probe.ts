@@ -1,4 +1,5 @@
 import { get } from 'node:http';
+import { get as getSecure } from 'node:https';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { describeFailure, probePort } from '#mesh/transport/probe.ts';
 import type { ProbeRequest, ProbeResult } from './workloads.ts';
@@ -7,10 +8,12 @@ export async function probe({ host, port, http, timeoutMs }: ProbeRequest): Prom
   if (http === undefined)
     return { failure: describeFailure(await probePort({ host, port }, { connectMs: timeoutMs })) };
   const signal = AbortSignal.timeout(timeoutMs);
-  const options = { host, port, signal, path: http.path, headers: { host: http.host }, agent: false };
+  const headers = { host: http.host, ...(http.isForwarded === true && { 'x-forwarded-for': '127.0.0.1' }) };
+  const options = { host, port, signal, path: http.path, headers, agent: false, rejectUnauthorized: false };
+  const send = http.isTls === true ? getSecure : get;
   try {
     const status = await new Promise<number>((resolve, reject) => {
-      get(options, (response) => resolve(response.resume().statusCode ?? 0)).on('error', reject);
+      send(options, (response) => resolve(response.resume().statusCode ?? 0)).on('error', reject);
     });
     return { failure: null, status };
   } catch (error) {

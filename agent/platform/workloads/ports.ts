@@ -2,22 +2,25 @@
  * Opens listening sockets. The agent's unit may not bind a port below 1024, so a short-lived unit with only that capability binds it and
  * passes the socket back over its standard input.
  */
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { MINUTE } from '#core/time/time.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
 import { selfCommand } from '../host/self-command.ts';
 import type { Port } from '../machine/machine.ts';
 import { PATH } from '../sandbox/sandbox.ts';
-import { systemdRun } from '../sandbox/systemd-run.ts';
+import { systemdRun, type TransientUnit } from '../sandbox/systemd-run.ts';
 
 export interface Binding {
   readonly protocol: 'tcp' | 'udp';
   /** Absent: every address. */
   readonly host?: string | undefined;
   readonly port: number;
+  /** Shares it with a process of the same user that does so too. */
+  readonly reusePort?: boolean;
 }
 export type Bound = Server | Socket;
 
@@ -26,7 +29,10 @@ const BINDER = [
   'NoNewPrivileges=yes',
   'ProtectSystem=strict',
   'ProtectHome=read-only',
-  'RuntimeMaxSec=30',
+  'SystemCallFilter=@system-service',
+  'SystemCallErrorNumber=EPERM',
+  'Slice=-.slice',
+  'CPUWeight=1000',
 ];
 
 export interface ListenerCalls {
@@ -81,10 +87,10 @@ export async function passPort(request: string): Promise<void> {
   );
 }
 
-async function bind({ protocol, host, port }: Binding): Promise<Bound> {
-  const bound = protocol === 'tcp' ? createServer() : createSocket('udp4');
+export async function bind({ protocol, host, port, reusePort = false }: Binding): Promise<Bound> {
+  const bound = protocol === 'tcp' ? createServer() : createSocket({ type: 'udp4', reusePort });
   const listening = once(bound, 'listening');
-  if ('listen' in bound) bound.listen({ port, host });
+  if ('listen' in bound) bound.listen({ port, host, reusePort });
   else bound.bind(port, host);
   await listening.catch((error: unknown) => {
     bound.close();
@@ -93,25 +99,33 @@ async function bind({ protocol, host, port }: Binding): Promise<Bound> {
   return bound;
 }
 
-function bindInUnit(binding: Binding): Promise<Bound> {
-  const variables = { ROBONET_BIND: JSON.stringify(binding), NODE_CHANNEL_FD: '0' };
+async function bindInUnit(binding: Binding): Promise<Bound> {
+  const unit = { description: 'opens a port for roboNet', variables: { ROBONET_BIND: JSON.stringify(binding) } };
+  const [message, handle] = await spawnWithLowPorts(unit, MINUTE / 2).reply;
+  if (handle === undefined) throw Object.assign(new Error('binding failed'), message);
+  return handle as Bound;
+}
+
+/** Runs this build of the program, also if an update has replaced its file. `reply` is its first message and handle. */
+export function spawnWithLowPorts(
+  unit: Pick<TransientUnit, 'name' | 'description' | 'variables'>,
+  runtimeMsMax: number,
+): { readonly child: ChildProcess; readonly reply: Promise<readonly unknown[]> } {
   const [program = '', ...words] = systemdRun({
-    description: 'opens a port for roboNet',
+    ...unit,
     mode: 'attached',
-    properties: BINDER,
-    variables,
-    command: selfCommand(),
+    properties: [...BINDER, `RuntimeMaxSec=${String(runtimeMsMax / SECOND)}`],
+    variables: { ...unit.variables, NODE_CHANNEL_FD: '0' },
+    command: buildIdentity.packaged ? [`/proc/${String(process.pid)}/exe`] : selfCommand(),
   });
   const child = spawn(program, words, { cwd: '/', env: { PATH }, stdio: ['ipc', 'ignore', 'pipe'] });
   let complaint = '';
   child.stderr?.on('data', (bytes) => {
     complaint += String(bytes);
   });
-  return new Promise((resolve, reject) => {
+  const reply = new Promise<readonly unknown[]>((resolve, reject) => {
     child.on('error', reject).once('close', () => reject(new Error(complaint.trim() || 'its unit ended early')));
-    child.once('message', (message, handle) => {
-      if (handle === undefined) return reject(Object.assign(new Error('binding failed'), message));
-      resolve(handle as Bound);
-    });
+    child.once('message', (...received) => resolve(received));
   });
+  return { child, reply };
 }

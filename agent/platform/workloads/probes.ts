@@ -1,33 +1,19 @@
 /** What both drivers find out about a service: who listens on a port, what its folders hold, and how a command ends. */
-import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Execution } from '../sandbox/execution.ts';
 import type { CommandResult, DataFolder } from './workloads.ts';
+import { type Listener, listenersOf } from './listening.ts';
 import { DATA_FOLDERS_SCRIPT } from './shell/scripts.ts';
 
 const OUTPUT_CHARACTERS_MAX = 2_000;
-const LISTEN = '0A';
 /** As /proc/net prints them on a little-endian machine: 0.0.0.0, 127.0.0.1, :: and ::ffff:127.0.0.1. */
 const REACHED_BY_LOOPBACK = /^(?:0+|(?:0{16}FFFF0000)?0100007F)$/;
 
 /** Runs a shell script with root's rights, and returns its output. */
 export type RunAsRoot = (script: string, words: readonly string[]) => Promise<string>;
 
-interface Listener {
-  readonly uid: number;
-  readonly inode: string;
-}
-
-/** The sockets in a /proc/net/tcp table that accept connections to 127.0.0.1 on the port. */
-export function listenersIn(table: string, port: number): readonly Listener[] {
-  return table.split('\n').flatMap((line) => {
-    const [, local = '', , state, , , , uid, , inode = ''] = line.trim().split(/\s+/);
-    const [address = '', hexPort = ''] = local.split(':');
-    return state === LISTEN && Number.parseInt(hexPort, 16) === port && REACHED_BY_LOOPBACK.test(address)
-      ? [{ uid: Number(uid), inode }]
-      : [];
-  });
-}
+export const acceptsLoopback = (listener: Listener, port: number): boolean =>
+  listener.port === port && REACHED_BY_LOOPBACK.test(listener.address);
 
 export class PortOwners {
   readonly #runAsRoot: RunAsRoot;
@@ -45,9 +31,7 @@ export class PortOwners {
     sandboxUid: number | undefined,
     pids: () => readonly number[],
   ): Promise<boolean> {
-    const listeners = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((file) =>
-      existsSync(file) ? listenersIn(readFileSync(file, 'latin1'), port) : [],
-    );
+    const listeners = listenersOf('self', ['tcp']).filter((each) => acceptsLoopback(each, port));
     if (listeners.length === 0) return true;
     if (sandboxUid !== undefined) return listeners.some(({ uid }) => uid === sandboxUid);
     const sockets = listeners.map(({ inode }) => inode).join();

@@ -7,7 +7,8 @@ import { failedFeatureSkill } from '../health/health.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import { eligibility } from './eligibility.ts';
 import { holdingsOf } from './holdings.ts';
-import { listenersIn } from './probes.ts';
+import { listenersIn } from './listening.ts';
+import { acceptsLoopback } from './probes.ts';
 import { ProcessDriver } from './process-driver.ts';
 
 describe('a transient unit', () => {
@@ -112,7 +113,9 @@ test('only sockets that listen for loopback connections count for a port', () =>
     row('0100007F:1F91', '0A', 4),
     row(`${'0'.repeat(32)}:1F90`, '0A', 5),
   ];
-  expect(listenersIn(['  sl  local_address', ...rows].join('\n'), 8080)).toEqual([
+  expect(
+    listenersIn(['  sl  local_address', ...rows].join('\n'), 'tcp').filter((each) => acceptsLoopback(each, 8080)),
+  ).toMatchObject([
     { uid: 1, inode: '771' },
     { uid: 5, inode: '775' },
   ]);

@@ -129,7 +129,7 @@ export interface ProbeRequest {
   readonly host: string;
   readonly port: number;
   /** The path and Host header of a GET request. Without it, the probe only connects. */
-  readonly http?: { readonly path: string; readonly host: string } | undefined;
+  readonly http?: Readonly<{ path: string; host: string; isTls?: boolean; isForwarded?: boolean }> | undefined;
   readonly timeoutMs: number;
 }
 

@@ -8,6 +8,7 @@ import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
 import { BACKUP_DISK } from '#agent/features/maintenance/backups/backup-disk.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import { createMachine, type Port } from '#agent/platform/machine/machine.ts';
+import { INTERIM_PROXY } from '#agent/features/deploy/ingress/interim-proxy.ts';
 import { listenersPort } from '#agent/platform/workloads/ports.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import type { Rng } from '#core/random/random.ts';
@@ -217,10 +218,10 @@ export class SimMachine implements NetworkHost, FakeHost {
 
   publishedPort(port: number): Acceptor | 'dropped' | undefined {
     if (this.workloads.manager.listenerOn(port) === undefined) return undefined;
-    const program = this.workloads.reach(port);
+    const program = this.workloads.reach(port, false);
     return program === undefined
       ? 'dropped'
-      : { owner: this.#kernel, accept: (connection) => program.serve(connection) };
+      : { owner: this.#kernel, accept: (connection) => program.serve(connection, () => this.workloads.reach(port)) };
   }
 
   #within<Result>(process: Process, work: () => Promise<Result>): Promise<Result | undefined> {
@@ -242,6 +243,8 @@ export class SimMachine implements NetworkHost, FakeHost {
     if (port === BACKUP_DISK) return fakeBackupDisk(this);
     if (port === RESTIC) return fakeRestic(this, this.workloads.hostFolders);
     if (port === DISK_USE) return fakeDiskUse(this, this.disk, (name) => this.workloads.manager.end(name, 'killed'));
+    // A simulated agent is no systemd unit.
+    if (port === INTERIM_PROXY) return { isRunning: () => false, isNeeded: async () => false };
     if (port === listenersPort) {
       const sockets = listenersPort.linux(FOLDERS);
       const ready = (name: string): Promise<void> => this.call(`listeners.${name}`, 20, () => undefined);

@@ -38,9 +38,10 @@ export class AppProgram implements Program {
   }
 
   /** Answers one HTTP request with the app's name. */
-  serve(connection: Connection): void {
+  serve(connection: Connection, onRequest: () => void): void {
     const { service } = this.context;
     const respond = (): void => {
+      onRequest();
       const head = `HTTP/1.1 ${this.isHealthy() ? '200 OK' : '500 Error'}\r\nConnection: close`;
       connection.write(Buffer.from(`${head}\r\nContent-Length: ${service.length}\r\n\r\n${service}`));
       connection.end();

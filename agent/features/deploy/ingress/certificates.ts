@@ -18,6 +18,7 @@ interface Loaded {
   readonly kind: KeyKind | 'own';
   /** It is loaded again when this changes. */
   readonly source: string;
+  readonly pair: { readonly cert: string; readonly key: string };
   readonly context: SecureContext;
   /** The hosts of the name that it is valid for. */
   readonly hosts: readonly string[];
@@ -25,7 +26,7 @@ interface Loaded {
   readonly uncovered: readonly string[];
 }
 
-interface Choice extends Pick<Loaded, 'kind' | 'context'> {
+interface Choice extends Pick<Loaded, 'kind' | 'pair' | 'context'> {
   /** False for a name's own certificate that does not cover the host. */
   readonly isValid: boolean;
 }
@@ -59,6 +60,10 @@ export class Certificates {
 
   find(host: string): Choice | undefined {
     return this.#byHost.get(host);
+  }
+
+  list(): readonly (Omit<Choice, 'context'> & { readonly host: string })[] {
+    return [...this.#byHost].map(([host, { kind, pair, isValid }]) => ({ host, kind, pair, isValid }));
   }
 
   /** Whether the name has a certificate of its own. */
@@ -148,6 +153,7 @@ export class Certificates {
     return {
       kind,
       source,
+      pair,
       context: createSecureContext(pair),
       hosts: hosts.filter((host) => isAuthority || first.checkHost(host) !== undefined),
       expiresAt: first.validToDate.getTime(),

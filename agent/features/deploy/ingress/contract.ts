@@ -19,6 +19,8 @@ export const nameView = z.strictObject({
   links: z.array(z.string()),
   node: z.string().nullable().describe('the node that answers for it; null if none can'),
   problems: z.array(z.string()),
+  addressSettings: z.array(z.string()).optional().describe('variables of its service that probably hold its address'),
+  redirects: z.boolean().optional().describe('its HTTP leads to HTTPS once it has a certificate'),
 });
 export type NameView = z.infer<typeof nameView>;
 
@@ -160,11 +162,17 @@ export interface Ingress {
   setPage(page: Page | undefined): void;
   /** The ids of the meshes that this one was restored from. Their nodes lose every name that both have. */
   setFormerMeshes(ids: readonly string[]): void;
+  /** An agent that stops remains one only if it leaves an interim proxy. */
+  isProxy(node: string): boolean;
   linksOf(publication: Publication): string[];
   /** Where a container of this node reaches each published host. An undefined address is this node. */
   hosts(): readonly { readonly host: string; readonly service: string | null; readonly address: string | undefined }[];
   /** Replaces the published services, and the ports that replicas need on this node. */
-  setServices(publications: readonly Publication[], occupied: readonly OccupiedPort[]): void;
+  setServices(
+    publications: readonly Publication[],
+    occupied: readonly OccupiedPort[],
+    addressSettingsOf: (service: string) => string[],
+  ): void;
   /** Throws if something that it newly asks for is taken. */
   check(wanted: Publication): Promise<void>;
   /** Resolves when no proxy has a connection to this node's replica, or after the time limit. */

@@ -17,6 +17,7 @@ import {
 } from './public/publication.ts';
 import { publishedName, publishSpec } from './public/publish-spec.ts';
 import type { Entry } from '#mesh/store/types.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Page } from './contract.ts';
 import { type DomainSettings, domainSettings, type KeyKind, keyKind, localSettings } from './https-records.ts';
 
@@ -51,6 +52,7 @@ export class Directory {
   readonly proxies: FeatureStore<ProxyRecord>;
   services: readonly Publication[] = [];
   occupied: readonly OccupiedPort[] = [];
+  addressSettingsOf: (service: string) => string[] = () => [];
   /** This node's own, which the store may not have yet. Undefined if it is no proxy. */
   own: ProxyRecord | undefined;
   page: Page | undefined;
@@ -90,8 +92,12 @@ export class Directory {
   }
 
   /** An app under a host of the web page could use the keys of paired devices. */
+  get reserved(): readonly string[] {
+    return this.page === undefined ? [] : hostsOf(this.withMeshHost(pageNamed(this.page.name)));
+  }
+
   isReserved(host: string): boolean {
-    return this.page !== undefined && hostsOf(this.withMeshHost(pageNamed(this.page.name))).includes(host);
+    return this.reserved.includes(host);
   }
 
   isOnline(node: string): boolean {
@@ -105,27 +111,15 @@ export class Directory {
   }
 
   publications(): readonly Publication[] {
-    const { members, authority } = this.#platform;
+    const { authority } = this.#platform;
     const added = this.added.local.list('').entries.flatMap(({ key: name, value }): Publication[] => {
       if (!publishedName.safeParse(name).success) return [];
       const { ended } = authority.rightsOf(value.author, subjectOf(name, value));
       const backends = value.on.map((node): Backend => {
-        const state =
-          ended !== null ? 'failing' : members.online().some(({ aid }) => aid === node) ? 'healthy' : 'offline';
+        const state = ended !== null ? 'failing' : this.isOnline(node) ? 'healthy' : 'offline';
         return { node, state, detail: ended === null ? 'offline' : `${ended}; add the name again`, http: value.port };
       });
-      return [
-        {
-          name,
-          service: null,
-          hasHttp: true,
-          ports: [],
-          domains: [],
-          address: undefined,
-          allow: value.allow ?? [],
-          backends,
-        },
-      ];
+      return [{ ...publicationOf(name, { allow: value.allow }, true, backends), service: null }];
     });
     // Two commands at the same moment can take one name. The same one wins on every node: a protected one first.
     const rank = ({ service }: Publication): number => Number(service !== null && isProtected(this.#platform, service));
@@ -151,11 +145,21 @@ export class Directory {
     );
   }
 
-  /** The online proxies. */
+  recordOf(node: string): ProxyRecord | undefined {
+    return this.proxies.local.list(`${node}/proxy`).entries[0]?.value;
+  }
+
+  /** For a short while, the replicas of a node whose agent restarts stay healthy. */
+  isServing({ aid, self, liveness }: NodeView): boolean {
+    const isHealthyThere = ({ node, state }: Backend): boolean => node === aid && state === 'healthy';
+    return self || liveness === 'up' || this.services.some(({ backends }) => backends.some(isHealthyThere));
+  }
+
+  /** The online proxies, with the interim ones. */
   online(): readonly (Candidate & ProxyRecord)[] {
-    return this.#platform.members.online().flatMap((member) => {
-      const record = member.self ? this.own : this.proxies.local.list(`${member.aid}/proxy`).entries[0]?.value;
-      if (record === undefined || hasFailedFeature(member, 'ingress')) return [];
+    return this.#platform.members.list().flatMap((member) => {
+      const record = member.self ? this.own : this.recordOf(member.aid);
+      if (record === undefined || !this.isServing(member) || hasFailedFeature(member, 'ingress')) return [];
       const keys = member.access?.rights.work === true ? record.keys : [];
       return [{ ...record, keys, node: member.aid, isDraining: member.capabilities?.drain !== undefined }];
     });

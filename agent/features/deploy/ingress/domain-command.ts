@@ -18,6 +18,7 @@ import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
 import { plainTokenOf, porkbunKeysOf, tsigKeyOf } from './acme/tokens.ts';
+import { noteHttpsEffects } from './public/https-effects.ts';
 import { errors } from './errors.ts';
 import { awaitView, notServed, resolutionOf } from './https-command.ts';
 import { audienceOf, type DomainSettings, domainSettings } from './https-records.ts';
@@ -40,6 +41,7 @@ export async function setDomain(invocation: Invocation, context: VerbContext): P
   const nodes =
     [invocation.texts('on'), before.domain?.renewers ?? []].find(({ length }) => length > 0) ?? before.keyNodes;
   const readers = await client.call('secrets.readers', { name: DNS_SECRET, nodes }, { signal });
+  await noteHttpsEffects(client, context, settings.domain);
   if (invocation.flag('dryRun')) {
     if (invocation.text('tokenFile') !== undefined) await readToken(invocation, settings, context);
     const steps = [

@@ -5,20 +5,22 @@ import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { listenersPort } from '#agent/platform/workloads/ports.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Certificates } from './certificates.ts';
 import { contract } from './contract.ts';
 import type { Directory, Obstacles } from './directory.ts';
-import { serveDnsTcp, serveDnsUdp, type Zone } from './dns.ts';
+import { Forwarder } from './forwarder.ts';
+import { INTERIM_PROXY, type InterimProxy, type Routes } from './interim-proxy.ts';
 import { FloatingAddress } from './floating-address.ts';
 import { keyKind } from './https-records.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { type Listener, Listeners } from './listeners.ts';
+import type { Listener, Listeners } from './listeners.ts';
 import { MeshKeys } from './mesh-keys.ts';
 import { MulticastNames } from './multicast-names.ts';
 import type { Lan } from './public/lans.ts';
 import { isReserved, Networks } from './networks.ts';
-import { Pool } from './pool.ts';
-import { forwardTcp, forwardUdp } from './port-proxy.ts';
+import type { Pool } from './pool.ts';
 import {
   chooseNode,
   hostsOf,
@@ -31,9 +33,10 @@ import {
   type Publication,
 } from './public/publication.ts';
 import { Reachability } from './reachability.ts';
-import { WebServer } from './web-server.ts';
 
 export const DNS_PORT = 53;
+/** How long after the agent's start a backend may be in each state only because the agent has not heard from it. */
+const UNKNOWN_MS = { healthy: 0, failing: 0, offline: 15 * SECOND, pending: MINUTE };
 
 export class Gateway {
   readonly networks: Networks;
@@ -42,33 +45,36 @@ export class Gateway {
   readonly certificates: Certificates;
   readonly reachability: Reachability;
   readonly listeners: Listeners;
-  readonly pools = new Map<string, Pool>();
+  readonly pools: ReadonlyMap<string, Pool>;
   readonly addresses = new Map<string, FloatingAddress>();
   /** What this node serves. */
   served: readonly Publication[] = [];
   readonly #platform: Platform;
   readonly #directory: Directory;
-  readonly #web: WebServer;
+  readonly #forwarder: Forwarder;
+  readonly #interim: InterimProxy;
+  readonly #startedAt = systemClock.mono();
+  #wanted: readonly Listener[] = [];
+  /** The interim proxy of the earlier agent still serves alone, and that agent's record stands. */
+  #isDeferring = true;
   #isClosed = false;
 
   constructor(platform: Platform, directory: Directory, secrets: Secrets) {
     this.#platform = platform;
     this.#directory = directory;
-    this.listeners = new Listeners(platform.machine.use(listenersPort), () => this.sync());
-    this.networks = new Networks(
-      platform.members,
-      (node) => directory.proxies.local.list(`${node}/proxy`).entries[0]?.value.addresses ?? [],
-    );
+    this.#interim = platform.machine.use(INTERIM_PROXY);
+    this.networks = new Networks(platform.members, (node) => directory.recordOf(node)?.addresses ?? []);
     this.reachability = new Reachability(this.networks);
     this.names = new MulticastNames(() => platform.node.ownStatus().mesh?.id ?? '');
     this.keys = new MeshKeys(platform, directory, secrets);
     this.certificates = new Certificates(platform, secrets, directory, this.keys);
-    this.#web = new WebServer({
-      directory,
-      certificates: this.certificates,
-      networks: this.networks,
-      listeners: this.listeners,
-    });
+    this.#forwarder = new Forwarder(
+      { directory, certificates: this.certificates, networks: this.networks, resolve: this.#resolve.bind(this) },
+      { open: (each) => platform.machine.use(listenersPort).open({ ...each, reusePort: this.#interim.isRunning() }) },
+      () => this.sync(),
+    );
+    this.listeners = this.#forwarder.listeners;
+    this.pools = this.#forwarder.pools;
   }
 
   get servesDns(): boolean {
@@ -95,12 +101,17 @@ export class Gateway {
     const all = this.#directory.publications();
     const isProxy = this.isProxy(all);
     this.served = isProxy ? all.filter((each) => isServedBy(each, self)) : [];
-    this.#updatePools();
-    this.listeners.set([
+    this.#forwarder.route(this.served, self);
+    // A suspected node is often only slow, so its connections stay.
+    const alive = members.list().filter((each) => each.liveness === 'suspect' || this.#directory.isServing(each));
+    for (const pool of this.pools.values()) pool.abortWhere((node) => !alive.some(({ aid }) => aid === node));
+    this.#wanted = [
       ...(isProxy ? this.#webListeners() : []),
       ...this.served.flatMap((each) => this.#listenersOf(each)),
       ...(this.servesDns ? this.#dnsListeners() : []),
-    ]);
+    ];
+    this.#isDeferring &&= this.#interim.isRunning();
+    if (!this.#isDeferring) this.listeners.set(this.#wanted);
     const hasWork = all.length > 0 || this.servesDns || this.#directory.hasHttps;
     this.#directory.own = isProxy && hasWork ? this.#ownRecord() : undefined;
     const repairs = this.#platform.node.ownStatus().mesh?.repairs ?? [];
@@ -111,6 +122,7 @@ export class Gateway {
       );
       const isChosen = (each: Publication): boolean =>
         chooseNode(each, this.#directory.candidates(each, undefined, neighbours)) === self &&
+        !this.#isDeferring &&
         !leavesToRepaired(repairs, each) &&
         !(each.hasHttp && this.listeners.isOpening(HTTP_PORT, 'tcp'));
       return new Map(this.served.map((each) => [`${each.name}.local`, isChosen(each)]));
@@ -123,13 +135,34 @@ export class Gateway {
   async report(): Promise<void> {
     const { own: record, proxies } = this.#directory;
     const key = `${this.#platform.members.self().aid}/proxy`;
-    if (isDeepStrictEqual(proxies.local.get(key)?.value, record)) return;
+    if (this.#interim.isRunning() || isDeepStrictEqual(proxies.local.get(key)?.value, record)) return;
     await (record === undefined ? proxies.delete(key) : proxies.put(key, record));
+  }
+
+  knowsBackends(): boolean {
+    const { services } = this.#directory;
+    const states = services.flatMap(({ backends }) => backends.map(({ state }) => state));
+    const neededMs = services.length === 0 ? UNKNOWN_MS.pending : Math.max(...states.map((state) => UNKNOWN_MS[state]));
+    return systemClock.mono() - this.#startedAt >= neededMs;
+  }
+
+  /** Opens the ports beside the interim proxy, if one runs, and then ends that. */
+  async takeOver(): Promise<void> {
+    if (this.#isClosed || !this.#interim.isRunning()) return;
+    this.#isDeferring = false;
+    this.sync();
+    while (this.#wanted.some(({ port, protocol }) => this.listeners.isOpening(port, protocol)))
+      await systemClock.sleep(SECOND / 10);
+    if (!this.#isClosed) await this.#interim.stop();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#directory.own = undefined;
+    const isRelieved = await this.#leaveInterimProxy().catch((error: unknown) => {
+      this.#platform.log('warning', `names are not served until the agent is back: ${messageOf(error)}`);
+      return false;
+    });
+    if (!isRelieved) this.#directory.own = undefined;
     // The others then take over its names and addresses at once. Without a quorum they do when they find it offline.
     const withdrawn = Promise.race([
       this.report().catch(() => undefined),
@@ -140,8 +173,7 @@ export class Gateway {
       this.names.close(),
       ...[...this.addresses.values()].map((address) => address.want(undefined)),
     ]);
-    this.listeners.close();
-    this.#web.close();
+    this.#forwarder.close();
   }
 
   /** Where a container of this node reaches a name: the node of a replica has its ports too. Undefined: this node. */
@@ -169,26 +201,33 @@ export class Gateway {
     };
   }
 
-  #updatePools(): void {
-    // A suspected node is often only slow, so its connections stay.
-    const alive = new Set(
-      this.#platform.members
-        .list()
-        .flatMap(({ aid, self, liveness }) => (self || liveness === 'up' || liveness === 'suspect' ? [aid] : [])),
-    );
-    for (const publication of this.served) {
-      const pool = this.pools.get(publication.name) ?? new Pool(publication, this.networks);
-      this.pools.set(publication.name, pool);
-      pool.update(publication);
-    }
-    this.#web.set(
-      this.served.flatMap(({ name }) => this.pools.get(name) ?? []),
-      this.#platform.members.self().aid,
-    );
-    for (const [name, pool] of this.pools) {
-      pool.abortWhere((node) => !alive.has(node));
-      if (pool.isIdle && !this.served.some((each) => each.name === name)) this.pools.delete(name);
-    }
+  async #leaveInterimProxy(): Promise<boolean> {
+    const interim = this.#interim;
+    const isNeeded = this.served.some(({ service }) => service !== null) && (await interim.isNeeded());
+    if (isNeeded && !interim.isRunning()) await interim.start(this.#routes(), () => this.listeners.set([]));
+    if (!isNeeded && interim.isRunning()) await interim.stop();
+    return isNeeded;
+  }
+
+  #routes(): Routes {
+    const { members, node } = this.#platform;
+    const directory = this.#directory;
+    const hosts = directory.publications().flatMap(hostsOf);
+    const answers = this.#wanted
+      .filter(({ purpose, protocol }) => purpose === 'dns' && protocol === 'udp')
+      .flatMap(({ host: asked = '' }) =>
+        hosts.map((host) => [`${asked} ${host}`, this.#resolve(host, asked)] as const),
+      );
+    return {
+      mesh: node.ownStatus().mesh?.id ?? '',
+      members: members.list().map((each) => ({ ...each, lanAddresses: directory.recordOf(each.aid)?.addresses ?? [] })),
+      served: this.served,
+      listeners: this.#wanted,
+      certificates: this.certificates.list(),
+      reserved: directory.reserved,
+      announced: this.names.chosen(),
+      dns: Object.fromEntries(answers),
+    };
   }
 
   #webPorts(publication: Publication): readonly Port[] {
@@ -208,41 +247,18 @@ export class Gateway {
   #webListeners(): readonly Listener[] {
     const wanted = this.served.flatMap((each) => [...this.#webPorts(each), ...each.ports]);
     const all: readonly Listener[] = [
-      { purpose: 'http', protocol: 'tcp', port: HTTP_PORT, onConnection: (socket) => this.#web.acceptHttp(socket) },
-      { purpose: 'https', protocol: 'tcp', port: HTTPS_PORT, onConnection: (socket) => this.#web.acceptHttps(socket) },
+      { purpose: 'http', protocol: 'tcp', port: HTTP_PORT },
+      { purpose: 'https', protocol: 'tcp', port: HTTPS_PORT },
     ];
     return all
       .filter((each) => this.#directory.hasHttps || wanted.some((port) => isSamePort(port, each)))
       .filter((each) => this.#occupant(each) === undefined);
   }
 
-  #listenersOf(publication: Publication): readonly Listener[] {
-    const forwarded = publication.ports.flatMap(({ port, protocol }) => {
-      const route = (): readonly [Pool, number] | undefined => this.#routeOf({ port, protocol });
-      const onConnection: Listener['onConnection'] = (socket) => {
-        const found = route();
-        if (found === undefined) socket.destroy();
-        else forwardTcp(...found, socket);
-      };
-      return this.#hostsFor({ port, protocol }).map((host): Listener => ({
-        purpose: 'forward',
-        protocol,
-        host,
-        port,
-        onConnection,
-        onSocket: (socket) => forwardUdp(socket, route),
-      }));
-    });
-    return forwarded.filter((each) => !isWebPort(each) && this.#occupant(each) === undefined);
-  }
-
-  #routeOf({ port, protocol }: Port): readonly [Pool, number] | undefined {
-    for (const { name, ports } of this.served) {
-      const pool = this.pools.get(name);
-      const found = ports.find((each) => each.port === port && each.protocol === protocol);
-      if (pool !== undefined && found !== undefined) return [pool, found.target];
-    }
-    return undefined;
+  #listenersOf({ ports }: Publication): readonly Listener[] {
+    return ports
+      .filter((each) => !isWebPort(each) && this.#occupant(each) === undefined)
+      .flatMap((each) => this.#hostsFor(each).map((host): Listener => ({ ...each, purpose: 'forward', host })));
   }
 
   /** A UDP reply must leave from the address that was asked. Resolvers have port 53 on loopback and on container bridges. */
@@ -260,22 +276,8 @@ export class Gateway {
       this.served.some(({ ports }) => ports.some(({ port }) => port === DNS_PORT))
     )
       return [];
-    return (['udp', 'tcp'] as const).flatMap((protocol) =>
-      this.#hostsFor({ port: DNS_PORT, protocol }).map((host = ''): Listener => {
-        const zone: Zone = {
-          admits: (client) => this.networks.isLocal(client),
-          resolve: (name) => this.#resolve(name, host),
-        };
-        return {
-          purpose: 'dns',
-          protocol,
-          host,
-          port: DNS_PORT,
-          onConnection: (socket) => serveDnsTcp(socket, zone),
-          onSocket: (socket) => serveDnsUdp(socket, zone),
-        };
-      }),
-    );
+    const ports = (['udp', 'tcp'] as const).map((protocol) => ({ port: DNS_PORT, protocol }));
+    return ports.flatMap((each) => this.#hostsFor(each).map((host): Listener => ({ ...each, purpose: 'dns', host })));
   }
 
   /** A client on a VPN may reach no other address than the one that it asked. */
@@ -326,7 +328,9 @@ export class Gateway {
       if (address === undefined) continue;
       const floating = this.addresses.get(address) ?? new FloatingAddress(this.#platform, address, () => this.sync());
       this.addresses.set(address, floating);
-      const candidates = this.#directory.candidates(publication, address);
+      const candidates = this.#directory
+        .candidates(publication, address)
+        .filter(({ node }) => this.#directory.isOnline(node));
       const chosen = chooseNode(publication, candidates);
       const stateOn = (node: string | undefined): string => backends.find((each) => each.node === node)?.state ?? '';
       const isGoodEnough = ['healthy', 'pending'].includes(stateOn(self)) || stateOn(chosen) !== 'healthy';

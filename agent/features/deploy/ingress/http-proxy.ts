@@ -26,7 +26,8 @@ import {
 } from './http-messages.ts';
 import { forwardUpgrade } from './http-upgrade.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import type { Outcome, Pool, Target } from './pool.ts';
+import { type Outcome, OWN_HOST, type Pool, type Target } from './pool.ts';
+import { HTTP_PORT, HTTPS_PORT } from './public/publication.ts';
 import { clientOf } from './port-proxy.ts';
 import { hostOf } from './request-host.ts';
 import type { ResponsePart } from './response-parser.ts';
@@ -144,7 +145,15 @@ export class HttpProxy {
     if (!pool.admits(clientOf(socket))) return refuse(403, 'this name is served only to local networks');
     const send = (target: Target): Promise<Outcome> => {
       const tlsPort = this.#needingTls.has(pool) && isSecure(request) ? tlsPortOf(pool.publication) : undefined;
-      if (tlsPort === undefined) return attempt(pool, port === undefined ? target : { ...target, http: port });
+      if (tlsPort === undefined && port !== undefined) return attempt(pool, { ...target, http: port });
+      if (target.http === undefined && tlsPort === undefined)
+        return Promise.resolve(new Error('it serves no page yet'));
+      if (target.isLoopbackOnly === true && target.host !== OWN_HOST)
+        return attempt(
+          pool,
+          isSecure(request) ? { ...target, http: HTTPS_PORT, serverName: host } : { ...target, http: HTTP_PORT },
+        );
+      if (tlsPort === undefined) return attempt(pool, target.isTls === true ? { ...target, serverName: host } : target);
       return attempt(pool, { ...target, http: tlsPort, serverName: host }).then((outcome) => {
         if (!(outcome instanceof Error)) return outcome;
         this.#needingTls.delete(pool);
@@ -164,7 +173,7 @@ export class HttpProxy {
       const { method = '', socket } = request;
       const isRepeatable = SAFE_METHODS.has(method) && !hasBody(request);
       const connection = ['Connection', isRepeatable ? 'keep-alive' : 'close'];
-      const head = requestHead(request, pool.publication.forwardedFor !== false, connection);
+      const head = requestHead(request, pool.sendsForwardedFor(target), connection);
       // Unlike the response, an unread request also closes if it was pipelined behind another.
       const client: NodeJS.EventEmitter = isRepeatable && request instanceof IncomingMessage ? request : response;
       const mayUseTls = target.serverName === undefined && tlsPortOf(pool.publication) !== undefined;

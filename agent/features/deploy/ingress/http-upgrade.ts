@@ -28,7 +28,7 @@ export function forwardUpgrade(
   backend.once('connect', () => {
     mayRepeat = method === 'GET' && bodyBytes === 0;
     const connection = ['Connection', 'Upgrade', 'Upgrade', headers.upgrade ?? ''];
-    backend.write(requestHead(request, pool.publication.forwardedFor !== false, connection), 'latin1');
+    backend.write(requestHead(request, pool.sendsForwardedFor(target), connection), 'latin1');
     if (bodyBytes > 0) sendBytes(client, backend, bodyBytes);
   });
   return new Promise((resolve) => {

@@ -14,6 +14,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import { noteHttpsEffects } from './public/https-effects.ts';
 import { errors } from './errors.ts';
 import { type HttpsView, keyKind } from './https-records.ts';
 import { checkResolution, type Resolution } from './resolution.ts';
@@ -47,6 +48,7 @@ export async function setLocal(invocation: Invocation, context: VerbContext): Pr
   const client = clientFor(invocation);
   const before = await client.call('ingress.https', {}, { signal });
   const renews = invocation.flag('renew');
+  await noteHttpsEffects(client, context, 'local');
   if (invocation.flag('dryRun')) {
     const making = 'make a certificate for all names in .local and .internal, and redirect their HTTP to HTTPS';
     return sayWould(context, before.local === null || renews ? making : 'show the existing certificate');

@@ -29,6 +29,9 @@ export const INGRESS_LIMITS = {
   reachMs: 5 * SECOND,
   /** How long a stopping agent tries to tell the others that it is no proxy any more. */
   withdrawMs: SECOND,
+  /** How long a restarting agent waits for the interim proxy, and how long that runs at most. */
+  interimStartMs: 10 * SECOND,
+  interimMsMax: 180 * SECOND,
   retryMs: 10 * SECOND,
   /** A node leaves a name alone for this long after it last heard it from a mesh that was restored from its own. */
   replacedMs: DAY,

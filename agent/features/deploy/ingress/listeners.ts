@@ -9,8 +9,11 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 export interface Listener extends Binding {
   /** Listeners with the same purpose, address and port are interchangeable. */
   readonly purpose: 'http' | 'https' | 'dns' | 'forward';
-  readonly onConnection?: (socket: Socket) => void;
-  readonly onSocket?: (socket: UdpSocket) => void;
+}
+
+export interface Handlers {
+  readonly tcp: (socket: Socket) => void;
+  readonly udp?: (socket: UdpSocket) => void;
 }
 
 interface Entry {
@@ -27,11 +30,13 @@ const keyOf = ({ purpose, protocol, host = '', port }: Listener): string =>
 export class Listeners {
   readonly #entries = new Map<string, Entry>();
   readonly #connections = new Set<Socket>();
-  readonly #onChange: () => void;
-  readonly #ports: ListenerCalls;
+  readonly #onChange: (() => void) | undefined;
+  readonly #ports: Pick<ListenerCalls, 'open'>;
+  readonly #handlersOf: (listener: Listener) => Handlers;
 
-  constructor(ports: ListenerCalls, onChange: () => void) {
+  constructor(ports: Pick<ListenerCalls, 'open'>, handlersOf: (listener: Listener) => Handlers, onChange?: () => void) {
     this.#ports = ports;
+    this.#handlersOf = handlersOf;
     this.#onChange = onChange;
   }
 
@@ -70,7 +75,8 @@ export class Listeners {
   }
 
   async #open(key: string, entry: Entry): Promise<void> {
-    const { protocol, host, port, onConnection, onSocket } = entry.listener;
+    const { protocol, host, port } = entry.listener;
+    const { tcp, udp } = this.#handlersOf(entry.listener);
     entry.retryAt = Infinity;
     try {
       const bound = await this.#ports.open({ protocol, host, port });
@@ -78,13 +84,13 @@ export class Listeners {
       Object.assign(entry, { bound, failure: undefined });
       // A failed send or accept concerns one client.
       bound.on('error', () => undefined);
-      if (!(bound instanceof Server)) return onSocket?.(bound);
+      if (!(bound instanceof Server)) return udp?.(bound);
       bound.maxConnections = LIMITS.connectionsMax;
       bound.on('connection', (socket) => {
         socket.allowHalfOpen = true;
         socket.setNoDelay().on('error', () => socket.destroy());
         this.#connections.add(socket.once('close', () => this.#connections.delete(socket)));
-        onConnection?.(socket);
+        tcp(socket);
       });
     } catch (error) {
       // Opening a low port starts a process, so a lasting failure is tried less often.

@@ -50,6 +50,11 @@ export class MulticastNames {
     await Promise.all(opened);
   }
 
+  chosen(): readonly string[] {
+    const all = [...this.#links.values()].flatMap(({ lan }) => [...this.#choice(lan)]);
+    return all.flatMap(([name, isChosen]) => (isChosen && this.holderOf(name) === undefined ? name : []));
+  }
+
   /** The address of another device that answers for the name. */
   holderOf(name: string): string | undefined {
     return [...this.#links.values()].map(({ responder }) => responder.holderOf(name)).find((holder) => holder != null);

@@ -4,7 +4,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { fixedInterfaces, inNetworks, isContainerInterface } from '#core/node/own-interfaces.ts';
 import { isLocalAddress, parseAddress } from '#mesh/membership/address-policy.ts';
-import type { Network } from './pool.ts';
+import { type Network, OWN_HOST } from './pool.ts';
 
 /** Whether an IPv4 address within `cidr` is its first or last, which no host can use. */
 export function isReserved(address: string, cidr: string): boolean {
@@ -19,13 +19,13 @@ export class Networks implements Network {
   addresses: readonly { readonly address: string; readonly isContainer: boolean }[] = [];
   /** Whether a client is a container of this node, or uses loopback. */
   isInternal: (client: string) => boolean = () => false;
-  readonly #members: Platform['members'];
+  readonly #members: Pick<Platform['members'], 'list'>;
   readonly #addressesOf: (node: string) => readonly string[];
   #interfacesText = '';
   #hosts = new Map<string, string>();
   #isNeighbour: (client: string) => boolean = () => false;
 
-  constructor(members: Platform['members'], addressesOf: (node: string) => readonly string[]) {
+  constructor(members: Pick<Platform['members'], 'list'>, addressesOf: (node: string) => readonly string[]) {
     this.#members = members;
     this.#addressesOf = addressesOf;
   }
@@ -42,12 +42,13 @@ export class Networks implements Network {
       return (lan && this.#addressesOf(node).find((each) => lan.contains(each))) ?? host;
     };
     this.#hosts = new Map(
-      this.#members.list().map(({ aid, self, address }) => [aid, self ? '127.0.0.1' : hostOf(aid, address)]),
+      this.#members.list().map(({ aid, self, address }) => [aid, self ? OWN_HOST : hostOf(aid, address)]),
     );
   }
 
-  hostOf(node: string): string | undefined {
-    return this.#hosts.get(node);
+  hostOf(node: string, avoidsLoopback = false): string | undefined {
+    const host = this.#hosts.get(node);
+    return avoidsLoopback && host === OWN_HOST ? this.lans[0]?.address : host;
   }
 
   nameOf(node: string): string {

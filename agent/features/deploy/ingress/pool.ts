@@ -4,13 +4,14 @@ import { inNetworks } from '#core/node/own-interfaces.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { type Backend, holderOf, type Publication } from './public/publication.ts';
 
+export const OWN_HOST = '127.0.0.1';
 const POLL_MS = 50;
 /** A backend that refused a connection is tried last for this long. */
 const AVOID_MS = 5_000;
 
 export interface Network {
   /** Where this node reaches a member. */
-  hostOf(node: string): string | undefined;
+  hostOf(node: string, avoidsLoopback?: boolean): string | undefined;
   nameOf(node: string): string;
   isLocal(client: string): boolean;
 }
@@ -18,7 +19,7 @@ export interface Network {
 export interface Target extends Backend {
   readonly host: string;
   /** Set if the port `http` expects TLS. */
-  readonly serverName?: string;
+  readonly serverName?: string | undefined;
 }
 
 /** Null ends the attempts. An error lets another backend be tried, and `again` also the same one. */
@@ -59,14 +60,17 @@ export class Pool {
   /** The next healthy backend in turn. */
   pick(excluded?: ReadonlySet<string>): Target | undefined {
     const now = systemClock.mono();
-    const usable = this.publication.backends.filter(
+    const { backends } = this.publication;
+    // Two proxies with such a replica each would pass a request back and forth.
+    const own = backends.find((each) => each.isLoopbackOnly === true && this.#network.hostOf(each.node) === OWN_HOST);
+    const usable = (own === undefined ? backends : [own]).filter(
       (each) => each.state === 'healthy' && !this.#isStopping(each.node) && excluded?.has(each.node) !== true,
     );
     const preferred = usable.filter(({ node }) => (this.#avoidedUntil.get(node) ?? 0) <= now);
     const choices = preferred.length > 0 ? preferred : usable;
     this.#turn += 1;
     const backend = choices[this.#turn % choices.length];
-    return backend && { ...backend, host: this.#network.hostOf(backend.node) ?? '' };
+    return backend && { ...backend, host: this.#network.hostOf(backend.node, backend.avoidsLoopback) ?? '' };
   }
 
   /** Tries backends until one attempt ends it. Resolves with null, or with why none could serve. */
@@ -98,6 +102,10 @@ export class Pool {
       this.avoid(target.node);
     }
     return null;
+  }
+
+  sendsForwardedFor({ rejectsForwardedFor = false }: Target): boolean {
+    return this.publication.forwardedFor ?? !rejectsForwardedFor;
   }
 
   avoid(node: string): void {

@@ -1,7 +1,8 @@
 /** Finds names whose backends count as healthy but refuse this proxy, as one that listens only on loopback or behind a firewall does. */
 import { describeFailure, probePort } from '#mesh/transport/probe.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import type { Network, Pool } from './pool.ts';
+import { type Network, OWN_HOST, type Pool } from './pool.ts';
+import { HTTP_PORT } from './public/publication.ts';
 
 interface Result {
   /** What was probed. A success stands until that changes or a client's request fails. */
@@ -31,8 +32,9 @@ export class Reachability {
   }
 
   async #check({ publication: { name, service, ports, backends }, failureCount }: Pool): Promise<Result> {
-    const targets = backends.flatMap(({ node, state, http }) => {
-      const port = http ?? ports.find(({ protocol }) => protocol === 'tcp')?.target;
+    const targets = backends.flatMap(({ node, state, http, isLoopbackOnly = false }) => {
+      const isRelayed = isLoopbackOnly && this.#network.hostOf(node) !== OWN_HOST;
+      const port = isRelayed ? HTTP_PORT : (http ?? ports.find(({ protocol }) => protocol === 'tcp')?.target);
       return state === 'healthy' && port !== undefined ? [{ node, port }] : [];
     });
     const subject = JSON.stringify([targets, failureCount]);

@@ -16,7 +16,7 @@ import { keyKind } from './https-records.ts';
 import { httpsProblems, viewHttps } from './https-views.ts';
 import { Promises } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { certificateSecret, hostsOf } from './public/publication.ts';
+import { certificateSecret, hostsOf, publicationOf } from './public/publication.ts';
 import { DNS_SECRET } from './public/https.ts';
 import type { Renewal } from './renewal.ts';
 import { listNames, listObligations, listProblems } from './views.ts';
@@ -30,9 +30,12 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const sync = (): void => void health.loop('serving published names').run(() => gateway.sync());
   const subscriptions = [store.onChange('', sync), members.onChange(sync), config.onChange(sync)];
   sync();
-  const loading = platform.loop('loading certificates', { every: 2 * SECOND, startNow: true }, () =>
-    gateway.certificates.refresh(gateway.served).then(sync),
-  );
+  const loading = platform.loop('loading certificates', { every: 2 * SECOND, startNow: true }, async () => {
+    const isInformed = gateway.knowsBackends();
+    await gateway.certificates.refresh(gateway.served);
+    sync();
+    if (isInformed) await gateway.takeOver();
+  });
   const wakeOn = [(wake: () => void): (() => void) => store.onChange('', wake)];
   platform.loop("fetching the mesh's certificates", { every: 5 * SECOND, startNow: true, wakeOn }, async () => {
     await gateway.keys.fetch();
@@ -71,7 +74,8 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
 
   return {
     provides: {
-      setServices: (publications, occupied) => {
+      setServices: (publications, occupied, addressSettingsOf) => {
+        directory.addressSettingsOf = addressSettingsOf;
         if (isDeepStrictEqual([publications, occupied], [directory.services, directory.occupied])) return;
         const hasNewName = publications.some(({ name }) => !gateway.pools.has(name));
         Object.assign(directory, { services: publications, occupied });
@@ -86,6 +90,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         sync();
         loading.wake();
       },
+      isProxy: (node) => directory.recordOf(node) !== undefined,
       linksOf: (publication) => gateway.certificates.linksOf(publication),
       hosts: () =>
         directory.publications().flatMap((each) => {
@@ -95,6 +100,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         }),
       check: (wanted) => checkPublication(platform, directory, wanted),
       drain: async (service) => {
+        await gateway.takeOver();
         // A proxy that does not answer must not keep the replica from stopping.
         await Promise.allSettled(
           directory
@@ -144,16 +150,8 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
           requireAdmin(principal, 'a name could open a port of a protected service');
         const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
         const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);
-        await checkPublication(platform, directory, {
-          name,
-          service: null,
-          hasHttp: true,
-          ports: [],
-          domains: [],
-          address: undefined,
-          allow,
-          backends,
-        });
+        const wanted = { ...publicationOf(name, { allow }, true, backends), service: null };
+        await checkPublication(platform, directory, wanted);
         const record = { port, on: nodes.map(({ aid }) => aid), allow };
         if (!dryRun) {
           await directory.added
@@ -199,7 +197,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         if (release) promises.release(address, from + claim);
         return !release && promises.grant(address, from + claim, systemClock.mono());
       },
-      'ingress.probe': (input) => probeHere(platform, directory, gateway, input),
+      'ingress.probe': (input) => gateway.takeOver().then(() => probeHere(platform, directory, gateway, input)),
       'ingress.key': ({ kind, fingerprint }, { from }) => gateway.keys.share(kind, fingerprint, from),
       'ingress.authority': ({ name }) => gateway.certificates.authorityOf(name),
     },

@@ -23,6 +23,8 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
       hosts: [...hostsOf(publication)],
       links: gateway.certificates.linksOf(publication),
       node: node === undefined ? null : gateway.networks.nameOf(node),
+      addressSettings: publication.hasHttp ? directory.addressSettingsOf(publication.service ?? '') : [],
+      redirects: publication.hasHttp && publication.redirect !== false,
       problems: [
         ...problemsOf(publication, directory, gateway),
         ...unreachable(publication, gateway),

@@ -15,7 +15,7 @@ import { clientOf, forwardTcp } from './port-proxy.ts';
 import { peekServerName } from './server-name.ts';
 import { CERTIFICATE_PATH, TRUST_PAGE } from './trust-page.ts';
 
-interface Parts {
+export interface WebParts {
   readonly directory: Pick<Directory, 'authority' | 'page' | 'isReserved'>;
   readonly certificates: Pick<Certificates, 'find'>;
   readonly networks: Pick<Networks, 'isLocal' | 'isInternal' | 'mayBeContainer'>;
@@ -23,14 +23,14 @@ interface Parts {
 }
 
 export class WebServer {
-  readonly #parts: Parts;
+  readonly #parts: WebParts;
   readonly #proxy: HttpProxy;
   readonly #tls: Server;
   #sites = new Map<string, Site>();
   /** By port: the service that publishes port 80 or 443 itself. It gets the hosts that no name has. */
   #defaults = new Map<number, Required<Site> | undefined>();
 
-  constructor(parts: Parts) {
+  constructor(parts: WebParts) {
     this.#parts = parts;
     this.#proxy = new HttpProxy({
       find: (host) => {

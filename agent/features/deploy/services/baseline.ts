@@ -1,9 +1,10 @@
 /** Compares how a new version of containers responds with how the earlier one did. */
-import type { ProbeResult, ProcessState, Workloads } from '#agent/platform/workloads/workloads.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
+import type { ProcessState } from '#agent/platform/workloads/workloads.ts';
+import { mayHavePageOnHost } from './endpoints.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { httpTargetOf, isWorking } from './serving.ts';
+import { isWorking } from './serving.ts';
+import { isPage, type Page, type PageFinder } from './web-page.ts';
 
 export interface Shortfall {
   readonly detail: string;
@@ -11,38 +12,36 @@ export interface Shortfall {
   readonly earlier: 'better' | 'same' | 'unknown';
 }
 
-const isServed = (status: number | undefined): boolean => status !== undefined && status < 500;
-
 export class Baseline {
-  readonly #workloads: Workloads;
-  readonly #service: string;
+  readonly #pages: PageFinder;
   readonly #earlier: ServiceSpec;
   #running: ProcessState | undefined;
-  #page: ProbeResult | undefined;
+  #page: Page | undefined;
 
-  constructor(workloads: Workloads, service: string, earlier: ServiceSpec) {
-    this.#workloads = workloads;
-    this.#service = service;
+  constructor(pages: PageFinder, earlier: ServiceSpec) {
+    this.#pages = pages;
     this.#earlier = earlier;
   }
 
   /** Call it while the earlier version runs. */
   async measure(running: ProcessState): Promise<void> {
     this.#running = running;
-    this.#page = await this.#requestPage(this.#earlier, LIMITS.responseMsMax);
+    this.#page = await this.#pages.find(this.#earlier, await this.#pages.targetsOf(this.#earlier));
   }
 
   async compare(spec: ServiceSpec, { notListening = [] }: ProcessState): Promise<readonly Shortfall[]> {
     const ofPorts = notListening.map(({ name, why }) => ({ detail: why, earlier: this.#listeningOf(name) }));
-    const wasServed = isServed(this.#page?.status);
-    if (this.#page?.status !== undefined && !wasServed) return ofPorts;
+    const before = this.#page;
+    if (before !== undefined && before.status >= 500) return ofPorts;
+    const targets = await this.#pages.targetsOf(spec);
+    const same = targets.filter((each) => each.innerPort === before?.innerPort && each.container === before.container);
     // The longer time keeps a page that was just fast enough from failing its update.
-    const page = await this.#requestPage(spec, wasServed ? LIMITS.healthCommandMsMax : LIMITS.responseMsMax);
-    if (page === undefined || isServed(page.status)) return ofPorts;
-    const detail = page.failure === null ? `GET / returned ${String(page.status)}` : `GET / failed (${page.failure})`;
-    const isSamePort = httpTargetOf(spec)?.port === httpTargetOf(this.#earlier)?.port;
-    if (wasServed && isSamePort) return [...ofPorts, { detail, earlier: 'better' }];
-    return page.status === 503 ? [...ofPorts, { detail, earlier: 'unknown' }] : ofPorts;
+    const page = await this.#pages.find(spec, same.length > 0 ? same : targets, before && LIMITS.healthCommandMsMax);
+    if (page !== undefined && page.status < 500 && (same.length > 0 || isPage(page))) return ofPorts;
+    const detail = page === undefined ? 'GET / got no response' : `GET / returned ${String(page.status)}`;
+    const wasOnHost = before !== undefined && before.container === undefined && isPage(before);
+    if (same.length > 0 || (wasOnHost && mayHavePageOnHost(spec))) return [...ofPorts, { detail, earlier: 'better' }];
+    return page?.status === 503 ? [...ofPorts, { detail, earlier: 'unknown' }] : ofPorts;
   }
 
   #listeningOf(container: string): Shortfall['earlier'] {
@@ -50,19 +49,5 @@ export class Baseline {
     const wasClosed = this.#running?.notListening?.some(({ name }) => name === container) === true;
     if (ports.length === 0 || wasClosed) return 'same';
     return this.#running !== undefined && isWorking(this.#running, container) ? 'better' : 'unknown';
-  }
-
-  /** At the container's own address, which the hold on clients leaves open. */
-  async #requestPage(spec: ServiceSpec, timeoutMs: number): Promise<ProbeResult | undefined> {
-    const target = httpTargetOf(spec);
-    if (target === undefined) return undefined;
-    const { containers, services } = this.#workloads;
-    const http = { path: '/', host: `${spec.publish?.name ?? this.#service}.local` };
-    try {
-      const host = await containers.addressOf(this.#service, target.name);
-      return host === undefined ? undefined : await services.probe({ host, port: target.port, http, timeoutMs });
-    } catch (error) {
-      return { failure: messageOf(error) };
-    }
   }
 }

@@ -31,6 +31,10 @@ const replicaStatus = z.object({
   isLeftRunning: z.boolean().optional().describe('it keeps failing its checks, but a restart could harm it'),
   isServing: z.boolean().optional().describe('it is not healthy, but the containers behind its name work'),
   closedPort: z.string().optional().describe('it is healthy, but nothing listens behind its name'),
+  page: z
+    .object({ port: z.int().min(1).max(65_535), isTls: z.boolean(), rejectsForwardedFor: z.boolean() })
+    .optional()
+    .describe('the port of its node that responds with its web page'),
   isUpdating: z.boolean().optional().describe('its clients are held until an update is committed or undone'),
   isRejected: z.boolean().optional().describe('this version has failed before any client reached it'),
   isInterrupted: z.boolean().optional().describe('it was rejected without being at fault, as after a power cut'),

@@ -18,7 +18,7 @@ import { planImages } from './deployment-images.ts';
 import { hostsFor, nodesFor } from './deployment-placement.ts';
 import { planPrivateValues } from './deployment-private-values.ts';
 import { planSource, type Translation } from './deployment-source.ts';
-import { occupiedBy, publicationFor } from './endpoints.ts';
+import { httpPortsOf, occupiedBy, publicationFor, routeTo, usesHostNetwork } from './endpoints.ts';
 
 async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
   const { volumes } = await acting.api.call('volumes.inventory', {});
@@ -96,7 +96,22 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
     containers: Object.fromEntries(containers),
     generation: current?.generation,
   };
-  return app.isNameOptional ? withoutRefusedName(draft, spec) : spec;
+  const http = app.isNameOptional || spec.publish !== undefined ? loopbackPortOf(spec, current) : undefined;
+  const published = http === undefined ? spec : { ...spec, publish: { ...spec.publish, http } };
+  const wanted = app.isNameOptional ? await withoutRefusedName(draft, published) : published;
+  if (http !== undefined && wanted.publish !== undefined && current?.publish?.http !== http) {
+    const text = `Port ${String(http)} is published only on 127.0.0.1, as for a reverse proxy. Everybody on the LAN will reach it at ${wanted.publish.name ?? name}.local. To keep it private, set \`publish: false\` under x-robonet.`;
+    draft.effects.push({ kind: 'port', level: 'confirm', subject: name, text });
+  }
+  return wanted;
+}
+
+/** The port for the name of an app whose only web ports are on loopback. One that has been private stays so. */
+function loopbackPortOf(spec: ServiceSpec, current: ServiceSpec | undefined): number | undefined {
+  const asksForName = current?.publish === undefined && spec.publish !== undefined;
+  const staysPrivate = current !== undefined && !asksForName && routeTo(current, undefined).isLoopbackOnly !== true;
+  if (staysPrivate || httpPortsOf(spec).length > 0 || usesHostNetwork(spec)) return undefined;
+  return httpPortsOf(spec, (address) => address === '127.0.0.1').find((port) => !isWebPort({ port, protocol: 'tcp' }));
 }
 
 async function withoutRefusedName({ parts, name, by, effects }: Draft, spec: ServiceSpec): Promise<ServiceSpec> {

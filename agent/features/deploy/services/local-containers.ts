@@ -79,8 +79,10 @@ interface Restarter {
   restartContainer(name: string, container: string | undefined): Promise<void>;
 }
 
-const refused = (error: unknown): Fault =>
-  new Fault(errors['RN-SERVICE-002'], messageOf(error), { next: 'Run `robonet service list`.' });
+const refused = (name: string, error: unknown): Fault =>
+  new Fault(errors['RN-SERVICE-002'], messageOf(error), {
+    next: `See \`robonet app list\` and \`robonet app logs ${name}\`. \`robonet app run\` also works while a container is down.`,
+  });
 
 function checkCaller({ platform, permissions }: Parts, name: string, principal: Principal, action: string): void {
   // This node's API has checked it.
@@ -124,7 +126,7 @@ export async function* execInContainer(
   checkCaller(parts, name, principal, 'run commands in it');
   const child = await parts.platform.workloads.containers
     .attach(name, container, command, { user, terminal, oneOff, archive })
-    .catch((error: unknown) => Promise.reject(refused(error)));
+    .catch((error: unknown) => Promise.reject(refused(name, error)));
   if (terminal !== undefined) {
     for await (const item of driveTerminal(child, readTerminalInput(input), signal))
       yield 'code' in item ? item : { stream: 'stdout', ...item };

@@ -17,7 +17,7 @@ import { assignment, type Assignment } from './records.ts';
 import { Replica } from './replica.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
 import { Update } from './update.ts';
-import { portHoldOf } from '#agent/platform/workloads/port-hold.ts';
+import { PORT_HOLDS } from '#agent/platform/workloads/port-hold.ts';
 import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { variablesOn } from './node-selectors.ts';
 import { isGlobal } from './public/versions.ts';
@@ -200,7 +200,7 @@ export class LocalReplicas {
   #add(first: Assignment): void {
     const replica = new Replica(first, {
       supervisor: this.#supervisor,
-      update: new Update(this.#parts, first.name, portHoldOf(this.#parts.platform.machine, first.name)),
+      update: new Update(this.#parts, first.name, this.#parts.platform.machine.use(PORT_HOLDS)),
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),

@@ -15,12 +15,22 @@ import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { isProtected, onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { NodeReport } from './contract.ts';
+import type { NodeReport, ReplicaStatus } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { errors } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { describePort, describeWebPorts, endpointsOf, httpPortOf, occupiedBy, publicationFor } from './endpoints.ts';
+import {
+  addressSettingsOf,
+  describePort,
+  describeWebPorts,
+  endpointsOf,
+  occupiedBy,
+  publicationFor,
+  routeTo,
+  usesHostNetwork,
+} from './endpoints.ts';
 import type { Nodes } from './nodes.ts';
 import type { Records } from './records.ts';
 import { isPrivileged, portsOf } from './public/versions.ts';
@@ -33,7 +43,11 @@ export class Publisher {
   readonly #records: Records;
   readonly #nodes: Nodes;
   readonly #secrets: Secrets;
-  readonly #reports = new Map<string, NodeReport>();
+  readonly #reports = new Map<string, NodeReport['replicas']>();
+  /** By service, the last one that was reported. A name keeps its link while its app starts again. */
+  readonly #pages = new Map<string, ReplicaStatus['page']>();
+  /** By node, when its agent stopped in order. Its replicas keep running meanwhile. */
+  readonly #stoppedAt = new Map<string, number>();
   readonly #asked = new Set<string>();
   readonly #loop: ControlLoop;
   #ingress: Ingress | undefined;
@@ -58,8 +72,7 @@ export class Publisher {
   async check(name: string, spec: ServiceSpec): Promise<void> {
     if (spec.publish === undefined) return;
     const wanted = publicationFor(name, spec);
-    const usesHostNetwork = Object.values(spec.containers ?? {}).some(({ network }) => network === 'host');
-    if (!usesHostNetwork && !wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
+    if (!usesHostNetwork(spec) && !wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
       throw new Fault(errors['RN-SERVICE-002'], `${name} has no port to publish`, {
         next: 'Add --port with the port that it listens on.',
       });
@@ -116,9 +129,9 @@ export class Publisher {
       await this.#ingress?.drain(name);
   }
 
-  linksOf(name: string, spec: ServiceSpec): string[] {
+  linksOf(name: string, spec: ServiceSpec, page = this.#pages.get(name)): string[] {
     if (spec.publish === undefined) return [];
-    const publication = publicationFor(name, spec);
+    const publication = publicationFor(name, spec, page);
     return (
       this.#ingress?.linksOf(publication) ??
       linksOf(publication, this.#secrets.readers(certificateSecret(publication.name)).length > 0)
@@ -165,12 +178,32 @@ export class Publisher {
       this.#asked.add(node);
       void this.#platform.health.loop('asking for the health of published services').run(async () => {
         const report = await reports(node).finally(() => this.#asked.delete(node));
-        if (report !== undefined) this.#reports.set(node, report);
-        else if (!this.#nodes.isOnline(node)) this.#reports.delete(node);
+        if (report !== undefined) this.#onReport(node, report);
+        else if (!this.#nodes.isOnline(node) && !this.#isRestarting(node)) this.#reports.delete(node);
         this.#push();
       });
     }
     return backends.some(({ state }) => state === 'pending') ? STARTING_POLL_MS : LIMITS.scheduleMs;
+  }
+
+  /** A new agent reports its replicas as starting, or not at all, until it has checked them. */
+  #onReport(node: string, { replicas }: NodeReport): void {
+    const earlier = this.#isRestarting(node) ? (this.#reports.get(node) ?? []) : [];
+    const unchecked = earlier.filter(({ name, version, state }) => {
+      const now = replicas.find((each) => each.name === name);
+      const isStarting = now?.state === 'starting' && now.version === version && now.isUpdating !== true;
+      return state === 'healthy' && (now === undefined || isStarting);
+    });
+    if (unchecked.length === 0) this.#stoppedAt.delete(node);
+    this.#reports.set(node, [...unchecked, ...replicas]);
+    for (const { name, page } of replicas) if (page !== undefined) this.#pages.set(name, page);
+  }
+
+  #isRestarting(node: string): boolean {
+    const now = systemClock.mono();
+    if (this.#nodes.find(node)?.liveness === 'stopped' && !this.#stoppedAt.has(node)) this.#stoppedAt.set(node, now);
+    const isRecent = now - (this.#stoppedAt.get(node) ?? -Infinity) < LIMITS.stoppedGraceMs;
+    return isRecent && this.#ingress?.isProxy(node) === true;
   }
 
   #push(): void {
@@ -179,6 +212,8 @@ export class Publisher {
     this.#ingress.setServices(
       this.#publications(),
       assignments.flatMap(({ name, spec }) => occupiedBy(name, spec)),
+      (name) =>
+        this.#records.all().flatMap(({ key, value }) => (key === name ? addressSettingsOf(name, value.spec) : [])),
     );
   }
 
@@ -189,27 +224,27 @@ export class Publisher {
       if (spec.publish === undefined) return [];
       const { versions } = this.#records.placementOf(name);
       const backends = this.#nodes.replicasOf(name).map(({ node, version }): Backend => {
-        const http = httpPortOf({ ...(versions[version] ?? spec), publish: spec.publish }) ?? httpPortOf(spec);
-        if (this.#nodes.find(node)?.liveness === 'suspect')
-          return { node, http, state: 'pending', detail: 'not responding' };
-        if (!this.#nodes.isOnline(node)) return { node, http, state: 'offline', detail: 'offline' };
-        const status = this.#reports.get(node)?.replicas.find((each) => each.name === name);
+        const status = this.#reports.get(node)?.find((each) => each.name === name);
         const isUpdating = status !== undefined && (status.version !== version || status.isUpdating === true);
         // The earlier version serves while the node loads the new images.
-        const earlier = versions[status?.runningVersion ?? ''];
-        if (!isUpdating && earlier?.containers !== undefined)
-          return { node, http: httpPortOf({ ...earlier, publish: spec.publish }), state: 'healthy', detail: 'healthy' };
-        if (isUpdating) return { node, http, state: 'pending', detail: 'being updated', isUpdating };
-        if (status?.isServing === true) return { node, http, state: 'healthy', detail: 'healthy' };
+        const earlier = isUpdating ? undefined : versions[status?.runningVersion ?? ''];
+        const running = { ...(earlier ?? versions[version] ?? spec), publish: spec.publish };
+        const backend = { node, ...routeTo(running, status?.page) };
+        if (this.#nodes.find(node)?.liveness === 'suspect')
+          return { ...backend, state: 'pending', detail: 'not responding' };
+        if (!this.#nodes.isOnline(node) && !this.#isRestarting(node))
+          return { ...backend, state: 'offline', detail: 'offline' };
+        if (isUpdating) return { ...backend, state: 'pending', detail: 'being updated', isUpdating };
+        if (earlier?.containers !== undefined || status?.isServing === true)
+          return { ...backend, state: 'healthy', detail: 'healthy' };
         const { state = 'starting', detail } = status ?? {};
         return {
-          node,
-          http,
+          ...backend,
           state: state === 'healthy' || state === 'failing' ? state : 'pending',
           detail: detail ?? state,
         };
       });
-      return [publicationFor(name, spec, backends)];
+      return [{ ...publicationFor(name, spec, this.#pages.get(name)), backends }];
     });
   }
 }

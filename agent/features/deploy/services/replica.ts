@@ -69,6 +69,8 @@ export class Replica {
   #isServing = false;
   /** The containers behind its name have listened since it was assigned, so their ports are not optional. */
   #hasListened = false;
+  /** Its failures are then kept from the leader, which would stop it for a rollback. */
+  #mayBeMigrating = false;
   #progress = '';
   #failureReportedAt = -Infinity;
   /** The values that the running process got, for its health command. */
@@ -90,18 +92,21 @@ export class Replica {
 
   get status(): ReplicaStatus {
     const { version, spec } = this.assignment;
+    const { page } = this.#host.update.pages;
     const isHealthy = this.#health.status.state === 'healthy';
-    const closedPort = isHealthy ? this.#running && whyFrontendIsClosed(spec, this.#running) : undefined;
+    const closedPort = isHealthy ? this.#running && whyFrontendIsClosed(spec, this.#running, page?.port) : undefined;
     const { version: runningVersion = version, containers, restartsTogether } = this.#running ?? {};
     return {
       version,
       ...(runningVersion !== version && runningVersion !== PARTLY_STOPPED && { runningVersion }),
       ...this.#health.status,
+      ...(this.#mayBeMigrating && { failures: 0, earlyFailures: 0, isLeftRunning: true }),
       ...this.#health.waitAt(systemClock.mono()),
       ...this.#host.update.statusOf(version),
       ...this.#usage?.figures,
       ...(this.#isServing && { isServing: true }),
       ...(closedPort !== undefined && { closedPort }),
+      ...(page && { page: { port: page.port, isTls: page.isTls, rejectsForwardedFor: page.rejectsForwardedFor } }),
       ...(containers && { containers }),
       ...(restartsTogether === true && { restartsTogether }),
       ...(this.#isWanted ? {} : { state: 'stopping' }),
@@ -135,6 +140,7 @@ export class Replica {
   #startOver(): void {
     this.#isServing = false;
     this.#hasListened = false;
+    this.#mayBeMigrating = false;
     this.#start = undefined;
     this.#failureReportedAt = -Infinity;
     this.#health = new Health(startPeriodOf(this.assignment.spec));
@@ -202,7 +208,7 @@ export class Replica {
     };
     if (health !== this.#health) return 0;
     const isUp = running !== undefined && (facts.process === 'assigned' || facts.process === 'other');
-    this.#isServing &&= isUp && frontendsWork(assignment.spec, running);
+    this.#isServing &&= isUp && frontendsWork(assignment.spec, running, update.pages.page?.port);
     const outcome = await this.#perform(nextStep(facts), { assignment, health, running, facts });
     if (outcome instanceof Wait) {
       const now = systemClock.mono();
@@ -276,6 +282,7 @@ export class Replica {
     const { supervisor, update } = this.#host;
     const start = this.#prepared();
     const { assignment, secrets } = start;
+    await update.undoIfUnused(assignment);
     const replacesData = update.restoreOf(assignment) !== undefined;
     await (replacesData
       ? supervisor.stop(assignment.name)
@@ -340,6 +347,7 @@ export class Replica {
     };
     const askedAt = systemClock.mono();
     const failure = running.pid === 0 ? null : (running.unready ?? (await probe(assignment, supervisor, readSecrets)));
+    await update.pages.refresh(assignment.spec, running);
     // A move may have stopped the service since it was inspected.
     const isFirstFailure = failure !== null && health.status.state === 'healthy';
     if (isFirstFailure && processOf(await supervisor.inspect(name), assignment) !== 'assigned') return 0;
@@ -361,17 +369,20 @@ export class Replica {
     const regression = await update.regressionOf(assignment, running);
     if (health !== this.#health) return 0;
     const now = systemClock.mono();
+    const http = update.pages.page?.port;
     const awaitedPort = health.awaitsPorts(pid, now) ? notListening[0]?.why : undefined;
-    const lostPort = this.#hasListened ? whyFrontendIsClosed(spec, running) : undefined;
+    const lostPort = this.#hasListened ? whyFrontendIsClosed(spec, running, http) : undefined;
     const failure = ofChecks ?? awaitedPort ?? lostPort ?? regression;
     const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running);
-    const mustStop = health.observe(running, failure, now, this.#host.lacksMemory?.(), rule);
+    const hasFailed = health.observe(running, failure, now, this.#host.lacksMemory?.(), rule);
+    this.#mayBeMigrating = health.status.state === 'failing' && update.mayBeMigrating(assignment, running);
+    const mustStop = hasFailed && !this.#mayBeMigrating;
 
     const failsAsWhole = hasBrokenDns || (ofChecks !== null && unready === undefined);
     const hasUnhealthy = containers.some(({ state }) => state === 'unhealthy');
     const isImpaired = health.status.state === 'failing' || hasUnhealthy || awaitedPort !== undefined;
-    this.#isServing = containers.length > 1 && isImpaired && !failsAsWhole && frontendsWork(spec, running);
-    this.#hasListened ||= failure === null && containers.length > 0 && frontendsWork(spec, running);
+    this.#isServing = containers.length > 1 && isImpaired && !failsAsWhole && frontendsWork(spec, running, http);
+    this.#hasListened ||= failure === null && containers.length > 0 && frontendsWork(spec, running, http);
     if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
     await supervisor.stopFailing(name, this.#isServing);

@@ -5,20 +5,26 @@ import { httpPortOf } from './endpoints.ts';
 import { effectiveContainers } from './public/containers.ts';
 import type { ServiceSpec } from './public/spec.ts';
 
-/** The container that publishes the HTTP port, and the port inside it. */
-export function httpTargetOf(spec: ServiceSpec): { readonly name: string; readonly port: number } | undefined {
-  const http = httpPortOf(spec);
-  if (http === undefined) return undefined;
-  for (const [name, { ports = [] }] of Object.entries(effectiveContainers(spec)))
-    for (const { host = Infinity, container, count = 1, protocol } of ports)
-      if (protocol !== 'udp' && host <= http && http < host + count) return { name, port: container + http - host };
-  return undefined;
+export interface HttpTarget {
+  /** Of the node. */
+  readonly port: number;
+  /** The container that publishes it. Undefined in the host's network. */
+  readonly container?: string;
+  readonly innerPort: number;
+}
+
+export function targetAt(spec: ServiceSpec, port: number): HttpTarget {
+  for (const [name, { ports = [], network }] of Object.entries(effectiveContainers(spec)))
+    for (const { host = Infinity, container, count = 1, protocol } of network === 'host' ? [] : ports)
+      if (protocol !== 'udp' && host <= port && port < host + count)
+        return { port, container: name, innerPort: container + port - host };
+  return { port, innerPort: port };
 }
 
 /** Without an HTTP port, all containers that clients can reach. */
-export function frontendsOf(spec: ServiceSpec): readonly string[] {
-  const target = httpTargetOf(spec);
-  if (target !== undefined) return [target.name];
+function frontendsOf(spec: ServiceSpec, http = httpPortOf(spec)): readonly string[] {
+  const container = http === undefined ? undefined : targetAt(spec, http).container;
+  if (container !== undefined) return [container];
   return Object.entries(spec.containers ?? {}).flatMap(([name, { ports = [], network }]) =>
     ports.length > 0 || network === 'host' ? name : [],
   );
@@ -35,13 +41,17 @@ export function isWorking({ containers = [], notListening = [] }: ProcessState, 
   return (state === 'running' || state === 'healthy') && !notListening.some(({ name }) => name === container);
 }
 
-export function whyFrontendIsClosed(spec: ServiceSpec, { notListening = [] }: ProcessState): string | undefined {
-  return notListening.find(({ name }) => frontendsOf(spec).includes(name))?.why;
+export function whyFrontendIsClosed(
+  spec: ServiceSpec,
+  { notListening = [] }: ProcessState,
+  http?: number,
+): string | undefined {
+  return notListening.find(({ name }) => frontendsOf(spec, http).includes(name))?.why;
 }
 
-export function frontendsWork(spec: ServiceSpec, running: ProcessState): boolean {
-  const frontends = frontendsOf(spec);
+export function frontendsWork(spec: ServiceSpec, running: ProcessState, http?: number): boolean {
+  const frontends = frontendsOf(spec, http);
   const serves = (owner: string): boolean =>
     [owner, ...sharersOf(spec, owner)].some((name) => isWorking(running, name));
-  return frontends.length > 0 && frontends.every(serves) && whyFrontendIsClosed(spec, running) === undefined;
+  return frontends.length > 0 && frontends.every(serves) && whyFrontendIsClosed(spec, running, http) === undefined;
 }

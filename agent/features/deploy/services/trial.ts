@@ -37,7 +37,7 @@ export class Trial {
 
   /** `failure` is why the service is not ready, or null. */
   observe(running: ProcessState, failure: string | null, now: number, shortfalls: readonly Shortfall[] = []): Verdict {
-    const { pid, restarts, exit, containers = [], notListening = [] } = running;
+    const { pid, restarts, exit, containers = [] } = running;
     const isDown = pid === 0;
     this.#earlierRestarts ??= restarts;
     const exits = restarts - this.#earlierRestarts + Number(isDown);
@@ -54,12 +54,10 @@ export class Trial {
       return { state: 'passed' };
     if (problem === null) return { state: 'waiting', detail: 'checking that the new version stays up' };
 
-    const isUnready = containers.some(({ state }) => state === 'starting' || state === 'unhealthy');
     const hasEnded = containers.some(
       ({ name, state }) => state === 'failed' || (state === 'completed' && this.#hasPorts(name)),
     );
-    const mayBeMigrating = isUnready || notListening.length > 0 || !(isDown || hasEnded);
-    if (!this.canRestore && mayBeMigrating)
+    if (!this.canRestore && (this.mayBeMigrating(running) || !(isDown || hasEnded)))
       return { state: elapsedMs < limitMs ? 'waiting' : 'overdue', detail: problem };
     if (hasEnded) return { state: 'failed', detail: problem };
     // Some programs exit once after a migration, and rely on being restarted.
@@ -75,6 +73,17 @@ export class Trial {
     if (elapsedMs >= limitMs)
       return { state: 'failed', detail: `after ${formatLimit(limitMs)}, ${problem}; ${MORE_TIME}` };
     return { state: 'waiting', detail: problem };
+  }
+
+  /** A container is not ready, or a changed one that serves clients or can write a host path still runs. */
+  mayBeMigrating({ containers = [], notListening = [] }: ProcessState): boolean {
+    const isBusy = ({ name, state }: (typeof containers)[number]): boolean => {
+      if (state !== 'running' && state !== 'healthy') return state === 'starting' || state === 'unhealthy';
+      const { mounts = [], network } = this.#spec.containers?.[name] ?? {};
+      const writesHost = mounts.some((mount) => mount.type === 'host' && mount.readOnly !== true);
+      return this.#changed.includes(name) && (writesHost || network === 'host' || this.#hasPorts(name));
+    };
+    return notListening.length > 0 || containers.some(isBusy);
   }
 
   /** Many containers exit until their database accepts connections. */

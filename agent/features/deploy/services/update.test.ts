@@ -55,10 +55,8 @@ function update(given) {
     undoUpdate: async () => step('undo', { onTrial: undefined, running: undefined }),
   };
   const hold = {
-    get isActive() {
-      return node.isHeld;
-    },
-    apply: async ({ connections }) =>
+    isActive: () => node.isHeld,
+    apply: async (_, { connections }) =>
       node.hasNft ? step(`hold ${connections}`, { isHeld: true }) : Promise.reject(new Error('no nft')),
     release: async () => node.isHeld && step('release', { isHeld: false }),
   };

@@ -4,7 +4,7 @@
  */
 import type { Volumes } from '#agent/features/deploy/volumes/contract.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
-import type { Hold, PortHold } from '#agent/platform/workloads/port-hold.ts';
+import type { Hold, PortHolds } from '#agent/platform/workloads/port-hold.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { effectiveContainers, startPeriodOf } from './public/containers.ts';
@@ -15,6 +15,8 @@ import type { Parts } from './parts.ts';
 import { type Assignment, INTERRUPTED_UPDATE, type PlacedReplica } from './records.ts';
 import type { ProcessState } from './supervisor.ts';
 import { Baseline } from './baseline.ts';
+import { usesHostNetwork } from './endpoints.ts';
+import { PageFinder } from './web-page.ts';
 import { writtenPathsOf } from './obligations.ts';
 import { Trial, type Verdict } from './trial.ts';
 import { versionOf, isGlobal } from './public/versions.ts';
@@ -56,22 +58,26 @@ interface Attempt {
 }
 
 export class Update {
+  readonly pages: PageFinder;
   readonly #parts: Parts;
   readonly #name: string;
-  readonly #hold: PortHold;
+  readonly #hold: PortHolds;
   #attempt: Attempt | undefined;
   /** Of a version that was committed before it was ready, until it responds as well as the earlier one. */
   #overdue: Attempt | undefined;
+  /** The last trial that passed, while the firewall counts what reaches it, and the snapshot from before it. */
+  #passed: (Attempt & { readonly snapshot: string; isUndone?: boolean }) | undefined;
   #volumes: Volumes | undefined;
   /** The name of its volumes, as of the last `observe`. */
   #set = '';
   /** The ports are open again, but the proxies wait until the replica counts as healthy. */
   #isSettling = false;
 
-  constructor(parts: Parts, name: string, hold: PortHold) {
+  constructor(parts: Parts, name: string, hold: PortHolds) {
     this.#parts = parts;
     this.#name = name;
     this.#hold = hold;
+    this.pages = new PageFinder(parts.platform.workloads, name);
   }
 
   get phase(): UpdatePhase {
@@ -94,7 +100,7 @@ export class Update {
         isUpdating: true,
       };
     if (trial !== undefined) return { state: 'starting', detail, isUpdating: true };
-    return this.#hold.isActive || this.#isSettling ? { isUpdating: true } : {};
+    return this.#hold.isActive(this.#name) || this.#isSettling ? { isUpdating: true } : {};
   }
 
   /** Call before each step. It forgets the attempt of another version. */
@@ -109,7 +115,7 @@ export class Update {
     return {
       update: this.phase,
       dataOnTrial: onTrial === undefined ? 'none' : tried,
-      areClientsHeld: this.#hold.isActive,
+      areClientsHeld: this.#hold.isActive(this.#name),
       canReturn: this.#earlierOf(assignment) !== undefined,
       changesVersion: this.#volumes !== undefined && (current === null ? id !== undefined : current !== version),
     };
@@ -120,7 +126,7 @@ export class Update {
     this.#attempt = this.#attemptOf(assignment);
     if (running !== undefined && running.version === this.#lastHealthy())
       await this.#attempt?.baseline.measure(running);
-    if (!this.#hold.isActive) await this.holdClients('new');
+    if (!this.#hold.isActive(this.#name)) await this.holdClients('new');
   }
 
   /** Takes the snapshot to which a failed trial, or a later rollback, returns. */
@@ -138,7 +144,7 @@ export class Update {
     const from = this.#current();
     if (id === undefined || from === assignment.version) return undefined;
     const isTrial = attempt !== undefined && attempt.holdFailure === undefined;
-    assert(!isTrial || this.#hold.isActive, 'clients are held before data goes on trial');
+    assert(!isTrial || this.#hold.isActive(this.#name), 'clients are held before data goes on trial');
     await volumes.beginUpdate(this.#set, {
       from,
       to: assignment.version,
@@ -151,13 +157,12 @@ export class Update {
 
   /** Call just before the version starts. */
   beginTrial(): void {
+    if (this.#passed?.isUndone === true) this.#passed = undefined;
     const attempt = this.#attempt;
     if (attempt === undefined) return;
     const { spec } = attempt.assignment;
     const hasSnapshot = this.#versions().onTrial !== undefined;
-    const restoresVolumes = Object.values(spec.volumes ?? {}).every(({ copies }) => hasSnapshot && copies !== 1);
-    const canRestore = restoresVolumes && writtenPathsOf(spec).length === 0;
-    attempt.trial = new Trial(spec, attempt.earlier, this.#parts.platform.clock.mono(), canRestore);
+    attempt.trial = new Trial(spec, attempt.earlier, this.#parts.platform.clock.mono(), canRestore(spec, hasSnapshot));
   }
 
   resumeTrial(assignment: Assignment): void {
@@ -183,6 +188,7 @@ export class Update {
 
   /** Call if the volumes could not be prepared. The earlier version is down, so the update does not wait for long. */
   onBlocked(reason: string): void {
+    this.#passed = undefined;
     const attempt = this.#attempt;
     if (attempt === undefined) return;
     attempt.blockedCount = (attempt.blockedCount ?? 0) + 1;
@@ -201,6 +207,8 @@ export class Update {
     const verdict = attempt.trial.observe(running, failure, this.#parts.platform.clock.mono(), shortfalls);
     if (verdict.state === 'failed') this.reject({ detail: verdict.detail, isInterrupted: false });
     const isKept = verdict.state === 'passed' || verdict.state === 'overdue';
+    const { onTrial, marks = [] } = this.#versions();
+    const snapshot = onTrial && marks.at(-1)?.snapshot;
     const obstacle = isKept ? await this.commitData(attempt.assignment.version) : verdict;
     if (obstacle !== undefined) {
       attempt.detail = obstacle.detail;
@@ -209,8 +217,32 @@ export class Update {
     assert(this.#versions().onTrial === undefined, 'clients reach only committed data');
     this.#attempt = undefined;
     this.#overdue = verdict.state === 'overdue' ? attempt : undefined;
-    await this.#hold.release();
+    const mayUndo = snapshot !== undefined && attempt.trial.canRestore && hasOnlyCountedInput(attempt.assignment.spec);
+    this.#passed = mayUndo ? { ...attempt, snapshot } : undefined;
+    if (mayUndo)
+      await this.#hold.countTraffic(this.#name).catch(() => {
+        this.#passed = undefined;
+      });
+    await this.#hold.release(this.#name);
     return verdict;
+  }
+
+  /** Call before another version stops. If that has failed after its trial but has received nothing, its data returns too. */
+  async undoIfUnused({ version }: Assignment): Promise<void> {
+    const passed = this.#passed;
+    if (passed === undefined || version === passed.assignment.version) return;
+    this.#passed = undefined;
+    const { failed } = this.#parts.records.placementOf(this.#name);
+    if (version !== versionOf(passed.earlier) || !failed.includes(passed.assignment.version)) return;
+    await this.#applyHold(holdOf(passed, 'all'));
+    if (await this.#hold.isUnused(this.#name)) this.#passed = { ...passed, isUndone: true };
+  }
+
+  /** Whether a rollback or a restart could interrupt a migration of data that cannot return. */
+  mayBeMigrating({ version, spec }: Assignment, running: ProcessState): boolean {
+    const last = this.#lastHealthy() ?? version;
+    const earlier = last === version ? undefined : this.#parts.records.placementOf(this.#name).versions[last];
+    return earlier !== undefined && !canRestore(spec, true) && new Trial(spec, earlier, 0).mayBeMigrating(running);
   }
 
   /** How a version whose trial was overdue still responds worse than the earlier one, or null. */
@@ -242,14 +274,15 @@ export class Update {
   /** Call when a version that is not on trial is ready, or has failed. */
   async admitClients(state: ReplicaStatus['state']): Promise<void> {
     if (this.#attempt !== undefined || this.#versions().onTrial !== undefined) return;
-    this.#isSettling = state === 'starting' && (this.#isSettling || this.#hold.isActive);
-    await this.#hold.release();
+    this.#isSettling = state === 'starting' && (this.#isSettling || this.#hold.isActive(this.#name));
+    await this.#hold.release(this.#name);
   }
 
   /** Call when the replica has stopped. If the undo fails, the next start repeats it. */
   async end(): Promise<void> {
+    this.#passed = undefined;
     this.#attempt = undefined;
-    await this.#hold.release();
+    await this.#hold.release(this.#name);
     await waitOf(this.#volumes?.undoUpdate(this.#set));
   }
 
@@ -257,14 +290,8 @@ export class Update {
   async holdClients(connections: Hold['connections']): Promise<void> {
     const attempt = this.#attempt;
     if (attempt === undefined || attempt.holdFailure !== undefined) return;
-    const { spec } = attempt.assignment;
-    const versions = [attempt.earlier, spec].map(effectiveContainers);
-    const published = versions.flatMap((containers) => publishedPorts(containers));
-    const usesHostNetwork = versions
-      .flatMap((containers) => Object.values(containers))
-      .some(({ network }) => network === 'host');
     try {
-      await this.#applyHold({ connections, published, usesHostNetwork, probedPort: spec.port });
+      await this.#applyHold(holdOf(attempt, connections));
       attempt.hasHeld = true;
     } catch (error) {
       // The rules from before the start still apply, and the next round tries again.
@@ -277,7 +304,7 @@ export class Update {
 
   async #applyHold(hold: Hold, triesLeft: number = LIMITS.holdTries): Promise<void> {
     try {
-      await this.#hold.apply(hold);
+      await this.#hold.apply(this.#name, hold);
     } catch (error) {
       if (triesLeft === 1) throw error;
       await this.#parts.platform.clock.sleep(LIMITS.startingCheckMs);
@@ -287,6 +314,7 @@ export class Update {
 
   /** The snapshot on which this version starts instead of the present data. */
   restoreOf({ name, version }: Assignment): string | undefined {
+    if (this.#passed?.isUndone === true && versionOf(this.#passed.earlier) === version) return this.#passed.snapshot;
     const wanted = this.#parts.records.definitions.local.get(name)?.value;
     if (wanted === undefined || this.#current() === version) return undefined;
     const asked = versionOf(wanted.spec) === version ? wanted.restore : undefined;
@@ -316,9 +344,7 @@ export class Update {
 
   #attemptOf(assignment: Assignment): Attempt | undefined {
     const earlier = this.#earlierOf(assignment);
-    return (
-      earlier && { assignment, earlier, baseline: new Baseline(this.#parts.platform.workloads, this.#name, earlier) }
-    );
+    return earlier && { assignment, earlier, baseline: new Baseline(this.pages, earlier) };
   }
 
   #versions(): Partial<NonNullable<ReturnType<Volumes['versionsOf']>>> {
@@ -340,6 +366,23 @@ export class Update {
     if (!isUpdate || earlier === undefined || spec.containers === undefined) return undefined;
     return permissions.refusal(name, earlier, authors[last], 1) === null ? earlier : undefined;
   }
+}
+
+function canRestore(spec: ServiceSpec, hasSnapshot: boolean): boolean {
+  const restoresVolumes = Object.values(spec.volumes ?? {}).every(({ copies }) => hasSnapshot && copies !== 1);
+  return restoresVolumes && writtenPathsOf(spec).length === 0;
+}
+
+/** A global service has its own rule for its data. */
+function hasOnlyCountedInput(spec: ServiceSpec): boolean {
+  const containers = Object.values(effectiveContainers(spec));
+  const readsDevices = containers.some(({ devices = [], privileged = false }) => privileged || devices.length > 0);
+  return !readsDevices && !usesHostNetwork(spec) && !isGlobal(spec);
+}
+
+function holdOf({ earlier, assignment: { spec } }: Attempt, connections: Hold['connections']): Hold {
+  const published = [earlier, spec].flatMap((each) => publishedPorts(effectiveContainers(each)));
+  return { connections, published, usesHostNetwork: [earlier, spec].some(usesHostNetwork), probedPort: spec.port };
 }
 
 /** A missing quorum or a busy volume says nothing about the version. */

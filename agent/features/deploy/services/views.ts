@@ -89,7 +89,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     previous: previous && nodes.withNames(previous),
     revision,
     version,
-    links: parts.publisher.linksOf(name, spec),
+    links: parts.publisher.linksOf(name, spec, replicas[0]?.page),
     replicas: replicas.sort((a, b) => a.node.localeCompare(b.node)),
     unplaced,
     stalled,

@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { noteHttpsEffects } from '#agent/features/deploy/ingress/public/https-effects.ts';
 import { ensureLocalAuthority } from '#agent/features/deploy/ingress/public/local-authority.ts';
 import { bareName } from '#agent/features/deploy/ingress/public/publish-options.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -22,6 +23,7 @@ export async function enablePage(invocation: Invocation, context: VerbContext): 
   const typed = invocation.text('name');
   const { name } = await client.call('ui.enable', { name: typed && bareName(typed), dryRun: true }, { signal });
   const url = `https://${name}.local`;
+  await noteHttpsEffects(client, context, 'local');
   if (invocation.flag('dryRun'))
     return sayWould(context, `serve the web page at ${url}, with the mesh's own certificate`);
   await ensureLocalAuthority(client, context);

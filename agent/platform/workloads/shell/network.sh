@@ -72,6 +72,28 @@ allow_forwarding() {
   inbound_rule -C || inbound_rule -A
 }
 
+# admit HOOK RULE: a drop in one table overrules an accept in another, so the rule goes into each chain of the node's
+# own firewall that drops by default. The chains of iptables must get their rules from iptables.
+admit() {
+  nft --terse --stateless list ruleset | awk -v hook="hook $1 " -v rule="$2" '
+    $1 == "table" { table = $2 " " $3 }
+    $1 == "chain" { chain = $2; isHooked = 0; drops = 0 }
+    index($0, hook) { isHooked = table ~ /^(ip|inet) / && table chain !~ /^ip filter[A-Z]+$/ }
+    index($0, rule) { isHooked = 0 }
+    /policy drop|^[ \t]*((counter|log) (.* )?)?(drop|reject)/ { drops = 1 }
+    $1 == "}" && isHooked && drops { print "insert rule", table, chain, rule; isHooked = 0 }
+  ' | while read -r command; do nft "$command"; done
+}
+
+dns_rule() { iptables -w "$1" INPUT -i "$bridge" -p udp -m multiport --dports 53,10053 -j ACCEPT; }
+
+# Docker's DNS server is inside each container, where no firewall of the node applies.
+allow_own_network() {
+  admit input "iifname \"$bridge\" udp dport { 53, 10053 } accept"
+  admit forward "iifname \"$bridge\" oifname \"$bridge\" accept"
+  if iptables -w -S INPUT | grep -E 'INPUT (-j )?(DROP|REJECT)'; then dns_rule -C || dns_rule -I; fi
+}
+
 # Prints the name of a network from before a reboot. Reading Podman's files takes far less time than starting Podman.
 find_network() {
   set -- "$NETWORKS_FOLDER/robonet-$SERVICE".*.json
@@ -109,6 +131,7 @@ create_network() {
   bridge=$(network_field network_interface) || fail 'network not found'
   if [ $lacks_nft = false ]; then
     error=$(isolate 2>&1) || fail "its network cannot be isolated: $error"
+    allow_own_network
     if ! error=$(allow_forwarding 2>&1) && iptables -w -S FORWARD | grep -e '-P FORWARD DROP'; then
       fail "the firewall blocks its network: $error"
     fi

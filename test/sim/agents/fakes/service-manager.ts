@@ -114,6 +114,12 @@ export class FakeServiceManager<Running extends Program> {
             .map(portLabel),
         ),
       addressOf: (name) => call('addressOf', 1, () => this.services.get(name)?.address),
+      hostPorts: (name) =>
+        call('hostPorts', 20, () =>
+          (this.services.get(name)?.processes ?? []).flatMap(({ spec, program }) =>
+            spec?.network === 'host' && program?.httpStatus !== null ? (program?.ports ?? []) : [],
+          ),
+        ),
       // The programs have no output, no shell and no network of their own.
       logs: () => call('logs', 20, () => []),
       attach: () => Promise.reject(new Error('a simulated container runs no commands')),
@@ -196,6 +202,7 @@ export class FakeServiceManager<Running extends Program> {
     const { program, workload } = inside ?? this.listenerOn(port) ?? {};
     if (workload !== undefined && this.#surroundings.isFrozen(workload.name)) return { failure: 'timed out' };
     if (program === undefined || program.httpStatus === null) return { failure: 'connection refused' };
+    if (http?.isTls === true) return { failure: 'wrong version number' };
     return { failure: null, ...(http && { status: program.httpStatus ?? (program.isHealthy() ? 200 : 500) }) };
   }
 

@@ -16,6 +16,8 @@ export class FakeService<Running extends Program> {
   failure: string | undefined;
   /** Those at fault in the last inspection. */
   failing: readonly FakeProcess<Running>[] | undefined;
+  /** Its traffic is counted, and there has been none. */
+  isUnused = false;
   readonly address: string;
   readonly #host: ProcessHost<Running>;
   readonly #pid: number;
@@ -82,7 +84,7 @@ export class FakeService<Running extends Program> {
       ...(this.workload.group && {
         containers: this.processes.map((each) => ({ name: each.name, state: each.state() })),
         notListening: inState('running', 'healthy')
-          .filter(({ program }) => program?.httpStatus === null)
+          .filter(({ program, spec }) => program?.httpStatus === null && spec?.network !== 'host')
           .map(({ name }) => ({ name, why: `container ${name} does not listen` })),
         unready: ofStarter ?? (unready && `container ${unready.name} is ${unready.state()}`),
       }),

@@ -54,7 +54,7 @@ export class FakeWorkloads<Running extends Program = Program> {
   }
 
   /** The program that a client's new TCP connection to this port of the machine reaches. */
-  reach(port: number): Running | undefined {
+  reach(port: number, sendsData = true): Running | undefined {
     const process = this.manager.listenerOn(port);
     if (process === undefined || this.fences.isFrozen(process.workload.name)) return undefined;
     const isHeld = [...this.#holds].some(
@@ -63,6 +63,7 @@ export class FakeWorkloads<Running extends Program = Program> {
         (hold.published.some((each) => each.port === port) ||
           (hold.usesHostNetwork && service === process.workload.name)),
     );
+    if (!isHeld && sendsData) this.manager.services.get(process.workload.name)!.isUnused = false;
     return isHeld ? undefined : process.program;
   }
 
@@ -102,6 +103,12 @@ export class FakeWorkloads<Running extends Program = Program> {
         if (!holds.has(service)) holds.set(service, null);
         await this.#host.call('holds.apply', 20, () => holds.set(service, hold));
       },
+      countTraffic: (service) =>
+        this.#host.call('holds.countTraffic', 20, () => {
+          this.manager.services.get(service)!.isUnused = true;
+        }),
+      isUnused: (service) =>
+        this.#host.call('holds.isUnused', 20, () => this.manager.services.get(service)?.isUnused === true),
       release: async (service) => {
         if (holds.has(service)) await this.#host.call('holds.release', 20, () => holds.delete(service));
       },

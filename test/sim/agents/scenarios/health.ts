@@ -10,13 +10,13 @@ import type { Scenario, World } from '../world.ts';
 
 const CONTAINER = { image: IMAGE, restart: 'always', healthcheck: { test: 'true', interval: '3s' } };
 
-function up(world: World, changes = {}, others = {}) {
+function up(world: World, changes = {}, others = {}, flags = '--yes') {
   const folder = `${SHARED_FOLDER}/films`;
   const web = { ...CONTAINER, ports: ['8081:8080'], volumes: ['data:/data'], ...changes };
   const compose = { services: { ...others, web }, volumes: { data: {} }, 'x-robonet': { start_period: '60s' } };
   mkdirSync(folder, { recursive: true });
   writeFileSync(`${folder}/compose.yaml`, JSON.stringify(compose));
-  return world.robonet(`app up ${folder} --yes`);
+  return world.robonet(`app up ${folder} ${flags}`.trim());
 }
 
 const programOf = (world: World, container = 'web') =>
@@ -91,5 +91,64 @@ export const scenarios: Record<string, Scenario> = {
       assert.match((await update).err, new RegExp(`${ENDING}[^]*was undone`));
       assert.equal(programOf(world).context.volumes.get('/data').read('schema'), undefined);
     }
+  },
+
+  async "a start page in the host's network fails the trial too, and its port gets the link"(world) {
+    await Owner.setUp(world, 1, 0);
+    const onHost = (more) => up(world, { ports: [], network_mode: 'host', environment: { PORT: '8096', ...more } });
+    assert.match((await onHost({})).out, /http:\/\/films.local/);
+    assert.match((await onHost({ HTTP_STATUS: '503' })).err, /returned 503[^]*was undone/);
+    await sleep(5_000);
+    assert.equal(await visit('films'), null);
+  },
+
+  async 'a failure after the trial returns the data only if no client has reached it'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world);
+    const data = () => programOf(world).context.volumes.get('/data');
+    for (const RELEASE of ['unused', 'visited', 'rolled back']) {
+      assert.equal((await up(world, { environment: { RELEASE } })).code, 0);
+      data().write('schema', RELEASE);
+      await sleep(10_000);
+      if (RELEASE === 'visited') assert.equal(await visit('films'), null);
+      if (RELEASE === 'rolled back') await world.must('app rollback films --yes');
+      for (let second = 0; second < 40; second += 1) {
+        const { context } = programOf(world) ?? {};
+        if (context?.environment.RELEASE === RELEASE) context.exit(1);
+        await sleep(1_000);
+      }
+      assert.equal(programOf(world).context.environment.RELEASE, undefined);
+      assert.equal(data().read('schema'), RELEASE === 'unused' ? undefined : RELEASE);
+      assert.equal(await visit('films'), null);
+    }
+  },
+
+  async "a side container's crash loop does not stop a migration on a host path"(world) {
+    await Owner.setUp(world, 1, 0);
+    world.machines[0].workloads.hostFolders.set('/srv/config', new Uint8Array());
+    const volumes = ['data:/data', '/srv/config:/config'];
+    await up(world, { volumes }, { helper: CONTAINER });
+    const helper = { ...CONTAINER, environment: { BEHAVIOUR: 'exits' } };
+    const { err } = await up(world, { volumes, environment: { HTTP_STATUS: '503' } }, { helper });
+    assert.match(err, /It keeps running/);
+    const migrating = programOf(world);
+    await sleep(60_000);
+    assert.deepEqual([migrating.httpStatus, migrating.ending], [503, undefined]);
+    assert.match(await statusOf(world), /films is failing/);
+  },
+
+  async 'a loopback port gets a name only after a question, and HTTPS names the settings that it affects'(world) {
+    await Owner.setUp(world, 1, 0);
+    const web = { ports: ['127.0.0.1:8081:8080'], environment: { DOMAIN: 'x', DATABASE_URL: 'y' } };
+    const refused = await up(world, web, {}, '');
+    assert(refused.code !== 0 && refused.err.includes('Everybody on the LAN'), refused.err);
+    await up(world, web);
+    assert.equal((await up(world, web, {}, '')).code, 0);
+    await sleep(3_000);
+    assert.equal(await visit('films'), null);
+    const { err } = await world.robonet('https local --dry-run');
+    assert.match(err, /films: DOMAIN may have to name https:..films.local[^]*use http:..films.local are redirected/);
+    await up(world);
+    assert.doesNotMatch((await up(world, web)).out, /http:..films.local/);
   },
 };

@@ -2,7 +2,18 @@
 import { hash } from 'node:crypto';
 import type { PublishSpec } from './publish-spec.ts';
 
-export interface Backend {
+export interface Route {
+  readonly http: number | undefined;
+  readonly isTls?: boolean;
+  /** As Home Assistant does, until it is told to trust a proxy. */
+  readonly rejectsForwardedFor?: boolean;
+  /** Other nodes reach the port only through the proxy of its own. */
+  readonly isLoopbackOnly?: boolean;
+  /** A program in the host's network may let requests from 127.0.0.1 in without a login. */
+  readonly avoidsLoopback?: boolean;
+}
+
+export interface Backend extends Route {
   /** It is pending because of an update, for which clients wait longer. */
   readonly isUpdating?: boolean;
   readonly node: string;
@@ -10,7 +21,6 @@ export interface Backend {
   readonly state: 'healthy' | 'pending' | 'failing' | 'offline';
   /** Why it is not healthy. */
   readonly detail: string;
-  readonly http: number | undefined;
 }
 
 export interface Port {

@@ -45,6 +45,8 @@ export const SERVICE_LIMITS = {
   containerStartPeriodMs: 5 * MINUTE,
   /** A new container that listens on none of its published ports counts as starting for this long. */
   listenMs: 30 * SECOND,
+  /** Ports of an app that are asked for its web page. */
+  pagePortsMax: 8,
   /** Time between a node's checks that it has the images of the services that could move to it. */
   preloadMs: 5 * SECOND,
   /** A health command fails after this time. */

@@ -32,7 +32,7 @@ test('an unpublished app and a loopback port stay as they are', () => {
 });
 
 test("an app on the host's network gets a name", () => {
-  expect(publishApp('home', undefined, { web: { network: 'host' } }).publish).toEqual({ http: false });
+  expect(publishApp('home', undefined, { web: { network: 'host' } }).publish).toEqual({});
 });
 
 test('two names that point to the same high ports get different ones, and keep them', () => {

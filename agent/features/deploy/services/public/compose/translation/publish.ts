@@ -26,8 +26,9 @@ export function publishApp(name: string, given: unknown, containers: Containers,
   const reachable = reachablePorts(containers);
   if (reachable.some(({ protocol }) => protocol === 'tcp'))
     return behindProxy(name, { containers, publish: {} }, inUse);
-  const isReachable = reachable.length > 0 || Object.values(containers).some(({ network }) => network === 'host');
-  return { containers, publish: isReachable || given === true ? { http: false } : undefined };
+  const usesHostNetwork = Object.values(containers).some(({ network }) => network === 'host');
+  if (usesHostNetwork || given === true) return { containers, publish: {} };
+  return { containers, publish: reachable.length > 0 ? { http: false } : undefined };
 }
 
 /** The first port of the pair that the app has, or else of the first free one from where its name points. */
