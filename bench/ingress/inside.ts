@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeResult, type RunningCommand } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
+import { robonetOk } from '#test/lan/stage/documents.ts';
+import { Publisher } from '#test/lan/stage/releases.ts';
 import type { Attempt } from './client.ts';
 import { FLOATING, REPLICA_PORT, startLan } from './lan.ts';
 
@@ -14,6 +16,8 @@ export interface Figures {
     string,
     { readonly sent: number; readonly failures: readonly string[]; readonly slowestMs: number }
   >;
+  /** The longest time without a served request, in each update of an agent. */
+  readonly agentUpdateMs: number[];
   readonly takeoverMs: Record<keyof typeof URLS, number[]>;
 }
 
@@ -29,6 +33,7 @@ const [caddy = '', rounds = '', ...parts] = process.argv.slice(2);
 const figures: Figures = {
   requestsPerSecond: { robonet: [], caddy: [] },
   load: {},
+  agentUpdateMs: [],
   takeoverMs: { name: [], address: [], keepalived: [] },
 };
 const { lab, nodes, client, until, holder, replicasSeenBy, settled } = await startLan({ caddy });
@@ -37,6 +42,7 @@ try {
   if (parts.includes('throughput')) await measureThroughput();
   if (parts.includes('load')) await measureLoad();
   if (parts.includes('takeover')) await measureTakeovers();
+  if (parts.includes('agent-update')) await measureAgentUpdates();
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } finally {
   await lab.down();
@@ -119,6 +125,32 @@ async function underLoad(event: string, cause: () => Promise<unknown>): Promise<
     slowestMs: Math.max(...attempts.map(({ sentAt, endedAt }) => endedAt - sentAt)),
   };
   say({ [event]: figures.load[event] });
+}
+
+/** Of the node with the name and its only replica, beside four busy loops. Later rounds alternate between the two releases. */
+async function measureAgentUpdates(): Promise<void> {
+  const [node = nodes[0]] = await settled();
+  await node.check(['robonet', 'service', 'update', 'web', '--replicas', '1', '--on', node.name]);
+  await until('its node answers for the name', async () => (await answering()) === node);
+  const { agent } = await robonetOk<{ agent: { build: string } }>(node, ['status']);
+  const publisher = await Publisher.at(() => node.path('/var/tmp/releases'));
+  await publisher.publish('next', [[agent.build, 'a'.repeat(agent.build.length)]]);
+  const release = ['--file', '/var/tmp/releases/next', '--key', '/var/tmp/releases/release.pub'];
+  for (let round = 0; round < Number(rounds); round += 1) {
+    const load = await startClient(50, 10_000, [URLS.name]);
+    await node.check(['systemd-run', '--unit=busy', 'sh', '-c', 'for n in 1 2 3 4; do yes >/dev/null & done; wait']);
+    await node.check(['robonet', 'update', ...(round === 0 ? release : ['--rollback'])], { timeoutMs: 300_000 });
+    await until('the new agent serves alone', () => node.check(['sh', '-c', '! systemctl is-active robonet-interim-proxy']));
+    await node.check(['systemctl', 'stop', 'busy']);
+    await sleep(6_000);
+    const endedAt = Date.now();
+    load.child.stdin?.end();
+    await load.ended;
+    const attempts = attemptsOf(load);
+    const served = [...attempts.flatMap((each) => (each.failure === null ? each.endedAt : [])), endedAt];
+    figures.agentUpdateMs.push(Math.max(...served.map((at, index) => at - (served[index - 1] ?? at))));
+    say({ gapsMs: figures.agentUpdateMs, sent: attempts.length, failures: attempts.flatMap(({ failure }) => failure ?? []) });
+  }
 }
 
 /** The name and the address can be on different nodes. Each power cut counts for what its node had, and for keepalived. */

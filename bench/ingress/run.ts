@@ -6,7 +6,7 @@ import { condaProgram } from '#scripts/toolchain/conda.ts';
 import type { Fencing } from './fencing.ts';
 import type { Figures } from './inside.ts';
 
-const PARTS = ['throughput', 'load', 'takeover'];
+const PARTS = ['throughput', 'load', 'takeover', 'agent-update'];
 
 /** `--files` selects among `PARTS`. */
 export async function run({ brief, rounds, files }: SuiteOptions): Promise<SuiteResult> {
@@ -35,6 +35,7 @@ export async function run({ brief, rounds, files }: SuiteOptions): Promise<Suite
         ([kind, times]) =>
           `Power cut until served, ${kind}: median ${seconds(median(times))}, worst ${seconds(Math.max(...times))} of ${String(times.length)}`,
       ),
+    ...figures.agentUpdateMs.map((ms) => `Longest interruption of a name during an agent update: ${seconds(ms)}`),
   ];
   return { figures, table: lines.join('\n') };
 }

@@ -373,7 +373,7 @@ export class Replica {
     const awaitedPort = health.awaitsPorts(pid, now) ? notListening[0]?.why : undefined;
     const lostPort = this.#hasListened ? whyFrontendIsClosed(spec, running, http) : undefined;
     const failure = ofChecks ?? awaitedPort ?? lostPort ?? regression;
-    const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running);
+    const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running, this.#usage?.figures.cpuPercent);
     const hasFailed = health.observe(running, failure, now, this.#host.lacksMemory?.(), rule);
     this.#mayBeMigrating = health.status.state === 'failing' && update.mayBeMigrating(assignment, running);
     const mustStop = hasFailed && !this.#mayBeMigrating;
@@ -420,12 +420,12 @@ function processOf(running: ProcessState | undefined, { version }: Assignment): 
   return running.version === version ? 'assigned' : 'other';
 }
 
-function restartRuleOf({ spec }: Assignment, { containers, hasBrokenDns }: ProcessState): RestartRule {
+function restartRuleOf({ spec }: Assignment, { containers, hasBrokenDns }: ProcessState, cpuPercent = 0): RestartRule {
   if (containers === undefined || hasBrokenDns === true) return 'always';
   const wouldCutOffOthers = containers.some(
     ({ name, state }) => state === 'unhealthy' && sharersOf(spec, name).length > 0,
   );
-  return wouldCutOffOthers ? 'never' : 'once-passed';
+  return wouldCutOffOthers || cpuPercent >= LIMITS.busyCpuPercent ? 'never' : 'once-passed';
 }
 
 /** After an exit it looks more often than the supervisor restarts, so that it can delay the next start. A command costs more than a connection. */

@@ -18,6 +18,7 @@ export class FakeService<Running extends Program> {
   failing: readonly FakeProcess<Running>[] | undefined;
   /** Its traffic is counted, and there has been none. */
   isUnused = false;
+  cpuSeconds = 0;
   readonly address: string;
   readonly #host: ProcessHost<Running>;
   readonly #pid: number;
@@ -80,7 +81,7 @@ export class FakeService<Running extends Program> {
       pid: down.length === 0 ? this.#pid + restarts : 0,
       restarts,
       exit: down[0]?.exit,
-      usage: { cpuSeconds: 0, memoryBytes: MEMORY_BYTES * this.processes.filter(({ program }) => program).length },
+      usage: { cpuSeconds: this.cpuSeconds, memoryBytes: MEMORY_BYTES * this.processes.filter(({ program }) => program).length },
       ...(this.workload.group && {
         containers: this.processes.map((each) => ({ name: each.name, state: each.state() })),
         notListening: inState('running', 'healthy')

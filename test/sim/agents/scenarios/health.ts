@@ -62,6 +62,19 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await visit('films'), /503/);
   },
 
+  async 'an unhealthy container is restarted only once it has stopped working'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world);
+    const web = Object.assign(programOf(world), { isBusy: true });
+    for (let second = 0; second < 40; second += 1) {
+      world.machines[0].workloads.manager.services.get('films').cpuSeconds += 1;
+      await sleep(1_000);
+    }
+    assert.equal(web.ending, undefined);
+    await sleep(15_000);
+    assert.equal(web.ending, 'stopped');
+  },
+
   async 'a closed port is reported, and fails no deployment and restarts nothing'(world) {
     await Owner.setUp(world, 1, 0);
     for (const RELEASE of ['1', '2']) {

@@ -98,6 +98,8 @@ export function porkbun({
 }: ProviderOptions): DnsProvider {
   const keys = porkbunKeysOf(token);
   const call = async (path: string, fields?: object): Promise<z.infer<typeof porkbunReply>> => {
+    // A creation that follows another request too soon can also fail with an ordinary error.
+    if (fields !== undefined) await systemClock.sleep(SECOND, { signal });
     const response = await requestWithRetries(`${endpoint}/dns/${path}`, {
       method: 'POST',
       json: { ...keys, ...fields },

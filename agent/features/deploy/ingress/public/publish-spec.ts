@@ -19,7 +19,7 @@ export const publishSpec = z.strictObject({
   http: z
     .union([port, z.literal(false)])
     .optional()
-    .describe("the replicas' port behind http://NAME.local; default: the first TCP port"),
+    .describe("the replicas' port behind http://NAME.local; default: the first that serves a page"),
   ports: z
     .array(
       z.strictObject({

@@ -39,6 +39,8 @@ export const SERVICE_LIMITS = {
   responseMsMax: 3 * SECOND,
   /** Failed checks in a row after which a replica is restarted. */
   failedChecksMax: 3,
+  /** Containers that use this much of a core are not restarted for that: they may only be too busy to respond. */
+  busyCpuPercent: 50,
   /** By default, a new process is restarted if it passes no check within this time. */
   startPeriodMs: 2 * MINUTE,
   /** Containers are reported instead, after this time plus the start periods of their own checks. */
