@@ -140,7 +140,9 @@ async function measureAgentUpdates(): Promise<void> {
     const load = await startClient(50, 10_000, [URLS.name]);
     await node.check(['systemd-run', '--unit=busy', 'sh', '-c', 'for n in 1 2 3 4; do yes >/dev/null & done; wait']);
     await node.check(['robonet', 'update', ...(round === 0 ? release : ['--rollback'])], { timeoutMs: 300_000 });
-    await until('the new agent serves alone', () => node.check(['sh', '-c', '! systemctl is-active robonet-interim-proxy']));
+    await until('the new agent serves alone', () =>
+      node.check(['sh', '-c', '! systemctl is-active robonet-interim-proxy']),
+    );
     await node.check(['systemctl', 'stop', 'busy']);
     await sleep(6_000);
     const endedAt = Date.now();
@@ -149,7 +151,11 @@ async function measureAgentUpdates(): Promise<void> {
     const attempts = attemptsOf(load);
     const served = [...attempts.flatMap((each) => (each.failure === null ? each.endedAt : [])), endedAt];
     figures.agentUpdateMs.push(Math.max(...served.map((at, index) => at - (served[index - 1] ?? at))));
-    say({ gapsMs: figures.agentUpdateMs, sent: attempts.length, failures: attempts.flatMap(({ failure }) => failure ?? []) });
+    say({
+      gapsMs: figures.agentUpdateMs,
+      sent: attempts.length,
+      failures: attempts.flatMap(({ failure }) => failure ?? []),
+    });
   }
 }
 

@@ -1,4 +1,5 @@
 /** The LAN of the ingress benchmarks: three voters, a client with avahi, and two replicas of nginx under a name and a floating address. */
+import { copyFile } from 'node:fs/promises';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
@@ -36,7 +37,7 @@ export async function startLan(programs: Readonly<Record<string, string>> = {}):
     lab.addHost({
       name,
       kind: 'full',
-      programs: { robonet: robonetProgram(), nginx: '/usr/sbin/nginx', node: process.execPath, ...programs },
+      programs: { nginx: '/usr/sbin/nginx', node: process.execPath, ...programs },
     });
   const [a, b, c, client] = await Promise.all([add('a'), add('b'), add('c'), add('client')]);
   const nodes = [a, b, c] as const;
@@ -68,6 +69,8 @@ export async function startLan(programs: Readonly<Record<string, string>> = {}):
     return until('two replicas are healthy', () => replicasSeenBy(a));
   };
 
+  // A lent program could not be replaced by an update.
+  for (const node of nodes) await copyFile(robonetProgram(), node.path('/usr/local/bin/robonet'));
   await found(a);
   await adopt(a, [b, c]);
   await waitForMembers(a, ['a', 'b', 'c']);

@@ -13,9 +13,15 @@ const FIREWALL = `table inet mine {
 
 const sh = (script, host = 'a', stdin?) => lan.host(host).check(['bash', '-ec', script], { stdin, timeoutMs: 200_000 });
 const eventually = (script, host?) =>
-  waitFor(script, { withinMs: 120_000, everyMs: 2_000, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+  waitFor(script, { withinMs: 120_000, everyMs: 2_000, evidence: lan.evidence }, () =>
+    sh(script, host).then(() => true),
+  );
 const up = (name, app, version = 1) =>
-  sh(`mkdir -p /srv/${name}; cd /srv/${name}; cat >compose.yaml; robonet app up --yes 2>&1`, 'a', composeOf(app, version, { on: ['a'] }));
+  sh(
+    `mkdir -p /srv/${name}; cd /srv/${name}; cat >compose.yaml; robonet app up --yes 2>&1`,
+    'a',
+    composeOf(app, version, { on: ['a'] }),
+  );
 const through = (node, url) => `curl -kfsS -m 9 --connect-to ::${lan.host(node).address}: ${url}`;
 
 const lan = useLan(
@@ -55,7 +61,8 @@ test('names work for as long as an agent takes to start, and not after its stop'
 }, 400_000);
 
 test('a version that fails before any client has used it is undone with its data', async () => {
-  const script = '[ ! -e /data/half ] || exit 1; page 80 & [ $VERSION = 1 ] && wait; touch /data/half; sleep 20; exit 1';
+  const script =
+    '[ ! -e /data/half ] || exit 1; page 80 & [ $VERSION = 1 ] && wait; touch /data/half; sleep 20; exit 1';
   const app = { web: container(script, { ...UNCHECKED, ports: ['8002:80'] }) };
   await up('late', app);
   await up('late', app, 2);

@@ -12,11 +12,21 @@ const trees = await engineTrees();
 const sh = (host, script, stdin?) => lan.host(host).check(['sh', '-ec', script], { stdin, timeoutMs: 300_000 });
 
 const lan = useLan(
-  () => ['docker', 'podman5'].map((name) => ({ name, kind: 'full', base: trees[name], programs: { robonet: robonetProgram() } })),
+  () =>
+    ['docker', 'podman5'].map((name) => ({
+      name,
+      kind: 'full',
+      base: trees[name],
+      programs: { robonet: robonetProgram() },
+    })),
   async () => {
     const image = await modelImage();
     // Docker would otherwise forward unknown names to public servers.
-    await sh('docker', `echo nameserver ${lan.host('docker').address} >/etc/resolv.conf; systemctl start docker; docker load`, image);
+    await sh(
+      'docker',
+      `echo nameserver ${lan.host('docker').address} >/etc/resolv.conf; systemctl start docker; docker load`,
+      image,
+    );
     await found(lan.host('podman5'));
     await sh('podman5', 'mkdir /srv/html; robonet image push -', image);
   },
@@ -43,8 +53,18 @@ test.concurrent.each(Object.entries(APPS))(
   async (name, app) => {
     const request = `-H 'Host: ${name}.local' ${lan.host('podman5').address}`;
     const [docker, ours] = await Promise.all([
-      observe(name, app, { host: 'docker', up: 'docker compose up --detach', down: 'docker compose down', request: app.url }),
-      observe(name, app, { host: 'podman5', up: 'robonet app up --yes', down: `robonet app down ${name} --yes`, request }),
+      observe(name, app, {
+        host: 'docker',
+        up: 'docker compose up --detach',
+        down: 'docker compose down',
+        request: app.url,
+      }),
+      observe(name, app, {
+        host: 'podman5',
+        up: 'robonet app up --yes',
+        down: `robonet app down ${name} --yes`,
+        request,
+      }),
     ]);
     expect(ours).toEqual(docker);
   },

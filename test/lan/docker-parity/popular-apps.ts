@@ -37,7 +37,8 @@ export const container = (script, more = {}) => ({
 
 export const UNCHECKED = { healthcheck: { disable: true } };
 const ON_HOST = { network_mode: 'host' };
-const TURNS_UNHEALTHY = 'touch /tmp/healthy; until wget -qO- $PAGE >/dev/null; do sleep 1; done; sleep 25; rm /tmp/healthy; sleep 9999';
+const TURNS_UNHEALTHY =
+  'touch /tmp/healthy; until wget -qO- $PAGE >/dev/null; do sleep 1; done; sleep 25; rm /tmp/healthy; sleep 9999';
 
 /** `url` is the page on a host with Docker. With `migrates`, version 2 is slow to start. `waitS` lets a side container fail. */
 export const APPS = {
@@ -88,7 +89,9 @@ export const APPS = {
   gluetun: {
     url: 'http://127.0.0.1:8085',
     web: container('page 8085', { ...UNCHECKED, network_mode: 'service:vpn' }),
-    others: { vpn: container(`PAGE=127.0.0.1:8085; ${TURNS_UNHEALTHY}`, { ports: ['8888:8888', '8388:8388', '8085:8085'] }) },
+    others: {
+      vpn: container(`PAGE=127.0.0.1:8085; ${TURNS_UNHEALTHY}`, { ports: ['8888:8888', '8388:8388', '8085:8085'] }),
+    },
     waitS: 55,
   },
   syncthing: {

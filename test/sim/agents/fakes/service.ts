@@ -81,7 +81,10 @@ export class FakeService<Running extends Program> {
       pid: down.length === 0 ? this.#pid + restarts : 0,
       restarts,
       exit: down[0]?.exit,
-      usage: { cpuSeconds: this.cpuSeconds, memoryBytes: MEMORY_BYTES * this.processes.filter(({ program }) => program).length },
+      usage: {
+        cpuSeconds: this.cpuSeconds,
+        memoryBytes: MEMORY_BYTES * this.processes.filter(({ program }) => program).length,
+      },
       ...(this.workload.group && {
         containers: this.processes.map((each) => ({ name: each.name, state: each.state() })),
         notListening: inState('running', 'healthy')

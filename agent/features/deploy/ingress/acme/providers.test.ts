@@ -1,11 +1,17 @@
 // The servers here are mocks of the providers' APIs.
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { listen } from '#test/kit/web-server.ts';
 import { plainTokenOf, tsigKeyOf } from './tokens.ts';
 import { cloudflare, duckdns, porkbun } from './web-providers.ts';
+
+let sleep;
+beforeEach(() => {
+  sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue();
+  onTestFinished(() => sleep.mockRestore());
+});
 
 async function optionsFor(token, answer) {
   const server = createServer(
@@ -97,8 +103,6 @@ test('tokens are read as other tools write them', () => {
 });
 
 test("Porkbun's rate limit is waited out, but not without end", async () => {
-  const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue();
-  onTestFinished(() => sleep.mockRestore());
   const statuses = [503, 202, 200, 429, 200];
   const server = createServer((_, response) => {
     const status = statuses.shift() ?? 503;
@@ -113,6 +117,6 @@ test("Porkbun's rate limit is waited out, but not without end", async () => {
     signal: new AbortController().signal,
   });
   await provider.addText('a.example.test', 'v');
-  expect(sleep.mock.calls.map(([ms]) => ms)).toEqual([2_000, 4_000, 60_000]);
+  expect(sleep.mock.calls.map(([ms]) => ms)).toEqual([2_000, 4_000, 1_000, 60_000]);
   await expect(provider.addText('a.example.test', 'v')).rejects.toThrow('status 503');
 });
