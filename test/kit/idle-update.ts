@@ -4,8 +4,12 @@ import { Update } from '#agent/features/deploy/services/update.ts';
 export function idleUpdate(): Update {
   const parts = {
     platform: {},
-    volumes: { featureFor: () => undefined },
-    records: { placementOf: () => ({ proven: [], versions: {} }), definitions: { local: new Map() } },
+    volumes: { setOf: String, featureFor: () => undefined },
+    records: {
+      isGlobal: () => false,
+      placementOf: () => ({ proven: [], versions: {} }),
+      definitions: { local: new Map() },
+    },
   };
   return new Update(parts as never, 'shop', { isActive: () => false, release: () => undefined } as never);
 }

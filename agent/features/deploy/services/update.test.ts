@@ -61,8 +61,9 @@ function update(given) {
     release: async () => node.isHeld && step('release', { isHeld: false }),
   };
   const parts = {
-    volumes: { featureFor: () => volumes },
+    volumes: { setOf: String, featureFor: () => volumes },
     records: {
+      isGlobal: () => false,
       placementOf: () => ({ proven: ['old'], versions: { old: OLD.spec }, authors: {} }),
       definitions: { local: new Map() },
     },
