@@ -11,6 +11,7 @@ declare module '#core/node/command-line/invocation.ts' {
     alone: true;
     anomalies: true;
     appsOnly: true;
+    build: true;
     builtIn: true;
     cancel: true;
     check: true;

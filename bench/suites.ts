@@ -98,6 +98,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   joins: async ({ joiners, say }) => tabulate(await runJoins(joiners, say), (rows) => rows.map(joinLine).join('\n')),
   kv: async (options) => (await import('./decisions/run.ts')).runWrites(options),
   decisions: async (options) => (await import('./decisions/run.ts')).runFailover(options),
+  devices: async (options) => (await import('./devices/run.ts')).run(options),
   disks: async (options) => (await import('./disks/run.ts')).run(options),
   household: async (options) => (await import('./household/run.ts')).run(options),
   'idle-app': async (options) => (await import('./idle-app/run.ts')).run(options),

@@ -12,7 +12,18 @@ import { prepareAppMesh } from '#test/images/app-mesh.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist', 'images');
-const kinds = ['arm64', 'bios', 'uefi', 'container', 'debian', 'apps', 'features', 'debian-12', 'npm'] as const;
+const kinds = [
+  'arm64',
+  'bios',
+  'uefi',
+  'container',
+  'debian',
+  'apps',
+  'features',
+  'hotplug',
+  'debian-12',
+  'npm',
+] as const;
 
 const USAGE = `usage: npm run test:images [-- --only KIND[,KIND…]]
 
@@ -68,7 +79,7 @@ async function main(): Promise<void> {
   if (chosen.includes('container'))
     for (const [architecture] of CONTAINER_ARCHITECTURES) await containerBase(architecture);
   if (chosen.includes('debian')) await machineTree();
-  if (chosen.includes('apps') || chosen.includes('features')) await prepareAppMesh();
+  if (chosen.some((kind) => ['apps', 'features', 'hotplug'].includes(kind))) await prepareAppMesh();
   const lab = [
     join(root, 'scripts/lab-shell.ts'),
     '--',

@@ -17,7 +17,7 @@ import type { Machine } from './machine.ts';
 const STEP_MS = 900_000;
 /** Under emulation Podman needs a minute to start a container. */
 const SLOW_START = 'services: {db: {healthcheck: {start_period: 10m}}}\n';
-const ATTIC = 'admin@10.77.0.21';
+export const ATTIC = 'admin@10.77.0.21';
 export const CATEGORIES = 'curl -fsS -m 30 -u admin:hunter22 http://feeds.local/v1/categories';
 export const IS_PROTECTED = `{ robonet status --verbose || :; } | tee >(cat >&2) | grep 'feeds survives the failure of any one node'`;
 

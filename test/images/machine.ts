@@ -91,6 +91,7 @@ export class Machine {
   readonly #folder: string;
   readonly #port: string;
   #process: ChildProcess | null = null;
+  #sticks = 0;
   #start: readonly string[] = [];
 
   private constructor(options: MachineOptions, folder: string, port: string) {
@@ -181,16 +182,38 @@ export class Machine {
   }
 
   /** Limits the disk to 10 MB/s and 200 IOPS, as a cheap SD card does, until the power is cut. */
-  async throttleDisk(): Promise<void> {
+  throttleDisk(): Promise<void> {
+    return this.#command(
+      'block_set_io_throttle card 10000000 0 0 200 0 0\ninfo block card',
+      /bps=10000000 .*iops=200 /,
+    );
+  }
+
+  /** Plugs in an FTDI adapter with this serial number. Only a machine that starts with an initrd has USB. */
+  async plugSerial(serial: string): Promise<{ received(): string; unplug(): Promise<void> }> {
+    const id = `stick${String(++this.#sticks)}`;
+    const file = join(this.#folder, id);
+    const device = `usb-serial,id=${id},chardev=${id},serial=${serial},always-plugged=on`;
+    await this.#command(
+      `chardev-add file,id=${id},path=${file}\ndevice_add ${device}\ninfo usb`,
+      new RegExp(`ID: ${id}`),
+    );
+    return {
+      received: () => readFileSync(file, 'utf8'),
+      unplug: () => this.#command(`device_del ${id}\ninfo status`, /VM status/),
+    };
+  }
+
+  async #command(lines: string, confirmation: RegExp): Promise<void> {
     const monitor = connect(join(this.#folder, 'monitor'));
     monitor.setTimeout(60_000, () => monitor.end());
-    monitor.write('block_set_io_throttle card 10000000 0 0 200 0 0\ninfo block card\n');
+    monitor.write(`${lines}\n`);
     let output = '';
     for await (const piece of monitor) {
       output += String(piece);
-      if (/bps=10000000 .*iops=200 /.test(output)) return;
+      if (confirmation.test(output)) return;
     }
-    throw new Error(`QEMU did not throttle the disk: ${output}`);
+    throw new Error(`QEMU did not confirm ${lines}: ${output}`);
   }
 
   /** QEMU ends when its system reboots. */
@@ -236,7 +259,7 @@ export class Machine {
   async #firmware(): Promise<readonly string[]> {
     const { kind, disk, linux } = this.#options;
     if (linux !== undefined) {
-      const initrd = linux.initrd === undefined ? [] : ['-initrd', linux.initrd];
+      const initrd = linux.initrd === undefined ? [] : ['-initrd', linux.initrd, '-device', 'qemu-xhci'];
       return ['-kernel', linux.kernel, ...initrd, '-append', linux.commandLine, '-vga', 'none'];
     }
     if (kind === 'bios') return [];

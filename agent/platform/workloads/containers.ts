@@ -83,6 +83,17 @@ export interface ExecOptions {
   readonly terminal?: { readonly rows: number; readonly columns: number; readonly term: string } | undefined;
 }
 
+export interface BuildOrder {
+  /** Holds `Dockerfile` and `context.tar`. Gets `image`, with `manifest.json` and each blob under its digest. */
+  readonly folder: string;
+  /** The digests of the loaded images that it uses. */
+  readonly bases: readonly string[];
+  /** Of `podman build`. */
+  readonly options: readonly string[];
+  readonly signal: AbortSignal;
+  readonly onOutput: (text: string) => Promise<void>;
+}
+
 export interface ContainerEngine {
   isInstalled(): boolean;
   /** On the disk that holds the images. */
@@ -91,8 +102,11 @@ export interface ContainerEngine {
   install(): Promise<void>;
   /** The digests under which images were loaded. */
   images(): Promise<readonly string[]>;
-  /** Loads the one image of an OCI layout. */
+  /** Loads the one image of an OCI layout, which may lack the layers of loaded images. */
   load(layout: string, digest: string): Promise<void>;
+  /** One at a time. */
+  build(order: BuildOrder): Promise<void>;
+  clearBuildCache(): Promise<void>;
   /** Leaves an image that a container uses. */
   unload(digest: string): Promise<void>;
   /** The ports of `wanted` on which something other than this service listens. */

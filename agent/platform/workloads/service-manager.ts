@@ -50,6 +50,8 @@ export const SERVICE_MANAGER: Port<ServiceManager> = {
     isSystemStopping: QUERY_MS,
     install: 31 * MINUTE,
     load: 61 * MINUTE,
+    build: 245 * MINUTE,
+    clearBuildCache: 61 * MINUTE,
     images: QUERY_MS,
     unload: QUERY_MS,
     useStorage: QUERY_MS,
@@ -110,6 +112,8 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
     install: async () => (await podman()).installPodman(),
     images: async () => (await podman()).loadedImages(),
     load: async (layout, digest) => (await podman()).loadImage(layout, digest),
+    build: async (order) => (await import('./image-build.ts')).buildImage(PODMAN_STORAGE, order),
+    clearBuildCache: async () => (await import('./image-build.ts')).clearBuildCache(PODMAN_STORAGE),
     unload: async (digest) => (await podman()).unloadImage(digest),
     useStorage: (folder) =>
       changes.run(PODMAN_STORAGE, async () => (await podman()).bindStorage(PODMAN_STORAGE, folder)),

@@ -1,4 +1,5 @@
 /** The Compose reader. The input is both the Compose file and the environment file that it may name. */
+import { mapImages, privilegedFlagOf } from '#agent/features/deploy/images/dockerfile.ts';
 import { Findings } from '#agent/features/deploy/services/public/compose/parser/field.ts';
 import { loadProject } from '#agent/features/deploy/services/public/compose/parser/project.ts';
 import type { Host } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
@@ -62,4 +63,20 @@ const compose: FuzzTarget = {
   },
 };
 
-export const composeTargets: readonly FuzzTarget[] = [compose];
+const dockerfile: FuzzTarget = {
+  name: 'dockerfile',
+  promise: 'any text is searched for images, and a privileged first instruction is found whatever follows',
+  tokens: ['FROM ', ' AS ', 'ARG ', '${', '\\\n', ' <<A', ' --from='].map(utf8),
+  bytesMax: 600,
+  msMax: 500,
+  seeds: () => [utf8('ARG V=1\nFROM a:${V:-2} AS b\nRUN --mount=from=c cat <<A\nx\nA\nCOPY --from=b . .\n')],
+  run: (input) => {
+    const text = textOf(input);
+    if (text === undefined) return false;
+    const mapped = mapImages(`RUN --network=host ${text}`, {}, () => 'image');
+    promise(privilegedFlagOf(mapped) === '--network=host', 'the option is found');
+    return true;
+  },
+};
+
+export const composeTargets: readonly FuzzTarget[] = [compose, dockerfile];

@@ -54,6 +54,7 @@ const verbs: readonly VerbSpec[] = [
       },
       { flags: '--canary <list>', text: 'update these nodes or labels first, as `canary` under x-robonet' },
       { flags: '--pull', text: 'also ask the registries for newer images' },
+      { flags: '--no-build', text: 'use the images that were last built or pushed' },
       ...deployOptions,
     ],
     examples: [

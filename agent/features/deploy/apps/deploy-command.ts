@@ -12,7 +12,8 @@ import { checkContainer, findApp } from './find-app.ts';
 
 export async function up(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const client = clientFor(invocation);
-  const choices = { on: invocation.texts('on'), pull: invocation.flag('pull') };
+  const build = invocation.flag('build') && (invocation.flag('dryRun') ? ('dry-run' as const) : true);
+  const choices = { build, on: invocation.texts('on'), pull: invocation.flag('pull') };
   return runDeployment(
     client,
     await composeRequest(client, optionsOf(invocation, context), context, choices),

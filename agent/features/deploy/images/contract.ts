@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { BundledFile, LoadedImage } from '#agent/platform/workloads/containers.ts';
 import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.ts';
-import { nothing } from '#agent/platform/contract/inputs.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { errors } from './errors.ts';
 import { parseMirrors } from './mirrors.ts';
@@ -56,6 +56,24 @@ const query = z.strictObject({
 });
 const progress = z.object({ text: z.string(), pin: imagePin.optional().describe('in the last item') });
 export type PullProgress = z.infer<typeof progress>;
+
+const buildOptions = {
+  dockerfile: z.string().max(200_000).describe('its text'),
+  args: z.record(z.string().regex(/^[\w.-]+$/), z.string().max(10_000)).default({}),
+  target: z.string().max(200).default('').describe('a stage; default: the last'),
+  noCache: z.boolean().default(false),
+};
+const buildRequest = z.strictObject({
+  ...buildOptions,
+  pull: z.boolean().default(false).describe('ask the registries for newer base images'),
+  on: z.array(nodeReference).readonly().default([]).describe('with `needs`, the nodes that will run it'),
+  needs: z.string().max(1_000).default(''),
+});
+export type BuildRequest = z.infer<typeof buildRequest>;
+const nodeBuild = z.object({ ...buildOptions, bases: z.array(digestSchema).readonly() });
+export type NodeBuild = z.infer<typeof nodeBuild>;
+const buildProgress = z.object({ text: z.string(), digest: digestSchema.optional().describe('in the last item') });
+export type BuildProgress = z.infer<typeof buildProgress>;
 
 const imageUse = z.object({
   digest: digestSchema,
@@ -150,6 +168,17 @@ export const contract = {
       input: z.strictObject({ digest: digestSchema }),
       output: z.null(),
     },
+    'images.build': {
+      summary: 'Build an image for `images.tag`. The request body is its context, as a tar archive.',
+      role: 'admin',
+      risk: 'write',
+      safeguard: 'transient',
+      timeline: 'build an image',
+      upload: true,
+      input: buildRequest,
+      output: buildProgress,
+      streams: 'items',
+    },
     'images.tag': {
       summary: 'Name an image whose layers and manifests are stored.',
       role: 'admin',
@@ -182,6 +211,17 @@ export const contract = {
       timeline: 'remove unused images',
       input: z.strictObject({ image: imageReference.optional(), dryRun: z.boolean().default(false) }),
       output: z.array(imageView),
+    },
+  },
+  streams: {
+    'images.build-here': {
+      summary: 'Build an image on this node, and store its layers.',
+      activity: 'tasks',
+      timeline: 'build an image',
+      access: 'work',
+      input: nodeBuild,
+      upload: 'bytes',
+      output: buildProgress,
     },
   },
   operations: {

@@ -60,4 +60,12 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
+  'RN-IMAGE-008': {
+    title: 'the build failed',
+    why: 'An instruction of the Dockerfile failed, or the build exceeded a limit.',
+    effect,
+    next: 'Correct the cause, and run `robonet app up` again.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
 });

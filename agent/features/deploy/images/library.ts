@@ -199,6 +199,14 @@ export class Library {
     await (await this.objects()).put(objectOf(digest), verified(content, digest, bytesMax));
   }
 
+  /** Returns its digest. */
+  async putDocument(bytes: Uint8Array): Promise<string> {
+    const digest = digestOf(bytes);
+    const objects = await this.objects();
+    if (!objects.has(objectOf(digest))) await objects.put(objectOf(digest), [bytes]);
+    return digest;
+  }
+
   async putFiles(files: readonly BundledFile[], dryRun: boolean): Promise<string> {
     const bytes = Buffer.from(
       JSON.stringify(
@@ -207,10 +215,8 @@ export class Library {
           .map(({ path, mode, content }) => ({ path, mode, content })),
       ),
     );
-    const digest = digestOf(bytes);
-    if (dryRun) return digest;
-    const objects = await this.objects();
-    if (!objects.has(objectOf(digest))) await objects.put(objectOf(digest), [bytes]);
+    if (dryRun) return digestOf(bytes);
+    const digest = await this.putDocument(bytes);
     await this.#register(digest, { name: '', tags: [], architectures: [], bytes: bytes.length, isPushed: false });
     return digest;
   }
@@ -269,8 +275,11 @@ export class Library {
   ): Promise<ImagePin> {
     const objects = await this.objects();
     const accepted = this.records.local.get(digest)?.value.architectures ?? [];
-    for (const { layers } of variants.filter(({ architecture }) => !accepted.includes(architecture)))
-      await checkExpansion(name, layers, (layer) => this.content(objects, layer.digest, layer.size));
+    const checked = await this.#layersNamed(objects, name);
+    for (const { layers } of variants.filter(({ architecture }) => !accepted.includes(architecture))) {
+      const added = layers.filter((layer) => !checked.delete(layer.digest));
+      await checkExpansion(name, added, (layer) => this.content(objects, layer.digest, layer.size));
+    }
     const pin = this.#pinOf(digest, variants);
     const bytes = layersOf(variants).reduce((sum, { size }) => sum + size, 0);
     const pushers = pusher === undefined ? {} : { [name]: pusher };
@@ -287,6 +296,14 @@ export class Library {
       this.#by,
     );
     return pin;
+  }
+
+  /** Of the image that has this name so far. Empty if that is lost. */
+  async #layersNamed(objects: ObjectStore, name: string): Promise<Set<string>> {
+    const known = this.find(name);
+    const read: ReadDocument = (digest) => this.document(objects, digest);
+    const found = known && (await variantsOf(known.key, known.value.architectures, read).catch(() => undefined));
+    return new Set(layersOf(found?.variants ?? []).map(({ digest }) => digest));
   }
 
   /** Moves the tags from other images in the same transaction. */

@@ -6,14 +6,15 @@ import * as z from 'zod';
 import { type BundledFile, type LoadedImage, localImage } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import type { Bytes } from './compression.ts';
 import { bundle } from './contract.ts';
 import { errors } from './errors.ts';
 import type { Library } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
-import { digestOf, hexOf, OCI, parseDocument, plainManifest, variantsOf } from './manifests.ts';
+import { digestOf, hexOf, OCI, parseDocument, plainManifest, type Variant, variantsOf } from './manifests.ts';
 
 const UNSYNCED_BYTES_MAX = 4 * 1_024 * 1_024;
 const check = z.object({
@@ -23,15 +24,16 @@ const check = z.object({
   startPeriodMs: z.number(),
   retries: z.number(),
 });
+const texts = z.array(z.string());
 const saved = z.array(
-  z.object({ digest: z.string(), volumes: z.array(z.string()), healthCheck: check.partial().optional() }),
+  z.object({ digest: z.string(), volumes: texts, layers: texts.optional(), healthCheck: check.partial().optional() }),
 );
 
 export class LocalImages {
   readonly #platform: Platform;
   readonly #library: Library;
   readonly #file: StateFile;
-  readonly #loaded: Map<string, LoadedImage>;
+  readonly #loaded: Map<string, LoadedImage & { readonly layers?: readonly string[] | undefined }>;
   readonly #loading = new Map<string, Promise<LoadedImage>>();
   readonly #failures = new Map<string, { readonly error: unknown; readonly at: number; readonly delayMs: number }>();
 
@@ -108,18 +110,42 @@ export class LocalImages {
     }
   }
 
-  async #load(digest: string): Promise<LoadedImage> {
-    const { members, workloads, dataDisk, directory } = this.#platform;
-    const { name: node, capabilities } = members.self();
-    const name = this.#library.records.local.get(digest)?.value.name ?? digest;
+  async variantOf(digest: string): Promise<Variant> {
+    const { name: node, capabilities } = this.#platform.members.self();
     const objects = await this.#library.objects();
     const [variant] = (
       await variantsOf(digest, [capabilities?.arch ?? process.arch], (each) => this.#library.document(objects, each))
     ).variants;
-    if (variant === undefined)
-      throw new Fault(errors['RN-IMAGE-002'], `the image ${name} is not for the architecture of ${node}`);
-    const needed =
-      variant.layers.reduce((sum, { size }) => sum + size, 0) * LIMITS.unpackedFactor + LIMITS.reserveBytes;
+    if (variant !== undefined) return variant;
+    throw new Fault(errors['RN-IMAGE-002'], `the image ${this.#nameOf(digest)} is not for the architecture of ${node}`);
+  }
+
+  #nameOf(digest: string): string {
+    return this.#library.records.local.get(digest)?.value.name ?? digest;
+  }
+
+  /** Fetches only the layers that no loaded image has, or all if Podman does not find one of those. */
+  async #load(digest: string): Promise<LoadedImage> {
+    const variant = await this.variantOf(digest);
+    const present = new Set(this.#loaded.values().flatMap(({ layers = [] }) => layers));
+    const missing = variant.layers.filter((layer) => !present.has(layer.digest));
+    await this.#unpack(digest, variant, missing).catch((error: unknown) => {
+      if (isFault(error) || missing.length === variant.layers.length) throw error;
+      return this.#unpack(digest, variant, variant.layers);
+    });
+    const image = { digest, ...variant.settings, layers: variant.layers.map((layer) => layer.digest) };
+    this.#file.writeJson([...this.#loaded.set(digest, image).values()]);
+    return image;
+  }
+
+  async #unpack(digest: string, variant: Variant, layers: Variant['layers']): Promise<void> {
+    const { members, workloads, dataDisk, directory, log } = this.#platform;
+    const node = members.self().name;
+    const name = this.#nameOf(digest);
+    const objects = await this.#library.objects();
+    const bytes = layers.reduce((sum, { size }) => sum + size, 0);
+    const needed = bytes * LIMITS.unpackedFactor + LIMITS.reserveBytes;
+    log('info', `loading ${name}: ${layers.length} of ${variant.layers.length} layers, ${formatBytes(bytes)}`);
     const freeBytes = await workloads.containers.freeBytes();
     const full = (detail: string): Fault =>
       new Fault(errors['RN-IMAGE-007'], `the disk of ${node} is too full for the image ${name}: ${detail}`);
@@ -137,7 +163,7 @@ export class LocalImages {
       await writeFile(join(layout, 'oci-layout'), '{"imageLayoutVersion":"1.0.0"}');
       await writeFile(join(layout, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests }));
       await writeFile(blob(digestOf(manifest)), manifest);
-      for (const each of [variant.config, ...variant.layers])
+      for (const each of [variant.config, ...layers])
         await writePaced(blob(each.digest), this.#library.content(objects, each.digest, each.size));
       await workloads.containers.load(layout, digest);
     } catch (error) {
@@ -145,9 +171,6 @@ export class LocalImages {
     } finally {
       await rm(layout, { recursive: true, force: true });
     }
-    const image = { digest, ...variant.settings };
-    this.#file.writeJson([...this.#loaded.set(digest, image).values()]);
-    return image;
   }
 
   #bundles(): string {
@@ -156,16 +179,18 @@ export class LocalImages {
 }
 
 /** Keeps the disk's queue short, because every fsync of the agent and of the apps waits behind it. */
-async function writePaced(path: string, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+export async function writePaced(path: string, pieces: Bytes, checkSize?: (bytes: number) => void): Promise<void> {
   const file = await open(path, 'w');
   try {
-    let unsyncedBytes = 0;
+    let bytes = 0;
+    let syncedBytes = 0;
     for await (const piece of pieces) {
       await file.writeFile(piece);
-      unsyncedBytes += piece.length;
-      if (unsyncedBytes < UNSYNCED_BYTES_MAX) continue;
+      bytes += piece.length;
+      checkSize?.(bytes);
+      if (bytes - syncedBytes < UNSYNCED_BYTES_MAX) continue;
       await file.datasync();
-      unsyncedBytes = 0;
+      syncedBytes = bytes;
     }
   } finally {
     await file.close();

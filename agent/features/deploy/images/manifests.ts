@@ -26,13 +26,15 @@ export const descriptor = z.object({
 });
 export type Descriptor = z.infer<typeof descriptor>;
 
-const manifest = z.object({ config: descriptor, layers: z.array(descriptor) });
+export const manifest = z.object({ config: descriptor, layers: z.array(descriptor) });
 export const manifestOrIndex = z.union([manifest, z.object({ manifests: z.array(descriptor) })]);
 
 const configuration = platform.extend({
   created: z.string().catch(''),
+  rootfs: z.object({ diff_ids: z.array(z.string()) }).catch({ diff_ids: [] }),
   config: z
     .object({
+      OnBuild: z.array(z.string()).catch([]),
       Volumes: z.record(z.string(), z.unknown()).nullish(),
       Healthcheck: z
         .object({
@@ -104,6 +106,9 @@ export interface Variant extends z.infer<typeof manifest> {
   readonly digest: string;
   /** As the image states it. */
   readonly createdAt: number | null;
+  /** The digests of its layers without compression. */
+  readonly diffIds: readonly string[];
+  readonly onBuild: readonly string[];
   readonly settings: Omit<LoadedImage, 'digest'>;
 }
 
@@ -119,15 +124,16 @@ export async function variantsOf(
 ): Promise<{ readonly variants: readonly Variant[]; readonly offered: readonly string[] }> {
   const document = parseDocument(manifestOrIndex, await read(digest, 'manifests'), 'the manifest');
   if ('config' in document) {
-    const { config, created, ...built } = parseDocument(
+    const { config, created, rootfs, ...built } = parseDocument(
       configuration,
       await read(document.config.digest, 'blobs'),
       "the image's configuration",
     );
     const architecture = architectureOf(built);
+    const stated = { createdAt: Date.parse(created) || null, diffIds: rootfs.diff_ids, onBuild: config?.OnBuild ?? [] };
     return {
       variants: wanted.includes(architecture)
-        ? [{ ...document, architecture, digest, createdAt: Date.parse(created) || null, settings: settingsOf(config) }]
+        ? [{ ...document, ...stated, architecture, digest, settings: settingsOf(config) }]
         : [],
       offered: [architecture],
     };

@@ -8,6 +8,8 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import { assert } from '#core/errors/assert.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { Builds } from './builds.ts';
+import { LocalBuilder } from './local-builder.ts';
 import { Collector } from './collector.ts';
 import { bundle } from './contract.ts';
 import { Library, objectOf } from './library.ts';
@@ -20,6 +22,8 @@ export function start(platform: Platform): Service<'images'> {
   const { authority, health, store } = platform;
   const library = new Library(platform);
   const local = new LocalImages(platform, library);
+  const builds = new Builds(platform, library);
+  const builder = new LocalBuilder(platform, library, local);
   const collector = new Collector(platform, library);
   const tags = new TagChecks(platform, library);
   const unloading = health.loop('removing unused images from Podman', { graceMs: LIMITS.collectMs, ...LONG_ROUNDS });
@@ -32,6 +36,7 @@ export function start(platform: Platform): Service<'images'> {
     collector.round().then(unload, ignoreLostQuorum),
   );
   platform.loop('removing partly fetched layers', { every: LIMITS.collectMs }, () => library.downloads.collect());
+  platform.loop('trimming the build cache', { every: LIMITS.collectMs, ...LONG_ROUNDS }, () => builder.collect());
   /** The role `user` may pull, and is no admin on the only voter either. */
   const nonAdminOf = (principal: Principal): string | undefined =>
     principal.role !== 'user' && authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal);
@@ -48,6 +53,7 @@ export function start(platform: Platform): Service<'images'> {
         return digests.filter((digest) => !objects.has(objectOf(digest)));
       },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
+      'images.build': (request, context) => builds.run(request, context),
       'images.tag': async ({ image, digest, isPulled }, { principal }) => {
         const pin = await library.as(principal).tag(image, digest, nonAdminOf(principal), !isPulled);
         authority.record(principal, {
@@ -78,6 +84,7 @@ export function start(platform: Platform): Service<'images'> {
         return removed;
       },
     },
+    streams: { 'images.build-here': (order, context) => builder.run(order, context) },
     operations: { 'images.setup': () => setUp(platform) },
     provides: {
       setUp: () => setUp(platform),

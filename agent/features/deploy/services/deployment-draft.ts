@@ -34,6 +34,8 @@ export interface Draft {
   pendingSecret?: string;
   /** By its name in the Compose file, each volume that has another name in the mesh. */
   renamed?: ReadonlyMap<string, string>;
+  /** The images that a dry run has not built. */
+  unbuilt?: readonly string[] | undefined;
   /** The snapshot on which the new version starts. */
   restore?: string | undefined;
   /** Undefined keeps the present source, and null is none. A step may set it. */

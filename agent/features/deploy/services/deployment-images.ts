@@ -5,6 +5,8 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Draft, Step } from './deployment-draft.ts';
 import type { ServiceSpec } from './public/spec.ts';
 
+const UNBUILT: ImagePin = { digest: `sha256:${'0'.repeat(64)}`, architectures: ['arm64', 'x64'] };
+
 /** Pins the containers that have no pin. For those in `refreshed`, it asks the registry even if the mesh has the tag. */
 export async function planImages(
   draft: Draft,
@@ -17,7 +19,12 @@ export async function planImages(
   for (const [name, container] of Object.entries(containers)) {
     const { image } = container;
     if (container.pin !== undefined && !refreshed.includes(name)) continue;
-    if (!pins.has(image)) {
+    if (draft.unbuilt?.includes(image) === true) {
+      pins.set(image, draft.current?.containers?.[name]?.pin ?? UNBUILT);
+      const text = `build: ${image}, which ${name} then runs`;
+      draft.effects.push({ kind: 'pushed-image', level: 'change', subject: image, text });
+      draft.steps.push(() => Promise.reject(new Fault(errors['RN-SERVICE-002'], `${image} has not been built`)));
+    } else if (!pins.has(image)) {
       const query = { image, refresh: refreshed.some((other) => containers[other]?.image === image) };
       const pin = await acting.api.call('images.resolve', query, { signal });
       pins.set(image, pin);

@@ -11,7 +11,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import type { ContainerGroup } from '#agent/platform/workloads/containers.ts';
 import { devicesOf } from './devices.ts';
-import { missingPaths } from './local-containers.ts';
+import { HOST_PATHS } from './host-paths.ts';
 import type { Assignment } from './records.ts';
 
 type Mapping = NonNullable<ContainerSpec['devices']>[number];
@@ -97,8 +97,8 @@ export class LocalDevices {
   async #stampOf(name: string): Promise<string> {
     const { facts, watch } = this.#hardware;
     const path = isStableName(name) ? findDevice(watch.devices(), name)?.path : name;
-    const isMissing =
-      path === undefined || (!facts.exists(path) && (await missingPaths(this.#platform, [path])).length > 0);
+    if (path === undefined) return MISSING;
+    const isMissing = !facts.exists(path) && (await this.#platform.machine.use(HOST_PATHS).kindOf(path)) === 'missing';
     return isMissing ? MISSING : `${path} ${String(facts.inode(path))}`;
   }
 }

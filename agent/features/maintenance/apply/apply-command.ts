@@ -50,7 +50,8 @@ export async function apply(
   const apps: CommandRequest[] = [];
   for (const [name, { file: files, profiles, env_file: envFiles }] of file.apps) {
     const options = { workingDirectory: folder, files, environment: context.env, name, profiles, envFiles };
-    apps.push({ ...(await composeRequest(client, options, context)), reason });
+    const build = invocation.flag('dryRun') ? 'dry-run' : true;
+    apps.push({ ...(await composeRequest(client, options, context, { build })), reason });
   }
   const workflowFiles = readWorkflows(file.workflows?.map((each) => resolve(folder, each)) ?? [], context);
   const prune = invocation.flag('prune');

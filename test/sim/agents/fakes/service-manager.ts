@@ -123,6 +123,8 @@ export class FakeServiceManager<Running extends Program> {
       // The programs have no output, no shell and no network of their own.
       logs: () => call('logs', 20, () => []),
       attach: () => Promise.reject(new Error('a simulated container runs no commands')),
+      build: () => Promise.reject(new Error('a simulated machine builds no images')),
+      clearBuildCache: () => Promise.resolve(),
       setPeers: () => Promise.resolve(),
       upgradeFirewalls: () => Promise.resolve(),
       removeLeftovers: () => Promise.resolve(),

@@ -32,6 +32,12 @@ export const IMAGE_LIMITS = {
   /** Loading an image needs this many times its compressed size, and leaves the reserve free. */
   unpackedFactor: 4,
   reserveBytes: 100 * MIB,
+  /** The files that are sent for a build. They may also take at most half of a disk's free space. */
+  contextBytesMax: 1_024 * MIB,
+  /** A build is stopped when less is free. Below twice this, its cache is deleted. */
+  buildReserveBytes: 512 * MIB,
+  /** A node's build cache is deleted at this age. */
+  buildCacheMsMax: 30 * DAY,
   /** An image that could not be loaded in advance is tried again after this time. */
   preloadRetryMs: 10 * SECOND,
   /** A check for a newer image is reused this long. */

@@ -13,6 +13,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
     kind: z.literal('compose'),
     source: appSource,
     pull: z.boolean().optional().describe('ask the registries for newer images'),
+    unbuilt: z.array(text).optional().describe('only for a plan: the images that would be built first'),
   }),
   z
     .strictObject({

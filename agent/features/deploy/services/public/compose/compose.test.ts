@@ -253,8 +253,8 @@ describe('the app', () => {
     [`${web()}x-robonet:\n  window: 1s\n`, 'compose.yaml:5: window: expected a window from 2s to 15m'],
     [`${web()}x-robonet:\n  need: gpu\n`, "compose.yaml:5: x-robonet has no key 'need'; did you mean needs?"],
     [
-      'services:\n  web:\n    build: ./src\n',
-      'compose.yaml:3: roboNet builds no images; run `docker build -t my_shop-web src` and `robonet image push my_shop-web`',
+      'services:\n  web:\n    build: https://example.test/web.git\n',
+      'compose.yaml:3: a build with a remote context is not supported',
     ],
     [{ 'compose.yaml': web(), '.env': 'A=1\nB="hunter\n' }, '.env:2: the quotation mark is not closed'],
     [

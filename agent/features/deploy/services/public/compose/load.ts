@@ -10,6 +10,7 @@ import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
 import { portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from './parser/limits.ts';
+import { buildImages, hasSource } from './build-images.ts';
 import { LocalFiles } from './local-files.ts';
 import { child, Findings, textOf } from './parser/field.ts';
 import { loadProject, type ProjectOptions } from './parser/project.ts';
@@ -84,12 +85,16 @@ export function collectSource(
   return { name: app.name, source };
 }
 
-/** Which folders the agent needs depends on the volumes that the app already has. */
+/** Builds its images. Which folders the agent needs depends on the volumes that the app already has. */
 export async function composeRequest(
   client: AgentClient,
   options: ProjectOptions,
   context: VerbContext,
-  { on, pull }: { readonly on?: readonly string[]; readonly pull?: boolean } = {},
+  {
+    on,
+    pull,
+    build,
+  }: { readonly on?: readonly string[]; readonly pull?: boolean; readonly build: boolean | 'dry-run' },
 ): Promise<CommandRequest> {
   const reading = readApp(options);
   const { project, local, findings } = reading;
@@ -100,5 +105,9 @@ export async function composeRequest(
     app = appOf(project, local, findings, own);
   }
   const { name, source } = collectSource({ ...reading, app }, context);
-  return { name, folder: source.directory, target: { kind: 'compose', source: { ...source, on }, pull } };
+  const builds = app?.builds.filter((each) => build !== false && hasSource(each, context)) ?? [];
+  const nodes = { on: on?.length ? on : (app?.spec.on ?? []), needs: app?.spec.needs ?? '' };
+  if (build === true) await buildImages(client, builds, { ...nodes, pull: pull === true }, context);
+  const unbuilt = build === 'dry-run' && builds.length > 0 ? builds.map(({ image }) => image) : undefined;
+  return { name, folder: source.directory, target: { kind: 'compose', source: { ...source, on }, pull, unbuilt } };
 }

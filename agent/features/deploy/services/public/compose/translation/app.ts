@@ -11,6 +11,7 @@ import {
 } from '#agent/features/deploy/services/public/compose/parser/field.ts';
 import type { Project } from '#agent/features/deploy/services/public/compose/parser/project.ts';
 import { type Host, RESOURCES } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
+import { type Build, buildOf } from './build.ts';
 import { containerOf } from './container.ts';
 import { Draft } from './draft.ts';
 import { type LocalPath, Mounts } from './mounts.ts';
@@ -30,6 +31,7 @@ export interface App {
   /** By its name in the file, each volume that has another name in the mesh. */
   readonly renamed: ReadonlyMap<string, string>;
   readonly privateValues: ReadonlyMap<string, string>;
+  readonly builds: readonly Build[];
   /** Containers whose image is looked up at every deployment. */
   readonly alwaysPulled: readonly string[];
   /** The file asks for no name and publishes no port. */
@@ -53,10 +55,15 @@ export function appOf(
   const containers = Object.fromEntries(
     services.map(([name, service]) => [name, containerOf(draft, mounts, name, service, running)]),
   );
+  const builds = services.flatMap(([name, service]) => {
+    const build = buildOf(draft, name, service);
+    if (build !== undefined) containers[name] = { ...containers[name], image: build.image };
+    return build ?? [];
+  });
   const pulls = (service: Field, policies: RegExp): boolean =>
     policies.test(textOf(child(service, 'pull_policy'))) && draft.take(service, 'pull_policy') !== undefined;
   const alwaysPulled = services
-    .filter(([, service]) => !pulls(service, /^missing$/) && pulls(service, /^always$/))
+    .filter(([, service]) => !pulls(service, /^(?:missing|build)$/) && pulls(service, /^always$/))
     .map(([name]) => name);
   const rollout = rolloutOf(draft, [...new Map(services).values()], settings);
   for (const volume of rollout['mode'] === undefined ? [] : mounts.seeds.keys())
@@ -124,6 +131,7 @@ export function appOf(
       seeds: mounts.seeds,
       renamed: mounts.renamed,
       privateValues: draft.privateValues,
+      builds,
       alwaysPulled,
       isNameOptional: publish === undefined && reachablePorts(containers).length === 0,
     }

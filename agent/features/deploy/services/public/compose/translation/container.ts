@@ -1,5 +1,4 @@
 /** One Compose service as a container. */
-import { relative } from 'node:path/posix';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import {
   type ContainerSpec,
@@ -165,7 +164,6 @@ export function containerOf(
   // Containers of an app reach all of each other's ports.
   draft.take(service, 'expose');
   draft.take(service, 'profiles');
-  checkBuild(draft, name, service);
   warnOfDifferences(draft, service);
   return { ...spec, ...securityOf(draft, service) } as ContainerSpec;
 }
@@ -252,21 +250,4 @@ function warnOfDifferences({ findings }: Draft, service: Field): void {
       added.at,
       'unlike in Docker, a user other than root gets these capabilities too; remove those that it must not have',
     );
-}
-
-function checkBuild(draft: Draft, name: string, service: Field): void {
-  const build = draft.take(service, 'build');
-  if (build === undefined) return;
-  const { model, directory } = draft.project;
-  const given = textOf(child(service, 'image'));
-  const image = given || `${textOf(child(model, 'name'))}-${name}`.toLowerCase();
-  const context = textOf(child(build, 'context'));
-  const isPlain =
-    entriesOf(build).length === 2 && child(build, 'dockerfile')?.value === 'Dockerfile' && context.startsWith('/');
-  const command = isPlain
-    ? `docker build -t ${image} ${relative(directory, context) || '.'}`
-    : `docker compose build ${name}`;
-  const text = `roboNet builds no images; run \`${command}\` and \`robonet image push ${image}\``;
-  if (given === '') draft.findings.error(build.at, `${text}, then add \`image: ${image}\``);
-  else draft.findings.warn(build.at, `${text}, unless a registry has it`);
 }

@@ -1,0 +1,70 @@
+/** Finds the images that a Dockerfile uses, and the options that a build may not have. Podman reads the rest. Pure. */
+
+const CONTINUED = /\\[ \t]*$/;
+const HEREDOC = /\s<<-?["']?([A-Za-z_]\w*)/g;
+const VARIABLE = /\$(?:(\w+)|\{(\w+)(?::?([-+])([^}]*))?\})/g;
+const RUN_FLAGS = /^[\s\u0085]*(?:ONBUILD\s+)?RUN((?:[\s\u0085]+--[^\s\u0085]*)+)/i;
+const ALLOWED_FLAG = /^--(?:mount=(?:[^"'\\]|"[^"\\]*")+|network=(?:default|none))$/;
+
+interface Instruction {
+  /** As one line. */
+  readonly text: string;
+  /** The lines of its here-documents. */
+  readonly body: readonly string[];
+}
+
+function instructionsOf(dockerfile: string, hasHeredocs = true): readonly Instruction[] {
+  const lines = dockerfile.replace(/^\uFEFF/, '').split(/\r?\n/);
+  const instructions: Instruction[] = [];
+  let text = '';
+  for (let line = lines.shift(); line !== undefined; line = lines.shift()) {
+    if (/^\s*(?:#|$)/.test(line)) continue;
+    text += line.replace(CONTINUED, '');
+    if (CONTINUED.test(line)) continue;
+    const marks = hasHeredocs ? Array.from(text.matchAll(HEREDOC), ([, mark]) => mark) : [];
+    const body = marks.flatMap((mark) => lines.splice(0, lines.findIndex((each) => each.trim() === mark) + 1));
+    instructions.push({ text: text.trim(), body });
+    text = '';
+  }
+  return [...instructions, { text, body: [] }];
+}
+
+/** The first option of a `RUN` that asks for more than a container's rights. Podman 4.3 knows no here-documents. */
+export function privilegedFlagOf(dockerfile: string): string | undefined {
+  return [...instructionsOf(dockerfile), ...instructionsOf(dockerfile, false)]
+    .flatMap(({ text }) => RUN_FLAGS.exec(text)?.[1]?.match(/[^\s\u0085]+/g) ?? [])
+    .find((flag) => !ALLOWED_FLAG.test(flag));
+}
+
+/** The same Dockerfile with another name for each image in `FROM`, `COPY --from` and `RUN --mount`. */
+export function mapImages(
+  dockerfile: string,
+  args: Readonly<Record<string, string>>,
+  rename: (image: string) => string,
+): string {
+  const variables = new Map(Object.entries(args));
+  const stages = new Set(['scratch']);
+  const expand = (word: string): string =>
+    word
+      .replaceAll(/["']/g, '')
+      .replaceAll(VARIABLE, (_all, ...[bare, braced, operator, other = '']: (string | undefined)[]) => {
+        const value = variables.get(bare ?? braced ?? '') ?? '';
+        return operator === '+' ? value && other : value || other;
+      });
+  const replace = (word: string): string => {
+    const name = expand(word);
+    return stages.has(name.toLowerCase()) || /^\d+$/.test(name) ? word : rename(name);
+  };
+  const lines = instructionsOf(dockerfile).flatMap(({ text, body }) => {
+    for (const [, name = '', value = ''] of /^ARG\s/i.test(text) ? text.matchAll(/\s(\w+)=(\S*)/g) : [])
+      if (!variables.has(name)) variables.set(name, expand(value));
+    const [, from, image, rest = '', stage] = /^(FROM(?:\s+--\S+)*\s+)(\S+)(\s+AS\s+(\S+))?$/i.exec(text) ?? [];
+    const changed =
+      image === undefined
+        ? text.replace(/^(?:COPY|RUN)(?:\s+--\S+)+/i, (flags) => flags.replaceAll(/(?<=\bfrom=)[^\s,]+/g, replace))
+        : `${from ?? ''}${replace(image)}${rest}`;
+    if (stage !== undefined) stages.add(stage.toLowerCase());
+    return [changed, ...body];
+  });
+  return lines.join('\n');
+}

@@ -1,0 +1,145 @@
+/** Builds images with this node's Podman, one at a time, and stores the layers that the mesh lacks. */
+import { createReadStream, statSync } from 'node:fs';
+import { mkdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { StreamContext } from '#agent/platform/contract/contract.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { BuildOrder } from '#agent/platform/workloads/containers.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { BuildProgress, NodeBuild } from './contract.ts';
+import { privilegedFlagOf } from './dockerfile.ts';
+import { errors } from './errors.ts';
+import { type Library, objectOf } from './library.ts';
+import { type LocalImages, writePaced } from './local-images.ts';
+import { hexOf, manifest, parseDocument, plainManifest, type Variant } from './manifests.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
+
+export async function saveContext(file: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+  const { bavail, bsize } = await statfs(dirname(file));
+  const bytesMax = Math.min(LIMITS.contextBytesMax, (bavail * bsize) / 2);
+  await writePaced(file, content, (bytes) => {
+    if (bytes <= bytesMax) return;
+    const next = 'List what the image does not need in .dockerignore.';
+    throw new Fault(errors['RN-IMAGE-008'], `the context exceeds the room of ${formatBytes(bytesMax)}`, { next });
+  });
+}
+
+export class LocalBuilder {
+  readonly #platform: Platform;
+  readonly #library: Library;
+  readonly #local: LocalImages;
+  readonly #turn = new Semaphore(1);
+  /** An empty folder that is as old as the cache. */
+  readonly #cacheMark: string;
+
+  constructor(platform: Platform, library: Library, local: LocalImages) {
+    this.#platform = platform;
+    this.#library = library;
+    this.#local = local;
+    this.#cacheMark = join(platform.directory, 'build-cache');
+  }
+
+  async *run(order: NodeBuild, context: StreamContext<Uint8Array>): AsyncGenerator<BuildProgress> {
+    const { authority, members, workloads } = this.#platform;
+    const { principal } = context;
+    // Podman reads the Dockerfile as root, and the cache serves the builds of protected apps.
+    if (principal.isManager === true || (context.from !== members.self().aid && !authority.actsAsAdmin(principal)))
+      throw new Fault('RN-MESH-131', 'only an admin may build on another node', { next: USE_ADMIN_KEY });
+    const { readable, writable } = new TransformStream<BuildProgress, BuildProgress>();
+    const writer = writable.getWriter();
+    // A reader that has left also aborts the signal.
+    const onOutput = (text: string): Promise<void> => writer.write({ text }).catch(() => undefined);
+    const built = workloads.track(
+      { kind: 'task', name: 'build', principal },
+      this.#turn.run(() => this.#build(order, context, onOutput)),
+    );
+    void Promise.allSettled([built]).then(() => writer.close().catch(() => undefined));
+    try {
+      yield* readable;
+      yield { text: '', digest: await built };
+    } catch (error) {
+      if (isFault(error)) throw error;
+      throw new Fault(errors['RN-IMAGE-008'], `the build failed: ${messageOf(error)}`);
+    }
+  }
+
+  /** Deletes the cache if it is old, or the disk is filling. */
+  collect(): Promise<void> {
+    return this.#turn.run(() => this.#trimCache());
+  }
+
+  async #trimCache(): Promise<void> {
+    const { workloads, clock } = this.#platform;
+    const mark = statSync(this.#cacheMark, { throwIfNoEntry: false });
+    if (mark === undefined) return;
+    const hasRoom = (await workloads.containers.freeBytes()) >= 2 * LIMITS.buildReserveBytes;
+    if (hasRoom && clock.wall() - mark.mtimeMs < LIMITS.buildCacheMsMax) return;
+    await workloads.imageStorage.use(() => workloads.containers.clearBuildCache());
+    await rm(this.#cacheMark, { recursive: true });
+  }
+
+  async #build(
+    order: NodeBuild,
+    context: StreamContext<Uint8Array>,
+    onOutput: BuildOrder['onOutput'],
+  ): Promise<string> {
+    const { workloads, dataDisk, directory, clock } = this.#platform;
+    const { dockerfile, bases } = order;
+    const variants = await Promise.all(bases.map((digest) => this.#local.variantOf(digest)));
+    const flag = [dockerfile, ...variants.flatMap(({ onBuild }) => onBuild)].map(privilegedFlagOf).find(Boolean);
+    const refusal = flag === undefined ? workloads.refusal() : `RUN ${flag} asks for more than a container's rights`;
+    if (refusal !== null) throw new Error(refusal);
+
+    const folder = join(dataDisk.folder('images') ?? directory, 'building');
+    const full = new AbortController();
+    const signal = AbortSignal.any([context.signal, full.signal]);
+    const checkSpace = async (): Promise<void> => {
+      if ((await workloads.containers.freeBytes()) < LIMITS.buildReserveBytes)
+        throw new Error(`less than ${formatBytes(LIMITS.buildReserveBytes)} of its disk are left for the apps`);
+    };
+    const timer = clock.every(SECOND, () => void checkSpace().catch((error: unknown) => full.abort(error)));
+    try {
+      await rm(folder, { recursive: true, force: true });
+      for (const each of [folder, this.#cacheMark]) await mkdir(each, { recursive: true });
+      await writeFile(join(folder, 'Dockerfile'), dockerfile);
+      await saveContext(join(folder, 'context.tar'), context.upload);
+      await this.#local.load(bases);
+      const options = optionsOf(order);
+      await workloads.imageStorage.use(() => workloads.containers.build({ folder, bases, options, signal, onOutput }));
+      return await this.#store(join(folder, 'image'), variants, onOutput);
+    } finally {
+      clearInterval(timer);
+      await rm(folder, { recursive: true, force: true });
+      await this.#trimCache();
+    }
+  }
+
+  /** Podman writes every layer uncompressed, so an unchanged one keeps its digest. The mesh has those of the bases. */
+  async #store(folder: string, bases: readonly Variant[], onOutput: BuildOrder['onOutput']): Promise<string> {
+    const { config, layers: written } = parseDocument(
+      manifest,
+      await readFile(join(folder, 'manifest.json')),
+      'the result',
+    );
+    const stored = new Map(bases.flatMap(({ diffIds, layers }) => diffIds.map((id, index) => [id, layers[index]])));
+    const layers = written.map((layer) => stored.get(layer.digest) ?? { ...layer, mediaType: '' });
+    const objects = await this.#library.objects();
+    const missing = layers.filter(({ digest }) => !objects.has(objectOf(digest)));
+    await onOutput(`Storing ${String(missing.length)} of ${String(layers.length)} layers.\n`);
+    for (const { digest } of missing)
+      await this.#library.putBlob(digest, createReadStream(join(folder, hexOf(digest))));
+    await this.#library.putDocument(await readFile(join(folder, hexOf(config.digest))));
+    return this.#library.putDocument(plainManifest({ config, layers }));
+  }
+}
+
+const optionsOf = ({ args, target, noCache }: NodeBuild): readonly string[] => [
+  ...Object.entries(args).map(([name, value]) => `--build-arg=${name}=${value}`),
+  ...(target === '' ? [] : [`--target=${target}`]),
+  ...(noCache ? ['--no-cache'] : []),
+];

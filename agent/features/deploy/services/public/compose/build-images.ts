@@ -1,0 +1,65 @@
+/** Sends the build contexts of an app from this computer. */
+import { existsSync, lstatSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import dockerignore from '@balena/dockerignore';
+import type { AgentClient } from '#agent/api/client.ts';
+import type { BuildRequest } from '#agent/features/deploy/images/contract.ts';
+import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { packPath } from '#core/node/local-archive.ts';
+import { nativePath, portablePath } from '#core/node/portable-path.ts';
+import { printable } from '#core/terminal/table.ts';
+import { refusal } from './read-source.ts';
+import type { Build } from './translation/build.ts';
+
+/** Many published Compose files have `build` beside `image`, and come without their source. */
+export function hasSource({ at, image, isNamed, context, file }: Build, { output }: VerbContext): boolean {
+  const missing = [context, file].map(nativePath).find((path) => !existsSync(path));
+  if (missing === undefined) return true;
+  const text = `${missing} does not exist; correct \`build\`, or keep the last image with \`robonet app up --no-build\``;
+  if (!isNamed) throw refusal([{ ...at, text }], portablePath(process.cwd()));
+  output.complain(printable(`${image} is not built, because ${missing} does not exist.`));
+  return false;
+}
+
+export function packContext(folder: string, dockerfile: string): AsyncIterable<Uint8Array> {
+  const file = [`${dockerfile}.dockerignore`, join(folder, '.dockerignore')].find(existsSync);
+  const patterns = file === undefined ? '' : readFileSync(file, 'utf8').replace(/^\uFEFF/, '');
+  // The library takes these characters for those of a regular expression.
+  const rules = dockerignore.default({ ignorecase: false }).add(patterns.replaceAll(/(?<!\\)[(){}+|]/g, '[$&]'));
+  const exceptions = Array.from(patterns.matchAll(/^\s*!\s*(?:\.?\/)?([^*?[\r\n]*)(.*\/|\*\*)?/gm));
+  const mayHoldException = (path: string): boolean =>
+    exceptions.some(([, start = '', deeper]) => start.startsWith(`${path}/`) || (deeper && path.startsWith(start)));
+  const skips = (path: string): boolean => {
+    const status = lstatSync(join(folder, path));
+    if (status.isSocket() || status.isFIFO()) return true;
+    return rules.ignores(path) && !(status.isDirectory() && mayHoldException(path));
+  };
+  return packPath(folder, '.', { skips });
+}
+
+/** The images get their names only after all are built. */
+export async function buildImages(
+  client: AgentClient,
+  builds: readonly Build[],
+  common: Pick<BuildRequest, 'needs' | 'on' | 'pull'>,
+  context: VerbContext,
+): Promise<void> {
+  const { output, signal } = context;
+  const digests = new Map<string, string>();
+  for (const { image, file, options, context: folder } of builds) {
+    output.note(printable(`Sending ${nativePath(folder)} to build ${image}.`));
+    const dockerfile = options.dockerfile || readFileSync(nativePath(file), 'utf8');
+    const request = { ...options, ...common, dockerfile, pull: common.pull || options.pull };
+    const body = withProgress(packContext(nativePath(folder), nativePath(file)), context, { bytes: 0 });
+    let unfinished = '';
+    for await (const { text, digest } of client.stream('images.build', request, { signal, body })) {
+      const lines = (unfinished + text).split(/[\r\n]+/);
+      unfinished = lines.pop() ?? '';
+      for (const line of lines) output.note(printable(stripVTControlCharacters(line)));
+      if (digest !== undefined) digests.set(image, digest);
+    }
+  }
+  for (const [image, digest] of digests) await client.call('images.tag', { image, digest }, { signal, timeoutMs: 0 });
+}

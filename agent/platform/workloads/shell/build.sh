@@ -1,0 +1,34 @@
+# shellcheck shell=sh
+# Usage: CACHE FOLDER BASES [OPTION]...
+# Builds FOLDER/Dockerfile with FOLDER/context.tar into FOLDER/image. BASES are images of the node's Podman.
+exec 2>&1
+cache=$1
+folder=$2
+bases=$3
+shift 3
+export TMPDIR="$cache/tmp"
+
+# With a storage of its own, a build holds no lock that an app needs. Without control groups of their own, its
+# containers stay within the limits of this unit.
+builder() {
+  podman --log-level=error --root="$cache/storage" --runroot="$RUNTIME_DIRECTORY/storage" \
+    --tmpdir="$RUNTIME_DIRECTORY/libpod" --storage-driver=overlay --events-backend=none \
+    --cgroup-manager=cgroupfs --runtime=crun --runtime-flag=cgroup-manager=disabled "$@"
+}
+
+# What an interrupted build has left.
+rm -rf "$TMPDIR"
+mkdir -p "$TMPDIR/context"
+trap 'rm -rf "$TMPDIR"' EXIT
+for leftover in $(builder ps --all --external --quiet); do builder rm --force "$leftover" >/dev/null; done
+
+for base in $bases; do
+  builder image exists "$base" || podman --log-level=error save --quiet "$base" | builder load --quiet >/dev/null
+done
+tar -x --no-same-owner --warning=no-timestamp -f "$folder/context.tar" -C "$TMPDIR/context"
+# Podman would raise these limits, which fails on a node that is itself a container.
+for limit in nofile nproc; do set -- --ulimit="$limit=$(prlimit --$limit --raw --noheadings -o HARD | sed s/unlimited/-1/)" "$@"; done
+# Only Docker's format has HEALTHCHECK and SHELL.
+builder build --layers --format=docker --pull=never --network=private --http-proxy=false --ignorefile=/dev/null \
+  --file="$folder/Dockerfile" --iidfile="$folder/id" "$@" "$TMPDIR/context"
+builder push --quiet "$(cat "$folder/id")" "dir:$folder/image"

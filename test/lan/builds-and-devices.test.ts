@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import { useLan } from './stage/lan.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
+import { StickApp } from './stage/stick-app.ts';
+
+let app: StickApp;
+const lan = useLan(
+  () => [],
+  ({ lab }) => {
+    app = new StickApp(lab);
+    return app.setUp();
+  },
+);
+const state = () => app.sh('robonet image list --json; robonet app history zigbee | wc -l');
+/** Deploys a copy of the app with a second service, whose build is this. */
+const upWith = (instruction, prefix = '') =>
+  app.sh(
+    `rm -rf copy; cp -r zigbee copy; echo other >copy/index.html; cat >copy/Second
+echo 'services: {second: {build: {dockerfile: Second}}}' >copy/compose.override.yaml
+! ${prefix} robonet app up copy --name zigbee --yes 2>&1`,
+    'laptop',
+    `FROM tiny:1\n${instruction}\n`,
+  );
+
+test('app up builds the image without the ignored files, and a second one changes nothing', async () => {
+  expect(await app.sh('robonet app up zigbee --dry-run')).toContain('build: localhost/zigbee-hub');
+  expect(await app.sh('robonet image list')).not.toContain('zigbee');
+  expect(await app.sh('robonet app up zigbee --yes 2>&1')).toMatch(
+    /^hello from the build[^]*Storing 2 of 5 layers[^]*healthy on a/m,
+  );
+  expect(await app.sh('robonet app exec zigbee -- ls -A /www')).toBe('data\nindex.html');
+  expect(await app.sh('cat /run/robonet/containers/zigbee/hub.check', 'a')).toContain('/dev/zigbee');
+  expect(await app.sh('touch zigbee/*; robonet app up zigbee')).toContain('is up to date');
+});
+
+test('a changed file reaches each node as one layer', async () => {
+  for (const fetched of await app.changeSource('two')) expect(fetched).toMatch(/^1 of 5 layers.*$/);
+  expect(await app.sh('curl -fsS 127.0.0.1:8080', 'a')).toBe('two');
+});
+
+test("a build has a container's rights, and a failed or interrupted one changes nothing", async () => {
+  const before = await state();
+  const output = await upWith(
+    'RUN busybox ip -o address; busybox mount -t tmpfs x /tmp; cat /proc/self/oom_score_adj; exit 3',
+  );
+  expect(output).toMatch(/inet 10\.88\.[^]*mount: permission denied[^]*^1000$[^]*a: the build failed/m);
+  expect(await upWith('RUN --network=host true')).toContain("more than a container's rights");
+
+  const interrupted = upWith('RUN sleep 987', 'sh -c \'echo $$ >pid; exec "$@"\' sh');
+  expect(await app.eventually('cat /proc/$(pgrep -xf "sleep 987")/cgroup', 'a')).toMatch(
+    /^(?![^]*buildah)[^]*_build.service/,
+  );
+  await app.sh('kill -INT $(cat pid)');
+  await interrupted;
+  await app.eventually('! pgrep -xf "sleep 987"', 'a');
+  expect(await app.sh('robonet app up zigbee')).toContain('is up to date');
+  expect(await state()).toBe(before);
+});
+
+test('the app stops without its stick, returns under another number, and follows it with its data', async () => {
+  await app.unplug('a');
+  await app.eventually('{ robonet status || :; } | grep "Dongle.* is missing"');
+  await app.plug('a', 1);
+  await app.eventually('robonet service list zigbee --check');
+  expect(await app.sh('robonet node a')).toMatch(/ttyUSB1[^]*by-id/);
+  await app.moveStick('a', 'b');
+  await expectNobodyQuarantined(lan);
+});
