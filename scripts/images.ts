@@ -16,6 +16,7 @@ const kinds = [
   'arm64',
   'bios',
   'uefi',
+  'phone',
   'container',
   'debian',
   'apps',
@@ -72,7 +73,7 @@ async function main(): Promise<void> {
   const provision = join(root, 'dist', `provision-linux-${process.arch}`);
   const recipes = [
     ...(chosen.includes('arm64') ? ['raspberry-pi'] : []),
-    ...(chosen.some((kind) => ['arm64', 'bios', 'uefi'].includes(kind)) ? ['mini-pc'] : []),
+    ...(chosen.some((kind) => ['arm64', 'bios', 'uefi', 'phone'].includes(kind)) ? ['mini-pc'] : []),
   ];
   for (const recipe of recipes)
     await run(`image ${recipe}`, provision, ['image', recipe, '--no-pack', '--out', output]);

@@ -40,7 +40,7 @@ export const watchOptions: readonly OptionSpec[] = [
   },
   {
     flags: '--verify',
-    text: 'with --watch: give each new machine the rights of a verified member, so that it holds apps and data at once',
+    text: 'with --watch: confirm each new machine, so that it gets apps with their data and passwords at once',
   },
   { flags: '--remove-key <key>', text: 'with --watch: remove this public SSH key from each machine that has joined' },
   { flags: '--every <duration>', text: 'with --watch: time between scans (default 1m)', parse: parseScanTime },

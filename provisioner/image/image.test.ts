@@ -7,6 +7,7 @@ import { parse } from 'yaml';
 import { readSeed, type Seed } from '#provisioner/seed/seed.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
 import { isThere } from '#scripts/toolchain/needs.mjs';
+import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { assemble, expectAgentFor } from './assemble.ts';
 import { baseKey, writeTree } from './base.ts';
 import { copyToFat, layOutDisk } from './disk-layout.ts';
@@ -249,4 +250,9 @@ describe('recipes', () => {
     await writeTree(pi.files, at('tree'));
     expect(readFileSync(at('tree/usr/lib/robonet/grow'), 'utf8')).toMatch(/^#!\/bin\/sh/);
   });
+});
+
+it('puts the packages that a node would install into every image', () => {
+  for (const { packages } of findRecipes(join(import.meta.dirname, '../../images')))
+    expect(packages).toEqual(expect.arrayContaining([...PODMAN_PACKAGES, 'rclone', 'rsync']));
 });

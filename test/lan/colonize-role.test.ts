@@ -29,7 +29,7 @@ test('the role moves to a voter, which gives a blank machine Podman and admits i
   const { publicKey, ...role } = JSON.parse(first).role;
   expect(role).toMatchObject({ holder: 'attic', architectures: ['arm64', 'x64'] });
 
-  const options = ['--policy', 'known-vendor', '--user', 'admin', '--podman', '--verify', '--every', '5s'];
+  const options = ['--policy', 'known-vendor', '--user', 'admin', '--verify', '--every', '5s'];
   expect(await laptop.check(['robonet', 'colonize', 'on', '--on', 'shed', '--', ...options], SLOW)).toContain(
     publicKey,
   );
@@ -43,7 +43,8 @@ test('the role moves to a voter, which gives a blank machine Podman and admits i
   await until('porch was provisioned', ({ reports }) => reports.some((line) => /is a member|RN-/.test(line)));
   expect((await roleOf()).reports.at(-1)).toContain('is a member');
   expect(await robonetOk(laptop, ['node', 'porch'])).toMatchObject({ access: { admission: 'verified' } });
-  await porch.check(['podman', '--version']);
+  // Only a confirmed node installs it unasked.
+  await until('porch has Podman', () => porch.has('/usr/bin/podman'));
   expect((await porch.check(['cat', keys])).match(/^ssh-.*/gm)).toEqual([expect.not.stringContaining(publicKey)]);
 
   await laptop.check(['robonet', 'colonize', 'off']);

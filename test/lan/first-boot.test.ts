@@ -61,6 +61,8 @@ async function seedsOfBatch(names: readonly string[]): Promise<readonly Seed[]> 
     const options = names.flatMap((name) => ['--name', name]);
     const cards = await cardsFrom(lan.host('laptop'), await smallImage(folder), folder, [
       ...options,
+      // These boards have no Podman, and no mirror to install it from.
+      '--unconfirmed',
       '--seed',
       join(folder, 'seed'),
     ]);

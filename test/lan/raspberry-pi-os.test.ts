@@ -2,6 +2,7 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { IMAGER_CARD, STOCK_CARD, writeBootFolder } from '#test/kit/raspberry-pi-os.ts';
 import { cloudInitTree } from './lab/base-tree.ts';
 import { runChecked } from './lab/command.ts';
@@ -10,6 +11,7 @@ import { waitFor } from './lab/wait-for.ts';
 import { robonetOk, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
 import { found } from './stage/mesh.ts';
+import { podmanPackages } from './stage/podman-packages.ts';
 import { laptopPrograms, robonetProgram } from './stage/programs.ts';
 
 const KEY = `ssh-ed25519 ${'A'.repeat(68)} me`;
@@ -35,7 +37,7 @@ const lan = useLan(
   },
 );
 
-async function boot(
+async function powerOn(
   name: string,
   card: Record<string, string>,
   options: string[],
@@ -52,12 +54,17 @@ async function boot(
       await writeFile(join(root, path), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
     }
   };
-  const board = await lan.lab.addHost({
+  return lan.lab.addHost({
     name: `${name}-board`,
     kind: 'booted',
     base: await cloudInitTree(),
-    alterations: [insertCard],
+    alterations: [insertCard, await podmanPackages()],
   });
+}
+
+async function boot(name, card, options, system?): Promise<Host> {
+  const laptop = lan.host('laptop');
+  const board = await powerOn(name, card, ['--unconfirmed', ...options], system);
   const evidence = () => board.check(['journalctl', '-u', 'robonet-setup', '-u', 'cloud-*', '-n', '50']);
   await waitFor(
     `${name} has joined`,
@@ -161,3 +168,45 @@ test('a stock card joins while the first-user dialog waits, and after a failed a
   await board.check(['cloud-init', 'schema', '--config-file', '/boot/firmware/user-data']);
   expect(await wifiOf(board)).toContain('psk="!Quince #2031"');
 });
+
+test('a card with a set-up code starts a mesh, also after a reboot, and installs what apps need', async () => {
+  const laptop = lan.host('laptop');
+  const board = await powerOn('first', STOCK_CARD, ['--name', 'first', '--setup']);
+  const [, code] = /^setup_code: (.+)/m.exec(await board.readFile('/boot/firmware/robonet.yaml'));
+  const evidence = () => board.check(['journalctl', '-u', 'robonet*', '-n', '50']);
+  const until = async (what, look) =>
+    (await waitFor(what, { withinMs: 300_000, everyMs: 2_000, evidence }, look)).value;
+  await until('the agent is installed', () => !board.has('/boot/firmware/robonet-setup.sh'));
+  await board.reboot();
+  const curl = async (...words) =>
+    (
+      await runChecked([
+        'ip',
+        'netns',
+        'exec',
+        laptop.description.namespace,
+        'curl',
+        '-sS',
+        '--noproxy',
+        '*',
+        '--resolve',
+        `first.local:80:${board.address}`,
+        'http://first.local',
+        ...words,
+      ])
+    ).stdout;
+  const form = await until(
+    'the page offers the mesh that it has found',
+    async () => /Join the mesh of.*/s.exec(await curl())?.[0],
+  );
+  const hidden = [...form.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g)].flatMap(([, name, value]) => [
+    '-d',
+    `${name}=${value}`,
+  ]);
+  expect(await curl(...hidden, '-d', 'name=cabin&code=1111-2222-3333')).toContain('not the set-up code');
+  expect(await curl(...hidden, '-d', `name=cabin&code=${code}`)).toContain('http://cabin.local/');
+  await until('Podman is installed', async () =>
+    (await statusOf(board)).self.capabilities.skills.includes(CONTAINERS_SKILL),
+  );
+  await until('the other programs are installed', () => board.check(['sh', '-ec', 'btrfs version; restic version']));
+}, 900_000);

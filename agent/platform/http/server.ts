@@ -112,8 +112,9 @@ async function selfSigned(
   return { cert: pem, key: pem };
 }
 
-function guarded(
-  options: HttpOptions,
+/** Wraps the handler in the checks, also for a socket that the caller has opened. */
+export function guarded(
+  options: Omit<HttpOptions, 'withCertificateFile'>,
 ): (request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean) => void {
   const { handler, authenticate, bodyBytesMax = HTTP_LIMITS.bodyBytesMax, formatError, onError } = options;
   const names = [...ownNames(), ...configuredNames(options.listen)];

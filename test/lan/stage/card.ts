@@ -4,8 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import { mkdir, symlink, truncate, writeFile } from 'node:fs/promises';
+import { machine } from 'node:os';
 import { join, resolve } from 'node:path';
-import { stageBoard } from '#test/kit/stage-facts.ts';
+import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
 import { filesOf } from '#provisioner/image/assemble.ts';
 import { writeTree } from '#provisioner/image/base.ts';
 import { layOutDisk } from '#provisioner/image/disk-layout.ts';
@@ -17,6 +18,7 @@ import { seedText } from '#provisioner/seed/seed-text.ts';
 import { runChecked } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
 import type { Alteration } from '../lab/host/root.ts';
+import type { HostOptions } from '../lab/lab.ts';
 import { provisionProgram, robonetProgram } from './programs.ts';
 
 /** Where the card's readable partition is mounted on a board. */
@@ -51,6 +53,23 @@ export function startingFromCard(seed: string): Alteration {
       `[Service]\nExecStart=\nExecStart=${executablePath} agent --facts ${FACTS}\n`,
     );
   };
+}
+
+/** The lab waits for a host's sshd, which a key in the seed turns on. */
+const UNUSED_SSH_KEY = `ssh-ed25519 ${'A'.repeat(68)}`;
+
+/** A host with the image's packages that starts from this seed. Hosts with the same `board`, 10 to 99, have the same hardware. */
+export function boardWithCard(name: string, board: number, seed = seedText({})): HostOptions {
+  const identify: Alteration = async (root) =>
+    stageFacts(join(root, FACTS), {
+      '/proc/device-tree/serial-number': `10000000abcdef${board}\0`,
+      '/sys/class/net/eth0/address': `dc:a6:32:00:00:${board}\n`,
+      '/sys/class/net/wlan0/address': `dc:a6:32:00:01:${board}\n`,
+      // Its containers run on this machine's processor.
+      '/proc/sys/kernel/arch': `${machine()}\n`,
+    });
+  const card = startingFromCard(`${seed}\nssh_key: ${UNUSED_SSH_KEY}\n`);
+  return { name, kind: 'full', alterations: [card, identify], programs: { robonet: robonetProgram() } };
 }
 
 /** An image without a system in it: `image.img` in this folder. */

@@ -43,6 +43,7 @@ export function faceFacts({
     fingerprint: self.fingerprint,
     mesh: mesh?.name ?? null,
     reason,
+    awaitsSetup: newcomer.awaitsSetup,
     addresses,
     conditions,
     mood,

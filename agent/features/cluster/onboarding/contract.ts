@@ -1,12 +1,23 @@
 /** What the onboarding feature offers to clients and other features. */
 import * as z from 'zod';
 import { REPORT_CHARACTERS_MAX } from './public/limits.ts';
-import { activity, arch, keyPair, roleView, watchOptions } from './colonize/assignment.ts';
+import {
+  activity,
+  adoptionKey,
+  arch,
+  assignment,
+  candidatesOf,
+  keyPair,
+  ROLE_KEY,
+  roleView,
+  watchOptions,
+} from './colonize/assignment.ts';
 import { SUBJECTS } from './reports/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
-
-export { isConfirmedByRole } from './colonize/assignment.ts';
+import { unpack } from '#agent/platform/codec/payload.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 
 export const contract = {
   rpc: {
@@ -84,6 +95,17 @@ export const contract = {
     COLONIZE_ENDED: 'this node no longer provisions new machines: the role was disabled or its service exited',
   },
 } as const satisfies Contract;
+
+/** Whether a node that may hold the role has added this member, under a policy that confirms its machines. */
+export function isConfirmedByRole({ store, members }: Platform, { aid, fingerprint }: NodeView): boolean {
+  const read = (key: string): Uint8Array | undefined => store.raw.local.get(`onboarding/${key}`)?.value;
+  const stored = read(ROLE_KEY);
+  const role = stored && assignment.safeParse(unpack(stored.subarray())).data;
+  if (role?.confirms !== true) return false;
+  return candidatesOf(role, members.list()).some(
+    (holder) => holder.aid !== aid && read(adoptionKey(holder.aid, fingerprint)) !== undefined,
+  );
+}
 
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {

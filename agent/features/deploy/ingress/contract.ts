@@ -5,6 +5,7 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
+import type { MulticastNames } from './multicast-names.ts';
 import { domainSettings, httpsView, keyBundle, keyKind, localSettings } from './https-records.ts';
 import type { OccupiedPort, Publication } from './public/publication.ts';
 import { publishedName, publishSpec } from './public/publish-spec.ts';
@@ -156,6 +157,10 @@ export interface Page {
   /** Gets HTTPS requests from local networks. Without it the name is only reserved. */
   readonly handle?: ((request: IncomingMessage, response: ServerResponse) => void) | undefined;
 }
+
+/** For a machine that has no mesh yet, and so no proxy. */
+export const loadMulticastNames = (): Promise<{ MulticastNames: typeof MulticastNames }> =>
+  import('./multicast-names.ts');
 
 export interface Ingress {
   /** Serves the web page under a name, which wins over those of services. */

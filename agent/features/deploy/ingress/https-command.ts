@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approvingCaller, approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { AUTHORITY_SECRET, DNS_SECRET } from './public/https.ts';
 import { ensureLocalAuthority } from './public/local-authority.ts';
 import { qrLines } from '#agent/lib/qr/qr-code.ts';
@@ -53,7 +53,7 @@ export async function setLocal(invocation: Invocation, context: VerbContext): Pr
     const making = 'make a certificate for all names in .local and .internal, and redirect their HTTP to HTTPS';
     return sayWould(context, before.local === null || renews ? making : 'show the existing certificate');
   }
-  const certificate = await ensureLocalAuthority(client, context, renews);
+  const certificate = await ensureLocalAuthority(client, approvingCaller(client, context), renews);
   const view = await awaitView(client, signal, MINUTE, ({ local }) => local?.link != null);
   if (view.local?.link == null) throw notServed(view);
   const { link, fingerprint } = view.local;

@@ -75,4 +75,5 @@ test('a machine whose invitation was used twice gets nothing, and a waiting one 
   await waiting.node.join({ mode: 'request', mesh: null, expect: null, peers: peers() });
   await eventually(() => confirm(waiting.node.status().self.fingerprint));
   await eventually(async () => expect(await sharedWith('changed')).toEqual(['waiting']));
+  expect(a.logged.join()).not.toContain('verifying confirmed nodes');
 });

@@ -1,9 +1,27 @@
 /** The paired devices, and the other operators. */
+import { checkedOperator } from '#agent/features/cluster/approvals/public/operators.ts';
 import type { Action, Row } from '#agent/platform/contract/panel.ts';
 import { pairAction, recoveryCodeAction, revokeAction } from './device-actions.ts';
 import { RIGHTS } from './device-roles.ts';
 import { type CorePanel, time } from './panels/shared.ts';
 import { stateOf } from './public/pairing.ts';
+
+const addComputer: Action = {
+  label: 'Add a computer',
+  method: 'approvals.add-operator',
+  input: {},
+  confirm: 'The computer becomes an admin of this mesh.',
+  fields: [
+    { name: 'name', label: 'Name', value: 'laptop' },
+    { name: 'key', label: 'Key', hint: 'On the computer, "robonet operator key" prints it.' },
+  ],
+  async run({ api, callApproved, values: { name = '', key = '' } }) {
+    await callApproved('approvals.add-operator', checkedOperator(name.trim(), 'admin', key.trim()));
+    const { self } = await api.call('status', {});
+    const code = `robonet context add ${self.address ?? self.name} --fingerprint ${self.fingerprint}`;
+    return { message: 'Run this on the computer.', code };
+  },
+};
 
 export const devicesPanel: CorePanel = {
   id: 'devices',
@@ -28,7 +46,7 @@ export const devicesPanel: CorePanel = {
       };
     });
     return [
-      { kind: 'toolbar', actions: [pairAction(api), recoveryCodeAction(api)] },
+      { kind: 'toolbar', actions: [pairAction(api), recoveryCodeAction(api), addComputer] },
       {
         kind: 'table',
         title: 'Who has access',

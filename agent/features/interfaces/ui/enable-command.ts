@@ -1,7 +1,7 @@
 /** `robonet ui enable` and `disable`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved, approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
 import { noteHttpsEffects } from '#agent/features/deploy/ingress/public/https-effects.ts';
 import { ensureLocalAuthority } from '#agent/features/deploy/ingress/public/local-authority.ts';
 import { bareName } from '#agent/features/deploy/ingress/public/publish-options.ts';
@@ -26,7 +26,7 @@ export async function enablePage(invocation: Invocation, context: VerbContext): 
   await noteHttpsEffects(client, context, 'local');
   if (invocation.flag('dryRun'))
     return sayWould(context, `serve the web page at ${url}, with the mesh's own certificate`);
-  await ensureLocalAuthority(client, context);
+  await ensureLocalAuthority(client, approvingCaller(client, context));
   const { request } = await client.call('ui.enable', { name }, { signal });
   await approved(client, { request, value: null }, context);
   output.note(`Waiting for a node to answer for ${name}.local.`);

@@ -43,4 +43,12 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  'RN-UI-020': {
+    title: 'the card was not set up',
+    why: 'It is already claimed, the code is wrong, the time has passed, or the name is in use.',
+    effect: 'The card stays as it was.',
+    next: 'Follow the advice on its set-up page.',
+    retry: 'never',
+    exit: EXIT.notPermitted,
+  },
 });

@@ -1,5 +1,6 @@
 /** The web page, served by `robonet ui` or by the nodes (docs/internals/ui.md). */
 import type { Feature } from '#agent/platform/feature.ts';
+import { setupOffer } from '#agent/platform/host/setup-offer.ts';
 import { commands } from './commands.ts';
 
 export const ui: Feature = {
@@ -11,6 +12,7 @@ export const ui: Feature = {
     'backups',
     'catalog',
     'config',
+    'discovery',
     'images',
     'ingress',
     'language',
@@ -32,10 +34,11 @@ export const ui: Feature = {
   documents: () => import('./documents.ts'),
   requestText: () => import('./request-text.ts'),
   service: () => import('./service.ts'),
-  background: ({ store }, wake) => {
+  background: ({ store, stateDirectory }, wake) => {
     const check = (): void => {
       if (store.local.get('approved/page') !== undefined) wake();
     };
+    if (setupOffer(stateDirectory) !== undefined) wake();
     check();
     return store.onChange('approved/page', check);
   },

@@ -11,6 +11,10 @@ export const UI_LIMITS = {
   formBytesMax: 512 * 1024,
   /** A pairing code works once, within this time. */
   pairingMs: 10 * MINUTE,
+  /** A card without a set-up code can be claimed for this long after power-on. */
+  setupMs: 15 * MINUTE,
+  /** Wrong set-up codes in a minute; the card then refuses every code. */
+  wrongSetupCodesMax: 5,
   /** A device then signs a new challenge. */
   loginMs: 5 * MINUTE,
   /** A manager's change that needs longer to fetch its images waits for an admin. */

@@ -21,3 +21,14 @@ export type DeviceRecord = z.infer<typeof deviceRecord>;
 
 /** Followed by an app's name. */
 export const RESERVED_KEYS = 'approved/reserved/';
+
+/** The page's default name. */
+export function hostNameOf(mesh: string): string {
+  return (
+    mesh
+      .toLowerCase()
+      .replace(/[^a-z\d]+/g, '-')
+      .slice(0, 50)
+      .replace(/^-|-$/g, '') || 'robonet'
+  );
+}

@@ -1,12 +1,13 @@
 /** Serves the page from the agent. The page's own code is loaded when a browser first asks for it. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { setupOffer } from '#agent/platform/host/setup-offer.ts';
 import type { RawHandler } from '#agent/platform/http/server.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Devices } from './devices.ts';
 import { errors } from './errors.ts';
-import { type PageRecord, pageRecord, RESERVED_KEYS } from './records.ts';
+import { hostNameOf, type PageRecord, pageRecord, RESERVED_KEYS } from './records.ts';
 import { approveForManagers } from './manager-requests.ts';
 
 const KEY = 'page';
@@ -33,6 +34,10 @@ export function start(platform: Platform): Service<'ui'> {
   const subscriptions = [records.onChange(KEY, publish), platform.store.onChange('nodes/', approve)];
   publish();
   approve();
+  platform.health.loop('setting up this card', { roundMsMax: Infinity }).runUntilDone(async () => {
+    const offer = setupOffer(platform.stateDirectory);
+    if (offer !== undefined) await (await import('./setup.ts')).setUp(platform, offer);
+  });
 
   const change = async (value: PageRecord | undefined, reason: string): Promise<string> => {
     const write =
@@ -103,16 +108,6 @@ export function start(platform: Platform): Service<'ui'> {
       for (const unsubscribe of subscriptions) unsubscribe();
     },
   };
-}
-
-function hostNameOf(mesh: string): string {
-  return (
-    mesh
-      .toLowerCase()
-      .replace(/[^a-z\d]+/g, '-')
-      .slice(0, 50)
-      .replace(/^-|-$/g, '') || 'robonet'
-  );
 }
 
 async function checkName(platform: Platform, name: string): Promise<void> {

@@ -1,7 +1,5 @@
-/** The colonize role of the mesh, and which node holds it. */
+/** The colonize role of the mesh, and which node holds it. Pure. */
 import * as z from 'zod';
-import { unpack } from '#agent/platform/codec/payload.ts';
-import type { Platform } from '#agent/platform/feature.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 export const ROLE_KEY = 'approved/colonize';
@@ -36,17 +34,6 @@ export function candidatesOf({ node }: Assignment, members: readonly NodeView[])
 
 /** Only the holder can write this key. */
 export const adoptionKey = (holder: string, fingerprint: string): string => `nodes/${holder}/adopted/${fingerprint}`;
-
-/** Whether a node that may hold the role has added this member, under a policy that confirms its machines. */
-export function isConfirmedByRole({ store, members }: Platform, { aid, fingerprint }: NodeView): boolean {
-  const read = (key: string): Uint8Array | undefined => store.raw.local.get(`onboarding/${key}`)?.value;
-  const stored = read(ROLE_KEY);
-  const role = stored && assignment.safeParse(unpack(stored.subarray())).data;
-  if (role?.confirms !== true) return false;
-  return candidatesOf(role, members.list()).some(
-    (holder) => holder.aid !== aid && read(adoptionKey(holder.aid, fingerprint)) !== undefined,
-  );
-}
 
 /** Nodes may disagree for a moment. That is safe, because two provisioners make a machine a member once. */
 export function holderOf(role: Assignment, members: readonly NodeView[]): NodeView | undefined {

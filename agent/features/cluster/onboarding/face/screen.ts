@@ -9,6 +9,7 @@ export interface ScreenFacts {
   readonly mesh: string | null;
   /** Why it has not joined its mesh. */
   readonly reason: string | null;
+  readonly awaitsSetup?: boolean;
   readonly addresses: readonly string[];
   /** Problems with the machine itself, such as its clock, power or card. */
   readonly conditions: readonly string[];
@@ -16,7 +17,16 @@ export interface ScreenFacts {
   readonly isSought: boolean;
 }
 
-export function screenText({ name, fingerprint, mesh, reason, addresses, conditions, isSought }: ScreenFacts): string {
+export function screenText({
+  name,
+  fingerprint,
+  mesh,
+  reason,
+  addresses,
+  conditions,
+  isSought,
+  awaitsSetup,
+}: ScreenFacts): string {
   const where =
     addresses.length === 0 ? 'no network address: check the cable or the Wi-Fi settings' : addresses.join(', ');
   const lines = [
@@ -25,7 +35,7 @@ export function screenText({ name, fingerprint, mesh, reason, addresses, conditi
     mesh === null ? `PENDING  ${reason ?? 'belongs to no mesh'}` : `member of ${mesh}`,
     `network  ${where}`,
     ...conditions.map((text) => `note     ${text}`),
-    ...(mesh === null && fingerprint !== ''
+    ...(mesh === null && fingerprint !== '' && awaitsSetup !== true
       ? [`on a member, compare the phrase above with \`robonet requests\`, then run: robonet approve ${fingerprint}`]
       : []),
   ];

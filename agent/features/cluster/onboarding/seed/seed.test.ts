@@ -12,6 +12,7 @@ import { readSeed } from '#provisioner/seed/seed.ts';
 import { followSeed, seedOrder } from './apply.ts';
 import { SeedJoiner } from './seed-joiner.ts';
 import { describeSeedStep, planSeed } from './plan.ts';
+import { NO_SETUP_CODE, setupCodeDigest, setupOffer } from '#agent/platform/host/setup-offer.ts';
 import { seedReport } from '#agent/platform/host/seed-report.ts';
 import { destroyWish, openWish, rememberWish } from './wish.ts';
 
@@ -109,6 +110,19 @@ describe('a seed on a board', () => {
     seed: join(folder, 'robonet.yaml'),
     stateDirectory: join(folder, 'state'),
     runDirectory: join(folder, 'run'),
+  });
+
+  it('offers the set-up page only until it names a mesh', () => {
+    const offerAfter = (text) => {
+      const card = { ...places(), onlyMesh: true };
+      writeFileSync(card.seed, text);
+      expect(followSeed(card, seedOrder(card), () => undefined).state).toBe('followed');
+      return setupOffer(card.stateDirectory);
+    };
+    expect(offerAfter('')).toBe(NO_SETUP_CODE);
+    expect(offerAfter('setup_code: 01234567')).toBe(setupCodeDigest('0123-4567'));
+    expect(offerAfter(`invitation: ${token}`)).toBeUndefined();
+    expect(offerAfter('# The invitation was erased.')).toBeUndefined();
   });
 
   it('that is missing or wrong leaves word for the agent, and the card as it is', () => {

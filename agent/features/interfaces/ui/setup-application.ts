@@ -1,0 +1,105 @@
+/** The set-up page. It has plain forms, because a page without HTTPS cannot make a key. */
+import { type Context, Hono } from 'hono';
+import { html, raw } from 'hono/html';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { HttpEnv } from '#agent/platform/http/server.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { pageFiles } from './page-files.ts';
+import type { Claims } from './setup-claim.ts';
+import type { FoundMesh, Neighbours } from './setup-neighbours.ts';
+
+type Html = ReturnType<typeof html>;
+
+/** No connection may outlive the page, because the mesh's proxy takes over its port. */
+const HEADERS = { 'cache-control': 'no-store', 'x-frame-options': 'DENY', connection: 'close' };
+const STYLE = '.sign-in { padding-top: 6vh } .sign-in svg { width: 44px } details form { margin-top: 14px }';
+/** A second tap would lose the response to the first. */
+const SCRIPT = `onsubmit = ({ submitter }) => window.setTimeout(() => Object.assign(submitter, { disabled: true, textContent: 'Please wait…' }));
+const link = document.querySelector('#next')?.href;
+const follow = () => fetch(link, { mode: 'no-cors' }).then(() => location.replace(link), () => window.setTimeout(follow, 2000));
+if (link) window.setTimeout(follow, 3000);`;
+
+export async function setupApplication(
+  { node }: Platform,
+  claims: Claims,
+  neighbours: Neighbours,
+): Promise<Hono<HttpEnv>> {
+  const files = await pageFiles();
+  const addressOf = (c: Context<HttpEnv>): string => c.env.incoming.socket.remoteAddress ?? '';
+  const send = (c: Context, status: 200 | 403, title: string, body: Html): Response | Promise<Response> => {
+    const { name, fingerprint } = node.ownStatus().self;
+    // oxfmt-ignore
+    const page = html`<!doctype html><html lang="en"><meta charset="utf-8"><title>${title}</title>
+      <meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">
+      <style>${raw(files['/page.css']?.body)}${STYLE}</style>
+      <main class="sign-in"><div class="card">${raw(files['/icon.svg']?.body)}<h1>${title}</h1>
+      <p>This is ${name}, with the fingerprint <code>${fingerprint}</code></p>${body}</div></main>
+      <script>${raw(SCRIPT)}</script></html>`;
+    return c.html(page, status, HEADERS);
+  };
+  const start = async (c: Context<HttpEnv>, error?: Error): Promise<Response> => {
+    const { self, state, stateReason } = node.ownStatus();
+    if (state === 'lobby' && error === undefined)
+      return send(
+        c,
+        200,
+        'Confirm it in your mesh',
+        html`<p>On the page of your mesh, open Nodes, compare the fingerprint, and press Confirm.</p>`,
+      );
+    const obstacle = claims.obstacle(addressOf(c));
+    const problem =
+      obstacle ?? error ?? (state === 'refused' ? new Error(stateReason ?? 'It was refused.') : undefined);
+    const forms = obstacle ? '' : choices(await neighbours.meshes(), self.fingerprint, claims.needsCode);
+    return send(c, (obstacle ?? error) ? 403 : 200, 'Set up this machine', html`${problem && notice(problem)}${forms}`);
+  };
+  return new Hono<HttpEnv>()
+    .get('/', (c) => start(c))
+    .post('/', async (c) => {
+      const form = new URLSearchParams(await c.req.text());
+      const field = (name: string): string => form.get(name)?.trim() ?? '';
+      const claimant = { address: addressOf(c), code: field('code'), fingerprint: field('fingerprint') };
+      if (form.has('join')) return claims.join(claimant, field('join')).then(() => start(c));
+      const link = await claims.found(claimant, field('name'), field('seen').split(','), c.req.raw.signal);
+      const wait = html`<p>
+        Keep this page open. If it has not moved on after a minute, <a id="next" href="${link}">continue</a>.
+      </p>`;
+      return send(c, 200, 'Starting your mesh…', wait);
+    })
+    .notFound((c) => c.text('not found', 404, HEADERS))
+    .onError((error, c) => start(c, error));
+}
+
+function notice(error: Error): Html {
+  const next = isFault(error) && error.code === 'RN-UI-020' ? error.next : '';
+  return html`<div class="notice critical" role="alert">
+    <p><strong>${error.message}</strong> ${next}</p>
+  </div>`;
+}
+
+function choices(meshes: readonly FoundMesh[], fingerprint: string, needsCode: boolean): Html {
+  const code = html`<label>Set-up code <input name="code" autocomplete="off" autocapitalize="off" required /></label>`;
+  const form = (fields: Html | readonly Html[]): Html =>
+    html`<form method="post">
+      <input type="hidden" name="fingerprint" value="${fingerprint}" />${needsCode && code}${fields}
+    </form>`;
+  const found = form(
+    html`<input type="hidden" name="seen" value="${meshes.map(({ tag }) => tag).join()}" />
+      <label>Name of the mesh <input name="name" value="${meshes.length === 0 ? 'home' : ''}" required /></label>
+      <p>Its page will be at NAME.local, and this device becomes its admin.</p>
+      <button class="primary">Start a new mesh</button>`,
+  );
+  if (meshes.length === 0)
+    return html`<p>No mesh was found on this network. <a href="/">Look again</a></p>
+      ${found}`;
+  const buttons = meshes.map(
+    ({ tag, members }) =>
+      html`<button class="primary" name="join" value="${tag}">
+        Join the mesh of ${members.slice(0, 3).join(', ')}
+      </button>`,
+  );
+  return html`${form(buttons)}
+    <details>
+      <summary>Start a separate mesh instead</summary>
+      ${found}
+    </details>`;
+}

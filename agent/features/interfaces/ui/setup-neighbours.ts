@@ -1,0 +1,59 @@
+/** What a card without a mesh sees of its LAN, and the names that it answers for. */
+import { type Lan, lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
+import { loadMulticastNames } from '#agent/features/deploy/ingress/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { SECOND } from '#core/time/time.ts';
+
+/** One unclaimed card at a time answers for it. */
+export const SETUP_HOST = 'robonet.local';
+/** Held while a card creates a mesh. Probing for a name has one winner (RFC 6762, section 8.2). */
+const FOUNDING_HOST = 'robonet-founding.local';
+
+/** From advertisements, which anyone can forge. */
+export interface FoundMesh {
+  readonly tag: string;
+  readonly members: readonly string[];
+}
+
+export interface Neighbours {
+  isOnSubnet(address: string): boolean;
+  meshes(): Promise<readonly FoundMesh[]>;
+  isTaken(host: string): Promise<boolean>;
+  /** False if another card is creating a mesh. */
+  beginFounding(): Promise<boolean>;
+  endFounding(): void;
+  /** Also follows changes of the interfaces. */
+  answerForSetup(isOn: boolean): Promise<void>;
+  close(): Promise<void>;
+}
+
+export async function openNeighbours({ members, settings, use }: Platform): Promise<Neighbours> {
+  const { discovery } = (await use('discovery')).presence;
+  const { MulticastNames } = await loadMulticastNames();
+  const names = new MulticastNames(() => members.self().aid);
+  const hosts = new Map<string, boolean>();
+  const lans = (): readonly Lan[] => (settings.discovery ? lansOf() : []);
+  const isTaken = async (host: string): Promise<boolean> => (await names.probe(lans(), host)) !== undefined;
+  return {
+    isOnSubnet: (address) => lansOf().some((lan) => lan.contains(address.replace(/^::ffff:|%.*$/g, ''))),
+    async meshes() {
+      await discovery.probe(SECOND);
+      const agents = discovery.agents().map(({ properties }) => properties);
+      return [...Map.groupBy(agents, ({ meshTag }) => meshTag)].flatMap(([tag, all]) =>
+        tag === null ? [] : [{ tag, members: [...new Set(all.map(({ name }) => name))].sort() }],
+      );
+    },
+    isTaken,
+    async beginFounding() {
+      hosts.set(FOUNDING_HOST, true);
+      return !(await isTaken(FOUNDING_HOST));
+    },
+    endFounding: () => void hosts.delete(FOUNDING_HOST),
+    answerForSetup(isOn) {
+      if (isOn) hosts.set(SETUP_HOST, true);
+      else hosts.delete(SETUP_HOST);
+      return names.set(lans(), () => hosts);
+    },
+    close: () => names.close(),
+  };
+}
