@@ -153,6 +153,9 @@ test('a reserved app is closed to managers, also at the voters', async () => {
     ['backups.restore-app', { name }],
   ])
     await expect(phone.api.call(method, input), method).rejects.toThrow('an admin has reserved');
+  const { streams } = mesh.agents[1].platform('services').as(await phone.signedOn(1));
+  const source = streams.open('a', 'services.private-source', { name, digest: `sha256:${'0'.repeat(64)}` });
+  await expect(Array.fromAsync(source)).rejects.toThrow('only an admin');
 });
 
 test("a rule of two admins also holds a manager's change", async () => {
@@ -160,6 +163,17 @@ test("a rule of two admins also holds a manager's change", async () => {
     vi.spyOn(node, 'policy').mockReturnValue({ ...a.node.policy(), admins: 2 }),
   );
   await expectToWait((await phone.api.call('services.restart', { name: 'notes2' })).request);
+  for (const spy of spies) spy.mockRestore();
+});
+
+test("a manager's change waits if its node may not start work", async () => {
+  const spies = mesh.agents.map((agent) => {
+    const { members } = agent.platform('ui');
+    const get = members.get.bind(members);
+    const restricted = (node) => (node?.name === 'b' ? { ...node, access: { rights: { work: false } } } : node);
+    return vi.spyOn(members, 'get').mockImplementation((aid) => restricted(get(aid)));
+  });
+  await expectToWait(await forge(phone, 'secrets', { kind: 'delete', key: 'approved/app.notes2.0123456789ab' }));
   for (const spy of spies) spy.mockRestore();
 });
 
@@ -192,9 +206,9 @@ test("an admin confirms an old device, and a device's requests end with it", asy
 });
 
 test("with a dead voter, a manager edits, and an admin's phone revokes a device and keeps its app and backup", async () => {
-  const input = { node: 'a', path: join(mesh.folder, 'backup'), everyMs: 86_400_000, keep: 3, systemDisk: false };
-  await perform(lost.session, { label: '', method: 'backups.schedule', input }, { values: {} }, lost.browser);
   await mesh.agents[2].stop();
+  const input = { node: 'c', path: '/media/usb/backup', everyMs: 86_400_000, keep: 3, systemDisk: false };
+  await perform(lost.session, { label: '', method: 'backups.schedule', input }, { values: {} }, lost.browser);
   await deploy(phone.api, 'notes3', { kind: 'edit', variables: { KEY: 'another' } });
 
   const action = revokeAction({ api: tablet.api, formatDate: String }, { name: 'lost', role: 'admin', key: lost.key });
