@@ -4,15 +4,19 @@
  * mount, link and namespace made inside is gone: the kernel does the cleaning. Exit code and terminal pass through.
  */
 import { spawn } from 'node:child_process';
-import { cloudInitTree, engineTrees, speechTree } from '#test/lan/lab/base-tree.ts';
+import { cloudInitTree, engineTrees, speechTree, wineTree } from '#test/lan/lab/base-tree.ts';
 import { debianImages, networkImages } from '#test/lan/lab/debian-images.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 import { podmanPackages } from '#test/lan/stage/podman-packages.ts';
+import { windowsNode } from '#test/lan/stage/windows-node.ts';
 
 /** What each test project needs first, because there is no package mirror inside. */
 const DOWNLOADS = new Map<string, readonly (() => Promise<unknown>)[]>([
   ['lan-journeys', [speechTree]],
-  ['lan*', [cloudInitTree, speechTree, podmanPackages, engineTrees, debianImages, networkImages]],
+  [
+    'lan*',
+    [cloudInitTree, speechTree, podmanPackages, engineTrees, debianImages, networkImages, wineTree, windowsNode],
+  ],
 ]);
 
 const argv = process.argv.slice(process.argv[2] === '--' ? 3 : 2);

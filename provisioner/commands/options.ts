@@ -139,7 +139,7 @@ export const runOptions: readonly OptionSpec[] = [
   },
   {
     flags: '--replace',
-    text: "give each host the name of the offline member with its host name, and close that member's identity for good",
+    text: "give each host the place of the offline member with its host name or board, and close that member's identity for good",
     conflicts: ['undo', 'watch', 'found', 'scan'],
   },
   dryRunOption,

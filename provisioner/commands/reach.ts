@@ -21,6 +21,8 @@ export interface NamedHost extends HostTarget {
   readonly label: string;
   readonly passwordFile: string | null;
   readonly sudoPasswordFile: string | null;
+  /** Its name in known_hosts. */
+  readonly hostKeyAlias?: string;
 }
 
 export interface ReachOptions {
@@ -74,8 +76,8 @@ export class Reach {
   }
 
   /** Where a host's connection would go. */
-  route(host: HostTarget): Promise<Route> {
-    return this.#routes.resolve(host);
+  async route({ hostKeyAlias, ...host }: HostTarget & Pick<NamedHost, 'hostKeyAlias'>): Promise<Route> {
+    return { ...(await this.#routes.resolve(host)), ...(hostKeyAlias !== undefined && { hostKeyAlias }) };
   }
 
   /** The host with its secrets and its host-key policy bound. */

@@ -19,6 +19,7 @@ import type { Session } from '#provisioner/ssh/session.ts';
 import { adopted, keyOf, type Memory, reasonToWait, refused, seen } from '#provisioner/watch/memory.ts';
 import { readMemory, writeMemory } from '#provisioner/watch/memory-file.ts';
 import { decide, DEFAULT_MAKERS, passwordRecipients, WATCH_POLICIES, type Welcome } from '#provisioner/watch/policy.ts';
+import { offlineMemberWith } from '#provisioner/fleet/replace.ts';
 import { findSponsor, parallelOf } from './colonize.ts';
 import type { NamedHost } from './reach.ts';
 import { hostOfRow } from './scan.ts';
@@ -111,8 +112,9 @@ class Watch {
       this.#said.delete('appliance');
       this.#memory = seen(this.#memory, rows, Date.now());
       const wanted: { row: HostRow; host: NamedHost }[] = [];
+      const members = rows.some(({ standing }) => standing === 'candidate') ? await sponsor.nodes() : [];
       for (const row of rows) {
-        const host = await this.#judge(row);
+        const host = await this.#judge(row, offlineMemberWith(row.mac, members) !== undefined);
         if (host !== null) wanted.push({ row, host });
       }
       await inParallel(wanted, parallelOf(this.#invocation), ({ row, host }) => this.#adopt(row, host, sponsor));
@@ -126,17 +128,22 @@ class Watch {
   }
 
   /** The login for a machine that should be provisioned now; null for others. */
-  async #judge(row: HostRow): Promise<NamedHost | null> {
+  async #judge(row: HostRow, isKnownBoard: boolean): Promise<NamedHost | null> {
     const key = keyOf(row);
     if (row.standing === 'pending') this.#say(key, row, 'pending', `${row.because}; \`robonet requests\` shows it`);
     if (row.standing !== 'candidate') return null;
-    const reason = reasonToWait(this.#memory, key, Date.now());
+    const reason = reasonToWait(this.#memory, key, Date.now(), isKnownBoard);
     if (reason !== undefined) {
       this.#say(key, row, 'left', reason);
       return null;
     }
     const decision = decide(row, this.#welcome);
-    if (decision.kind === 'adopt') return decision.invited ?? hostOfRow(row, null);
+    // A re-flashed board has a new host key, and is treated like any unknown machine. A named host keeps its key.
+    const unknown = {
+      ...hostOfRow(row, null),
+      ...(isKnownBoard && { hostKeyAlias: `reflashed-${Date.now()}-${key}` }),
+    };
+    if (decision.kind === 'adopt') return decision.invited ?? unknown;
     if (decision.kind === 'leave') {
       this.#say(key, row, 'left', decision.why);
       return null;
@@ -150,7 +157,7 @@ class Watch {
         `Found ${printable(row.name ?? row.address)} (${row.address}, ${row.maker ?? 'maker unknown'}). Add it to the mesh?`,
       )
     )
-      return hostOfRow(row, null);
+      return unknown;
     this.#memory = refused(this.#memory, key, { retry: 'never', now: Date.now(), spread: 0 });
     return null;
   }
@@ -176,7 +183,9 @@ class Watch {
       signal: this.#context.signal,
     });
     if (outcome.kind === 'failed') {
-      const { message, next, retry, code } = outcome.fault;
+      const { message, next, code } = outcome.fault;
+      // The owner may soon give the sudo password.
+      const retry = code === 'RN-PROV-011' ? 'later' : outcome.fault.retry;
       if (!this.#context.signal.aborted)
         this.#memory = refused(this.#memory, key, { retry, now: Date.now(), spread: Math.random() });
       this.#say(key, row, 'refused', `${message} (${code}); ${next}`, outcomeDocument(outcome));

@@ -186,8 +186,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       keep = true;
       options.onFounder(root, session.address);
     }
-    const mayReplace = options.replacer?.isRequested === true || run.confirmedName !== facts.hostname;
-    const name = (mayReplace ? await replace(run.joined.fingerprint) : undefined) ?? run.confirmedName ?? host.label;
+    const name = (await replace(run.joined.fingerprint)) ?? run.confirmedName ?? host.label;
     return {
       ...base(),
       kind: 'joined',

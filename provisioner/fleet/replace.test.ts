@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { createReplacer } from './replace.ts';
 
+const SAME_BOARD = { hostname: 'raspberrypi', name: 'raspberrypi', macs: ['98:fe:54:00:00:01'] };
+
 async function run({
   flag = false,
   agrees = false,
@@ -10,31 +12,41 @@ async function run({
   name = 'Attic-bbbb',
   refusal = null,
   onlyCopies = null,
+  macs = [],
 }) {
-  const own = { name, fingerprint: 'BBBB', aid: 'new', liveness: 'up' };
-  const nodes = [{ name: 'attic', fingerprint: 'AAAA', aid: 'old', liveness }, ...(dryRun ? [] : [own])];
+  const own = { name, fingerprint: 'BBBB', aid: 'new', liveness: 'up', capabilities: { macs } };
+  const nodes = [
+    { name: 'attic', fingerprint: 'AAAA', aid: 'old', liveness, capabilities: { macs } },
+    ...(dryRun ? [] : [own]),
+  ];
   const closed = [];
+  const restored = [];
   const notes = [];
   const sponsor = {
     nodes: () => Promise.resolve(nodes),
     sees: () => Promise.resolve({ ...own, name: 'attic' }),
     onlyCopiesOn: () => Promise.resolve(onlyCopies),
+    planRestore: () => Promise.resolve(['close attic']),
+    restore: (aid) => Promise.resolve((restored.push(aid), [])),
     close: (...both) => Promise.resolve(refusal ?? (closed.push(both.slice(0, 2)), null)),
   };
   const host = { label: 'pi', hostname, fingerprint: dryRun ? null : 'BBBB', note: (text) => notes.push(text) };
   const result = await createReplacer(flag, () => Promise.resolve(agrees), dryRun).replace(sponsor, host);
-  return { result, closed, note: notes.join() };
+  return { result, closed, restored, note: notes.join() };
 }
 
 test.each([{ flag: true }, { agrees: true }])(
   'with %o, a host takes the name of an offline member',
   async (options) => {
-    expect(await run(options)).toMatchObject({ result: 'attic', closed: [['old', 'new']] });
+    expect(await run(options)).toMatchObject({ result: 'attic', closed: [['old', 'new']], restored: ['new'] });
+    expect(await run({ ...options, ...SAME_BOARD })).toMatchObject({ result: 'attic', restored: ['new'] });
   },
 );
 
 test.each([
   [{}, 'robonet node close attic --replaced-by Attic-bbbb'],
+  [SAME_BOARD, 'robonet node restore raspberrypi'],
+  [{ ...SAME_BOARD, flag: true, liveness: 'up' }, 'replaces no member'],
   [{ agrees: true, liveness: 'up' }, /^$/],
   [{ flag: true, dryRun: true }, 'would replace attic (AAAA)'],
   [{ flag: true, dryRun: true, onlyCopies: 'attic has data' }, 'attic has data; keep its disks'],
@@ -44,6 +56,7 @@ test.each([
   expect(await run(options)).toEqual({
     result: undefined,
     closed: [],
+    restored: [],
     note: expect.stringMatching(note instanceof RegExp ? note : RegExp.escape(note)),
   });
 });

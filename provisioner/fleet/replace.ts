@@ -1,4 +1,4 @@
-/** Lets a new host take over the name of a member that is gone. That closes the member's identity for good, so it needs the user's consent. */
+/** Lets a new host take the place of a member that is gone. That closes the member's identity for good, so it needs the user's consent. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -20,10 +20,17 @@ export interface Replacer {
   readonly isRequested: boolean;
   /** Resolves with the host's new name if it replaced a member. */
   replace(
-    sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close' | 'onlyCopiesOn'>,
+    sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close' | 'onlyCopiesOn' | 'planRestore' | 'restore'>,
     host: Newcomer,
   ): Promise<string | undefined>;
 }
+
+type Member = Awaited<ReturnType<Sponsor['nodes']>>[number];
+
+const isOffline = ({ liveness }: Member): boolean => liveness !== 'up' && liveness !== 'suspect';
+
+export const offlineMemberWith = (mac: string | null, members: readonly Member[]): Member | undefined =>
+  members.find((member) => isOffline(member) && member.capabilities?.macs?.includes(mac ?? '') === true);
 
 export function createReplacer(
   isRequested: boolean,
@@ -44,11 +51,29 @@ export function createReplacer(
         names.includes(name.toLowerCase()) &&
         (fingerprint === null || own?.name.toLowerCase().startsWith(`${name.toLowerCase()}-`) === true),
     );
+    const restore = async (aid: string): Promise<void> => {
+      for (const failure of await inTurn(() => sponsor.restore(aid, signal))) note(printable(failure));
+    };
+    const hasOfflineNamesake = old !== undefined && isOffline(old);
+    const isKnownBoard = own?.capabilities?.macs?.some((mac) => offlineMemberWith(mac, nodes) !== undefined) === true;
+    const steps = isKnownBoard && !hasOfflineNamesake ? await sponsor.planRestore(own.aid, signal) : null;
+    if (own !== undefined && steps !== null) {
+      const question = printable(`${label} is a known board. Restoring it would ${steps.join('; ')}.`);
+      if (dryRun || !(isRequested || (await confirm(`${question} Have you re-flashed it?`)))) {
+        note(`${question} If you have re-flashed it, run \`robonet node restore ${own.name}\``);
+        return undefined;
+      }
+      await restore(own.aid);
+      return (await sponsor.sees(own.fingerprint))?.name;
+    }
     if (old === undefined) {
-      if (isRequested) note(`it replaces no member, because no other has its host name ${hostname}`);
+      if (isRequested)
+        note(
+          `it replaces no member, because no other has its host name ${hostname}${own === undefined ? '; its board is compared once it has joined' : ' or its board'}`,
+        );
       return undefined;
     }
-    if (old.liveness === 'up' || old.liveness === 'suspect') {
+    if (!hasOfflineNamesake) {
       if (isRequested)
         throw refusal(
           `cannot replace ${old.name}, which is online`,
@@ -58,7 +83,7 @@ export function createReplacer(
     }
     const whom = `${old.name} (${old.fingerprint})`;
     const onlyCopies = await sponsor.onlyCopiesOn(old.aid, signal);
-    if (onlyCopies !== null) note(`${printable(onlyCopies)}; keep its disks for \`robonet volume recover\``);
+    if (onlyCopies !== null) note(`${printable(onlyCopies)}; keep its disks connected`);
     const warning = onlyCopies === null ? '' : ` ${printable(onlyCopies)}.`;
     if (dryRun || own === undefined) {
       note(
@@ -68,11 +93,13 @@ export function createReplacer(
       );
       return undefined;
     }
-    const command = `robonet node close ${old.name} --replaced-by ${own.name}`;
+    const command = isKnownBoard
+      ? `robonet node restore ${own.name}`
+      : `robonet node close ${old.name} --replaced-by ${own.name}`;
     if (
       !isRequested &&
       !(await confirm(
-        `${whom} is offline.${warning} Does ${label} replace it? The old machine can then never return under that identity.`,
+        `${whom} is offline.${warning} Does ${label} replace it? It gets its vote, secrets and apps, if need be from the backup. The old machine can then never return under that identity.`,
       ))
     ) {
       note(
@@ -93,6 +120,7 @@ export function createReplacer(
     ) {
       const { name = own.name } = (await sponsor.sees(own.fingerprint)) ?? {};
       if (name === own.name) continue;
+      await restore(own.aid);
       note(`it replaced ${whom}; run \`robonet apply\` with your file to restore packages and files`);
       return name;
     }

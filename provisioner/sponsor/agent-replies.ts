@@ -41,7 +41,7 @@ export const nodesSchema = z.object({
       address: z.string().nullish(),
       self: z.boolean(),
       liveness: z.string(),
-      capabilities: z.object({ arch: z.string() }).nullish(),
+      capabilities: z.object({ arch: z.string(), macs: z.array(z.string()).optional() }).nullish(),
     }),
   ),
 });

@@ -3,11 +3,12 @@
  * locally or over SSH. It must be a voter or a trusted member.
  */
 import * as z from 'zod';
-import { Fault, isFault } from '#core/errors/fault.ts';
-import { HOUR, SECOND, type Millis } from '#core/time/time.ts';
+import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
+import { DAY, HOUR, SECOND, type Millis } from '#core/time/time.ts';
 import type { KnownMember } from '#mesh/driver/operator/protocol.ts';
 import { addressText, parseAddress } from '#mesh/membership/address-policy.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
+import { sessionHere } from '#provisioner/ssh/here.ts';
 import {
   invitationSchema,
   nodesSchema,
@@ -202,6 +203,26 @@ export class Sponsor {
     return reply === null ? 'it may still wait for approval' : reply.kind === 'refused' ? reply.message : null;
   }
 
+  /** What `restore` would do. Null unless the mesh knows the board. */
+  async planRestore(aid: string, signal: AbortSignal): Promise<readonly string[] | null> {
+    const reply = await this.#ask(
+      ['node', 'restore', aid, '--dry-run'],
+      z.object({ would: z.string().array() }),
+      signal,
+    );
+    return reply.kind === 'reply' ? reply.value.would : null;
+  }
+
+  /** Gives a member the place of its former identity, which may copy much data. Returns what failed. */
+  async restore(aid: string, signal: AbortSignal): Promise<readonly string[]> {
+    const result = z.object({ failures: z.string().array().default([]) });
+    // Over SSH it may lack an admin's key, and wait for an approval that nobody sees.
+    const timeoutMs = this.where === sessionHere().where ? DAY : undefined;
+    const reply = await this.#ask(['node', 'restore', aid, '--yes'], result, signal, timeoutMs).catch(ignoreFault);
+    if (reply === undefined) return ['It is not fully restored yet; `robonet status` offers the rest.'];
+    return reply.kind === 'reply' ? reply.value.failures : [reply.message];
+  }
+
   /** Remove a member whose host is gone or was refused at the last moment. */
   async forget(name: string): Promise<boolean> {
     const result = await this.#session.run({
@@ -221,10 +242,12 @@ export class Sponsor {
     return this.#nextListing;
   }
 
-  async #ask<Value>(argv: readonly string[], schema: z.ZodType<Value>, signal?: AbortSignal): Promise<Reply<Value>> {
-    return readReply(
-      await this.#session.run({ argv: [this.#program, ...argv, '--json'], timeoutMs: 45_000, signal }),
-      schema,
-    );
+  async #ask<Value>(
+    argv: readonly string[],
+    schema: z.ZodType<Value>,
+    signal?: AbortSignal,
+    timeoutMs = 45_000,
+  ): Promise<Reply<Value>> {
+    return readReply(await this.#session.run({ argv: [this.#program, ...argv, '--json'], timeoutMs, signal }), schema);
   }
 }

@@ -32,13 +32,14 @@ export function seen(memory: Memory, rows: readonly HostRow[], now: number): Mem
     const old = next.get(key);
     const isNewSystem =
       old !== undefined && row.sshBanner !== null && old.banner !== null && old.banner !== row.sshBanner;
+    const startsAnew = isNewSystem || row.standing === 'member';
     next.set(key, {
       key,
       seenAt: now,
       wasMember: row.standing === 'member' || (old?.wasMember === true && !isNewSystem),
       banner: row.sshBanner ?? old?.banner ?? null,
-      refusals: isNewSystem ? 0 : (old?.refusals ?? 0),
-      nextAt: isNewSystem ? 0 : (old?.nextAt ?? 0),
+      refusals: startsAnew ? 0 : (old?.refusals ?? 0),
+      nextAt: startsAnew ? 0 : (old?.nextAt ?? 0),
     });
   }
   if (next.size <= MACHINES_MAX) return next;
@@ -50,10 +51,10 @@ export function seen(memory: Memory, rows: readonly HostRow[], now: number): Mem
 }
 
 /** Why a candidate is not to be touched now; undefined where it may be. A clock that was set back ends a pause. */
-export function reasonToWait(memory: Memory, key: string, now: number): string | undefined {
+export function reasonToWait(memory: Memory, key: string, now: number, isStillListed = false): string | undefined {
   const known = memory.get(key);
   if (known === undefined) return undefined;
-  if (known.wasMember) return 'it was removed from the mesh; run `provision HOST` to add it again';
+  if (known.wasMember && !isStillListed) return 'it was removed from the mesh; run `provision HOST` to add it again';
   return known.nextAt > now && known.nextAt - now <= 2 * PAUSE_MS_MAX
     ? `it refused${known.refusals > 1 ? ` ${String(known.refusals)} times` : ''}, and is skipped for now`
     : undefined;

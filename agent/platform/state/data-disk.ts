@@ -9,6 +9,9 @@ import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import type { FeatureState } from './state.ts';
 import type { StateFile } from './state-file.ts';
 
+/** A node with a data disk announces this, followed by the start of its UUID, or by `mounted` if the owner mounts it. */
+export const DATA_DISK_SKILL = 'data-disk=';
+
 const MARKER = 'data-disk';
 /** The ID is the name of an empty folder beside the marker, so that checking it reads no file. */
 const ID_PREFIX = 'id-';

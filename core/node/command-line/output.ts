@@ -48,6 +48,12 @@ export class Output {
     this.#stderr = stderr;
   }
 
+  /** For a command that runs as a step of another, which prints the one document. */
+  withoutDocuments(): Output {
+    const options = { json: true, quiet: this.quiet, verbose: this.verbose, colour: false };
+    return this.json ? new Output({ write: () => true }, this.#stderr, options, {}) : this;
+  }
+
   /** Whether stdout is a terminal and `--json` is off. */
   get interactive(): boolean {
     return this.#stdout.isTTY === true && !this.json;

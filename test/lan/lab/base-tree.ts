@@ -80,6 +80,9 @@ export function speechTree(): Promise<string> {
   return baseTree(undefined, ['pocketsphinx', 'pocketsphinx-en-us', 'espeak-ng', 'flite', 'alsa-utils']);
 }
 
+/** The tree with Wine 10. Like `cloudInitTree`, it must first be built outside the lab. */
+export const wineTree = (): Promise<string> => baseTree(undefined, ['wine', 'wine64'], 'trixie');
+
 /** The tree of `full` hosts: a container engine, btrfs and network tools. Like `cloudInitTree`, it must first be built outside the lab. */
 export function appsTree(extraPackages: readonly string[] = [], suite = labSuite()): Promise<string> {
   const containers = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'uidmap'];

@@ -137,6 +137,18 @@ export class SimMachine implements NetworkHost, FakeHost {
     endUnsyncedWrites(this, this.#rng);
   }
 
+  /** While it is off. The board and its other disks stay. */
+  flashCard(): void {
+    const { medium, logs } = this.disk;
+    rmSync(join(this.root, '/var/lib'), { recursive: true });
+    for (const contents of [medium.trees, medium.folders, medium.transfers, logs])
+      for (const path of contents.keys()) if (path.startsWith('/var/lib')) contents.delete(path);
+    // The agent finds the pools of an earlier installation without the port.
+    for (const folder of medium.folders) mkdirSync(join(this.root, folder), { recursive: true });
+    this.workloads.manager.images.clear();
+    this.workloads.hostFolders.clear();
+  }
+
   /** As `poweroff` does. */
   async shutDown(): Promise<void> {
     const kernel = this.#kernel;

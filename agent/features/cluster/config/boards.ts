@@ -1,9 +1,13 @@
-/** Remembers the MAC addresses, name and labels of each member, to recognise a board that returns with a new identity. */
+/**
+ * Remembers each member's board, to recognise it when it returns with a new identity. Any machine can claim a MAC
+ * address, so a match only leads to an offer.
+ */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { DATA_DISK_SKILL } from '#agent/platform/state/data-disk.ts';
 import { CONFIG_LIMITS } from './public/limits.ts';
 
 const FILE = { name: 'boards.json', isCache: true };
@@ -17,14 +21,21 @@ interface Board {
   readonly labels: Readonly<Record<string, string>>;
   /** Empty if two members that were online together had the same address, as agents on one machine do. */
   readonly macs: readonly string[];
+  /** When it was last online. Release 0.3 records neither this nor the disk. */
+  readonly wasVoter?: boolean | undefined;
+  /** See `DATA_DISK_SKILL`. */
+  readonly dataDisk?: string | undefined;
 }
 
+/** A member, or a machine that has been waiting since `joinedAt`. */
+type Machine = Pick<NodeView, 'aid' | 'name' | 'fingerprint' | 'address' | 'capabilities' | 'joinedAt'>;
+
 export interface Reflashed {
-  readonly member: NodeView;
+  readonly member: Machine;
   readonly former: Board;
 }
 
-const hasMac = ({ capabilities }: NodeView, macs: readonly string[]): boolean =>
+const hasMac = ({ capabilities }: Machine, macs: readonly string[]): boolean =>
   capabilities?.macs.some((mac) => macs.includes(mac)) === true;
 
 /** Writes only when a member has changed. Returns the function that stops it. */
@@ -42,21 +53,51 @@ export function rememberBoards(platform: Platform, onReflashed: () => void): () 
   const schedule = (): void => {
     timer ??= systemClock.after(SETTLE_MS, update).unref();
   };
-  const stops = [platform.members.onChange(schedule), platform.store.onChange('approved/', schedule)];
+  const stops = [
+    platform.members.onChange(schedule),
+    platform.store.onChange('approved/', schedule),
+    platform.node.onEvent(({ code }) => {
+      if (code === 'ADMIT_REQUESTED') schedule();
+    }),
+  ];
   return () => {
     clearTimeout(timer);
     for (const stop of stops) stop();
   };
 }
 
-export function findReflashed({ state, members }: Platform): readonly Reflashed[] {
+/** Another board counts if it is the successor of a closed identity, or has the name of a removed one. */
+export function findReflashed({ state, members, node }: Platform): readonly Reflashed[] {
   const online = members.online();
   const onlineAids = new Set(online.map(({ aid }) => aid));
   const absent = readBoards(state).filter(({ aid }) => !onlineAids.has(aid));
-  return online.flatMap((member) => {
-    const former = absent.findLast(({ macs, joinedAt }) => joinedAt < (member.joinedAt ?? 0) && hasMac(member, macs));
+  if (absent.length === 0) return [];
+  const { requests, closed } = node.status();
+  const successors = new Map(closed.map(({ aid, successor }) => [aid, successor?.aid]));
+  const unclaimed = absent.filter(({ aid }) => successors.get(aid) === undefined);
+  const waiting = requests.map((request) => ({ ...request, joinedAt: request.since }));
+  return [...online, ...waiting].flatMap((member) => {
+    const matching = unclaimed.filter(
+      ({ macs, joinedAt }) => joinedAt < (member.joinedAt ?? 0) && hasMac(member, macs),
+    );
+    // After several attempts with new cards, the first identity still has the apps.
+    const former =
+      absent.find(({ aid }) => successors.get(aid) === member.aid) ??
+      matching.find(({ aid }) => members.get(aid) !== undefined) ??
+      matching.at(-1) ??
+      unclaimed.findLast(({ aid, name }) => name === member.name && members.get(aid) === undefined);
     return former === undefined ? [] : [{ member, former }];
   });
+}
+
+/** A pinned app outlives its agent, so any other machine at the former address may still run it. */
+export async function mayBeRunning({ members, node }: Platform, { member, former }: Reflashed): Promise<boolean> {
+  const { liveness = 'left', address = null } = members.get(former.aid) ?? {};
+  if (liveness === 'left') return false;
+  if (liveness !== 'stopped' && !members.hasFailed(former.aid)) return true;
+  const hostOf = (text: string | null): string | undefined => text?.replace(/:\d+$/, '');
+  if (address === null || hostOf(address) === hostOf(member.address)) return false;
+  return (await node.probePort(address)) !== 'unreachable';
 }
 
 function record({ state, members }: Platform): void {
@@ -65,7 +106,7 @@ function record({ state, members }: Platform): void {
   const macs = members.online().flatMap(({ capabilities }) => [...new Set(capabilities?.macs)]);
   const holders = Map.groupBy(macs, (mac) => mac);
   // Offline members count too: a board may lose power seconds after it was renamed.
-  for (const { aid, name, self, joinedAt, liveness, capabilities } of members.list()) {
+  for (const { aid, name, self, voter, joinedAt, liveness, capabilities } of members.list()) {
     if (self || capabilities === null) continue;
     const hasTwin = liveness === 'up' && capabilities.macs.some((mac) => (holders.get(mac)?.length ?? 0) > 1);
     const isShared = boards.get(aid)?.macs.length === 0 || hasTwin;
@@ -75,6 +116,8 @@ function record({ state, members }: Platform): void {
       joinedAt: joinedAt ?? 0,
       labels: capabilities.labels ?? {},
       macs: isShared ? [] : capabilities.macs,
+      wasVoter: voter || (liveness !== 'up' && boards.get(aid)?.wasVoter),
+      dataDisk: capabilities.skills.find((skill) => skill.startsWith(DATA_DISK_SKILL))?.slice(DATA_DISK_SKILL.length),
     });
   }
   const after = [...boards.values()].slice(-CONFIG_LIMITS.boardsMax);

@@ -47,7 +47,7 @@ export function label(invocation: Invocation, context: VerbContext): Promise<und
   return change(invocation, context, { edits });
 }
 
-export async function change(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<undefined> {
+async function change(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<undefined> {
   if (invocation.flag('dryRun')) {
     const { lines } = await previewChange(invocation, context, wanted);
     return sayWould(context, ...(lines.length === 0 ? ['change nothing'] : lines.map((line) => `apply ${line}`)));

@@ -1,5 +1,5 @@
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, nodeArgument, notApproved, operationOptions, reasonOption } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, notApproved, reasonOption } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -128,17 +128,6 @@ export const commands: readonly CommandGroup[] = [
         ],
         exits,
         run: async (invocation, context) => (await import('./change-command.ts')).label(invocation, context),
-      },
-      {
-        name: 'restore',
-        summary: 'give a re-flashed board its old name, labels and settings',
-        description:
-          'The board is recognised by its MAC addresses. Its former identity is permanently closed; trust and secrets do not carry over.',
-        arguments: [nodeArgument],
-        options: operationOptions,
-        examples: [['robonet node restore raspberrypi', 'when `robonet status` offers it']],
-        exits,
-        run: async (invocation, context) => (await import('./restore-command.ts')).restore(invocation, context),
       },
     ],
   },

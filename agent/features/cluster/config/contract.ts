@@ -20,6 +20,13 @@ export const settingsView = z.object({
 });
 export type ChangeRequest = z.output<typeof changeRequest>;
 
+const formerNode = z.object({
+  name: z.string(),
+  wasVoter: z.boolean(),
+  dataDisk: z.string().optional().describe("the start of its data disk's UUID, or `mounted`"),
+  mayBeRunning: z.boolean(),
+});
+
 export const contract = {
   errors,
   api: {
@@ -54,11 +61,11 @@ export const contract = {
       output: delivery,
     },
     'config.reflashed': {
-      summary: 'Members whose hardware had another identity before.',
+      summary: 'Members and waiting machines whose hardware had another identity before, or that succeed a closed one.',
       role: 'viewer',
       risk: 'read',
       input: nothing,
-      output: z.array(z.object({ aid: z.string(), formerAid: z.string() })),
+      output: z.array(z.object({ aid: z.string(), formerAid: z.string(), former: formerNode.optional() })),
     },
   },
   rpc: {
@@ -92,8 +99,7 @@ export const contract = {
     CONFIG_REVERTED: 'a node undid a staged change because it became unreachable or unhealthy',
     CONFIG_CONFLICT: "config.yaml and the mesh disagree about a setting; the file's value stays in effect",
     CONFIG_ROLLOUT: 'a staged change is waiting for nodes',
-    BOARD_REFLASHED:
-      'a new member has the hardware of a former one; `robonet node restore` gives it the old name and labels',
+    BOARD_REFLASHED: 'a new machine seems to replace a former member; `robonet node restore` gives it that place',
   },
 } as const satisfies Contract;
 

@@ -66,16 +66,19 @@ function restoreOffers(platform: Platform, history: History): readonly Problem[]
   return findReflashed(platform).flatMap(({ member, former }): Problem[] => {
     const isRestored = changesIn(history, 'applied').some(({ restores }) => restores === former.aid);
     const isSame = member.name === former.name && isDeepStrictEqual(member.capabilities?.labels ?? {}, former.labels);
-    if (isRestored || isSame || platform.clock.now().wall - (member.joinedAt ?? 0) > CONFIG_LIMITS.offerMsMax)
-      return [];
-    const labels = Object.entries(former.labels).map(([key, value]) => `${key}=${value}`);
-    const text = `${member.name} has the hardware of ${former.name}${labels.length === 0 ? '' : ` (${labels.join(', ')})`}`;
+    const isOutdated = platform.clock.now().wall - (member.joinedAt ?? 0) > CONFIG_LIMITS.offerMsMax;
+    const isWaiting = platform.members.get(member.aid) === undefined;
+    const isOpen = isWaiting || platform.members.get(former.aid) !== undefined;
+    if (!isOpen && (isRestored || isSame || isOutdated)) return [];
+    const words = `node restore ${isWaiting ? member.fingerprint : member.name}`;
+    const text = `${member.name} (${member.fingerprint}) seems to be ${former.name} with a new system`;
     return [
       {
         code: 'BOARD_REFLASHED',
+        subject: member.aid,
         severity: 'notice',
         text,
-        ...advise`If you re-flashed it, give it its old name and labels: ${remedy('repairs', `node restore ${member.name}`, ['config.change', { restore: member.aid }], { role: 'admin-key' })}.`,
+        ...advise`If you re-flashed it, give it its place back with ${remedy('repairs', words, ['config.change', { restore: member.aid }], { role: 'admin-key' })}.`,
       },
     ];
   });

@@ -2,7 +2,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { fixedName } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { findReflashed } from './boards.ts';
+import { findReflashed, mayBeRunning } from './boards.ts';
 import type { SettingView } from './contract.ts';
 import { errors } from './public/errors.ts';
 import { latestVersion } from './history.ts';
@@ -67,7 +67,11 @@ export function start(platform: Platform): Service<'config'> {
         };
       },
       'config.reflashed': () =>
-        findReflashed(platform).map(({ member, former }) => ({ aid: member.aid, formerAid: former.aid })),
+        Array.fromAsync(findReflashed(platform), async (board) => {
+          const { aid: formerAid, name, wasVoter = false, dataDisk } = board.former;
+          const former = { name, wasVoter, dataDisk, mayBeRunning: await mayBeRunning(platform, board) };
+          return { aid: board.member.aid, formerAid, former };
+        }),
     },
     rpc: {
       'config.describe': ({ key }) => describe(platform, reconciler, key),

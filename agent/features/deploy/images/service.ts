@@ -10,6 +10,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { Builds } from './builds.ts';
 import { LocalBuilder } from './local-builder.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { Collector } from './collector.ts';
 import { bundle } from './contract.ts';
 import { Library, objectOf } from './library.ts';
@@ -17,6 +18,9 @@ import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { LocalImages } from './local-images.ts';
 import { readAll } from './manifests.ts';
 import { TagChecks } from './tag-checks.ts';
+
+/** Two at once would fail on apt's locks. */
+const installations = new Semaphore(1);
 
 export function start(platform: Platform): Service<'images'> {
   const { authority, health, store } = platform;
@@ -112,7 +116,7 @@ function ignoreLostQuorum(error: unknown): void {
 async function setUp(platform: Platform): Promise<string> {
   const engine = platform.workloads.containers;
   const wasThere = engine.isInstalled() && missingSupport() === null && hasRestic();
-  if (!wasThere) await engine.install();
+  if (!wasThere) await installations.run(() => engine.install());
   platform.announce({ skills: containerSkills(engine) });
   return wasThere ? 'Podman was already installed' : 'Podman is installed';
 }

@@ -410,7 +410,15 @@ export const contract = {
       summary: 'The packages and secrets that a node lacks to run the existing services.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ node: nodeReference, appsOnly: z.boolean().default(false) }),
+      input: z.strictObject({
+        node: nodeReference,
+        appsOnly: z.boolean().default(false),
+        replaces: z
+          .string()
+          .max(64)
+          .optional()
+          .describe('the identity of a node whose services and secrets also count'),
+      }),
       output: nodeNeeds,
     },
     'services.confirm-node': {

@@ -129,7 +129,8 @@ async function rollback(
   const { withData = false } = target;
   const version = target.version ?? (withData ? await versionWithoutItsData(draft) : undefined);
   const earlier = await earlierSpec(draft, version);
-  const wanted = rolledBack(present, earlier);
+  const namesFormerNode = earlier.on.some((node) => draft.parts.nodes.find(node) === undefined);
+  const wanted = { ...rolledBack(present, earlier), ...(namesFormerNode && { on: present.on }) };
   const isUndoneAlready = version === undefined && versionOf(earlier) === versionOf(present);
   if (isUndoneAlready) {
     const next = `To go further back, name a version from \`robonet app history ${name}\`.`;

@@ -8,6 +8,7 @@ import type { Problem } from '#agent/platform/feature.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import type { NodeNeeds } from './contract.ts';
 import { isSelected, matches } from './nodes.ts';
 import type { Parts } from './parts.ts';
@@ -25,19 +26,23 @@ export class Preparation {
   }
 
   /** `appsOnly` leaves out packages, and the secrets whose readers a person has chosen. */
-  needsOf(node: NodeView, appsOnly: boolean): NodeNeeds {
+  needsOf(node: NodeView, appsOnly: boolean, replaces?: string): NodeNeeds {
     const { platform, records, nodes } = this.#parts;
     const skills = node.capabilities?.skills ?? [];
     const wanted = new Set(
       platform.features.flatMap((each) => each.failoverSecrets?.(platform.platformOf(each)) ?? []),
     );
+    // The loop below adds the private values that are still in use.
+    for (const name of replaces === undefined ? [] : this.#secrets.readableBy(replaces))
+      if (appOfSecret(name) === undefined) wanted.add(name);
     let packages = !appsOnly && skills.includes(NO_RESTIC_SKILL);
     for (const {
       key: name,
       value: { spec },
     } of records.all()) {
       const lacksPodman = spec.containers !== undefined && !skills.includes(CONTAINERS_SKILL);
-      if (!isSelected(node, spec) || (appsOnly && (lacksPodman || spec.containers === undefined))) continue;
+      const mayRun = isSelected(node, spec) || spec.on.some((aid) => aid === replaces);
+      if (!mayRun || (appsOnly && (lacksPodman || spec.containers === undefined))) continue;
       packages ||= !appsOnly && (lacksPodman || (hasVolumes(spec) && !skills.includes(REPLICATION_SKILL)));
       // A rollback needs the values of the earlier version.
       const versions = [spec, ...Object.values(records.placementOf(name).versions)];
@@ -115,6 +120,24 @@ export class Preparation {
   }
 
   problems(): readonly Problem[] {
+    return [...this.#unprepared(), ...this.#unfinishedReplacement()];
+  }
+
+  #unfinishedReplacement(): readonly Problem[] {
+    const { platform, records, nodes } = this.#parts;
+    const { aid, name } = platform.members.self();
+    const isFormerSelf = (node: string): boolean =>
+      nodes.find(node) === undefined && platform.node.credentials.findRemoved(node)?.name === name;
+    const apps = records.all().flatMap(({ key, value }) => (value.spec.on.some(isFormerSelf) ? [key] : []));
+    if (apps.length === 0) return [];
+    const restore = remedy('repairs', `node restore ${name}`, ['config.change', { restore: aid }], {
+      role: 'admin-key',
+    });
+    const text = `its former identity still has ${apps.join(', ')}`;
+    return [{ code: 'BOARD_REFLASHED', severity: 'warning', text, ...advise`Run ${restore}.` }];
+  }
+
+  #unprepared(): readonly Problem[] {
     const self = this.#parts.platform.members.self();
     const isMeantToHost =
       self.access?.admission === 'verified' &&

@@ -194,7 +194,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.await-stop': async ({ name, nodes: hosts }, { signal }) => ({
         unconfirmed: await registry.awaitStop(name, hosts, signal),
       }),
-      'services.node-needs': ({ node, appsOnly }) => preparation.needsOf(members.find(node), appsOnly),
+      'services.node-needs': ({ node, appsOnly, replaces }) =>
+        preparation.needsOf(members.find(node), appsOnly, replaces),
       'services.confirm-node': async ({ node = '', invitation }, { principal }) => ({
         request: await (invitation === undefined
           ? confirmations.confirmNode(node, principal)

@@ -1,5 +1,5 @@
 /** Finds the folders of volumes on this machine's disks that the node does not use. */
-import { existsSync, globSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -18,11 +18,10 @@ export async function findOldFolders(platform: Platform): Promise<readonly strin
   // Any other agent looks only at its own data disk, or it would find the live volumes of the installed one.
   const mounts: Mounts = platform.stateDirectory === STATE_DIRECTORY ? await readMounts() : { roots: [] };
   const chosen = platform.dataDisk.status();
-  const onDataDisk =
-    'path' in chosen ? globSync('robonet/*', { cwd: chosen.path }).map((root) => join(chosen.path, root)) : [];
+  const onDataDisk = 'path' in chosen ? await foldersIn(join(chosen.path, 'robonet')) : [];
   // Both disks of a move have a folder that is not in use.
   if (platform.dataDisk.move !== null) return [];
-  const roots = [...onDataDisk.sort(), ...mounts.roots];
+  const roots = [...onDataDisk.toSorted(), ...mounts.roots];
   if (roots.length === 0) return [];
   // A folder can be visible under several mounts.
   const seen = new Set([folderInUse(platform), mounts.pool].map(identityOf));

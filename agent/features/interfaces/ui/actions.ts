@@ -53,7 +53,7 @@ export function approvingCaller(session: Session, browser: Browser): ActionConte
     const { request: only, requests = [only] } = (result ?? {}) as { request?: unknown; requests?: unknown[] };
     for (const request of requests.filter((each) => typeof each === 'string')) {
       await session.confirm(request, { method, input }, browser);
-      const { message, tone } = await awaitRequest(session, request, '');
+      const { message, tone } = await awaitRequest(session, request, '', UI_LIMITS.stepMsMax);
       const next = `${message} If the problem remains after that, use its button again.`;
       if (tone === 'active') throw new Fault('RN-ACT-004', 'a step has not finished yet', { next });
     }
@@ -62,12 +62,17 @@ export function approvingCaller(session: Session, browser: Browser): ActionConte
 }
 
 /** Unlike a command, this leaves a slow request pending when it stops waiting. */
-export async function awaitRequest({ client }: Session, request: string, done: string): Promise<ActionResult> {
+export async function awaitRequest(
+  { client }: Session,
+  request: string,
+  done: string,
+  runningMsMax: number = UI_LIMITS.requestMsMax,
+): Promise<ActionResult> {
   for (let waitedMs = 0; ; waitedMs += POLL_MS) {
     const view = await client.call('request', { request });
     if (view.phase === 'done') return { message: done };
     if (!isPending(view)) throw new Fault('RN-MESH-072', failureWords(view));
-    if (waitedMs >= UI_LIMITS.requestMsMax) {
+    if (waitedMs >= (view.phase === 'open' ? UI_LIMITS.requestMsMax : runningMsMax)) {
       const state = view.phase === 'open' ? 'waits for approval' : 'is running';
       return { message: `Request ${shortId(view)} ${state}. Follow it under Approvals.`, tone: 'active' };
     }

@@ -31,4 +31,6 @@ export const UI_LIMITS = {
   statusMsMax: 5 * SECOND,
   /** Wait for a high-risk request to finish before the page refers to Approvals. */
   requestMsMax: 4 * SECOND,
+  /** A button with several steps waits this long for one that is approved and running. */
+  stepMsMax: 20 * MINUTE,
 } as const;

@@ -1,5 +1,5 @@
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, notApproved, parseCount } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, notApproved, operationOptions, parseCount } from '#agent/cli/options.ts';
 import {
   acceptRisk,
   asOf,
@@ -341,6 +341,23 @@ const run: VerbSpec = {
   run: async (invocation, context) => (await import('./schedule-command.ts')).runBackup(invocation, context),
 };
 
+const nodeRestoreFor = (features: LoadFeatures): VerbSpec => ({
+  name: 'restore',
+  summary: 'give a re-flashed board its name, labels, vote, apps and data back',
+  description:
+    'The board is recognised by its MAC addresses, and may still be waiting to join. Its former identity is permanently closed. Data comes from its own disk, a standby or the backup. Running it again continues with what is left.',
+  arguments: [nodeArgument],
+  options: [...operationOptions, keyFile],
+  examples: [['robonet node restore raspberrypi', 'when `robonet status` offers it']],
+  exits: [
+    agentSilent,
+    notApproved,
+    [EXIT.badInput, 'the board is unknown'],
+    [EXIT.partlyFailed, 'something is not back'],
+  ],
+  run: async (invocation, context) => (await import('./node-command.ts')).restoreNode(features, invocation, context),
+});
+
 export const commandsFor = (features: LoadFeatures): readonly CommandGroup[] => [
   {
     topic: 'Data and configuration',
@@ -365,6 +382,7 @@ export const commandsFor = (features: LoadFeatures): readonly CommandGroup[] => 
       },
     ],
   },
+  { parent: 'node', commands: [nodeRestoreFor(features)] },
   {
     parent: 'store',
     commands: [

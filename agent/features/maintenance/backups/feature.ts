@@ -5,7 +5,21 @@ import { ANY_NODE, SCHEDULES, secretOf, SERVICE_DEFINITIONS } from './keys.ts';
 
 export const backups: Feature = {
   name: 'backups',
-  requires: ['approvals', 'disks', 'ingress', 'objects', 's3', 'secrets', 'services', 'status', 'volumes', 'workflows'],
+  requires: [
+    'approvals',
+    'config',
+    'disks',
+    'ingress',
+    'members',
+    'objects',
+    's3',
+    'secrets',
+    'services',
+    'status',
+    'volumes',
+    'voters',
+    'workflows',
+  ],
   commands: (features) => commandsFor(() => Promise.resolve(features)),
   backup: () => import('./backup.ts'),
   failoverSecrets: ({ store }) =>

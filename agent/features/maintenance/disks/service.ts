@@ -1,6 +1,6 @@
 /** The disks feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { type DataMover, describeDisk } from '#agent/platform/state/data-disk.ts';
+import { DATA_DISK_SKILL, type DataMover, describeDisk } from '#agent/platform/state/data-disk.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeDisks, UseRequest } from './public/schemas.ts';
@@ -28,6 +28,8 @@ export function start(platform: Platform): Service<'disks'> {
   const mover = new Mover(platform, mounts);
   let hasLooked = false;
   platform.loop('mounting the data disk', { every: WATCH_MS, startNow: true }, async () => {
+    const disk = dataDisk.choice && (dataDisk.choice.device?.uuid.slice(0, 8) ?? 'mounted');
+    platform.announce({ skills: disk ? [DATA_DISK_SKILL + disk] : [] });
     await mounts.refresh().finally(() => {
       hasLooked = true;
     });

@@ -93,6 +93,7 @@ export interface Secrets {
   open(label: string, sealed: Envelope): string | undefined;
   /** Identities of the nodes that can read it; empty if it does not exist. */
   readers(name: string): readonly string[];
+  readableBy(node: string): readonly string[];
   /** When its present value was set. */
   setAt(name: string): number | undefined;
   /** Lets another node read the present value. Call it on a reader, and only with an approval. */

@@ -31,6 +31,8 @@ export function start(platform: Platform): Service<'secrets'> {
   };
   const readers = (name: string): readonly string[] => [...approvedReaders(name), ...sharedWith(name)];
   const setAt: Secrets['setAt'] = (name) => secrets.local.get(name)?.value.setAt;
+  const readableBy = (node: string): readonly string[] =>
+    secrets.local.list('').entries.flatMap(({ key }) => (readers(key).includes(node) ? [key] : []));
   const readingMembers = (name: string): ReturnType<typeof members.list> =>
     members.list().filter(({ aid }) => approvedReaders(name).includes(aid));
   const dependants = (name: string): readonly string[] =>
@@ -80,7 +82,14 @@ export function start(platform: Platform): Service<'secrets'> {
   };
 
   return {
-    provides: { open: (label, sealed) => unseal(label, sealed, nodeKey(platform.state)), read, share, readers, setAt },
+    provides: {
+      open: (label, sealed) => unseal(label, sealed, nodeKey(platform.state)),
+      read,
+      share,
+      readers,
+      readableBy,
+      setAt,
+    },
     stop: unsubscribe,
     problems: () =>
       secrets.local.list('').entries.flatMap(({ key }): Problem[] => {
@@ -98,15 +107,12 @@ export function start(platform: Platform): Service<'secrets'> {
         ];
       }),
     api: {
-      'secrets.dependants': ({ node }) =>
-        secrets.local
-          .list('')
-          .entries.filter(({ key }) => node !== undefined && readers(key).includes(node))
-          .map(({ key }) => ({
-            what: `the secret ${key}, which the node can decrypt`,
-            ends: false,
-            next: `change it where it is used, then ${howToReplace(key)}`,
-          })),
+      'secrets.dependants': ({ node = '' }) =>
+        readableBy(node).map((key) => ({
+          what: `the secret ${key}, which the node can decrypt`,
+          ends: false,
+          next: `change it where it is used, then ${howToReplace(key)}`,
+        })),
       'secrets.list': async () =>
         (await secrets.list('')).entries.map(({ key, value }) => ({
           name: key,

@@ -164,7 +164,7 @@ export class MeshRole {
   /** Empty for a role without one. Undefined if this node cannot read it. */
   async #passwordFor({ options }: Assignment): Promise<string | undefined> {
     if (!usesSecret(options)) return '';
-    return unlessFault((await this.#platform.use('secrets')).read(SUDO_SECRET, 'colonize', { allowStale: true }));
+    return (await this.#platform.use('secrets')).read(SUDO_SECRET, 'colonize', { allowStale: true }).catch(ignoreFault);
   }
 
   async #fetchKey({ publicKey }: Assignment, sources: readonly NodeView[]): Promise<void> {

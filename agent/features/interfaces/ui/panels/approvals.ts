@@ -3,9 +3,11 @@ import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { Action, Notice, Table } from '#agent/platform/contract/panel.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { confirmAction } from './add-node.ts';
 import { type CorePanel, type Snapshot, time } from './shared.ts';
 import { requesterText } from '#mesh/approvals/requester.ts';
+import { restoreAction } from './node-actions.ts';
 
 const REASON = [{ name: 'reason', label: 'Reason', optional: true }];
 
@@ -17,7 +19,7 @@ export const approvalsPanel: CorePanel = {
   id: 'approvals',
   title: 'Approvals',
   badge: waitingCount,
-  async load({ status: { requests, approvals, pending }, operator, formatDate }) {
+  async load({ api, status: { requests, approvals, pending }, operator, formatDate }) {
     const others = pending.filter((board) => !requests.some(({ fingerprint }) => fingerprint === board.fingerprint));
     const unjoined: Table = {
       kind: 'table',
@@ -36,23 +38,27 @@ export const approvalsPanel: CorePanel = {
         kind: 'notices',
         notices: notices.length > 0 ? notices : [{ tone: 'good', text: 'No request is waiting.', next: '' }],
       },
-      waitingMachines(requests),
+      await waitingMachines(api, requests),
       ...(others.length === 0 ? [] : [unjoined]),
     ];
   },
 };
 
-export function waitingMachines(requests: readonly AdmissionRequest[]): Table {
+export async function waitingMachines(api: ApiCaller, requests: readonly AdmissionRequest[]): Promise<Table> {
+  const known = requests.length === 0 ? [] : (await api.call('config.reflashed', {})).map(({ aid }) => aid);
   return {
     kind: 'table',
     title: 'Waiting machines',
     columns: ['Name', 'Fingerprint', 'Address', 'Hardware', 'Asked'],
-    rows: requests.map(machineRow),
+    rows: requests.map((each) => machineRow(each, known.includes(each.aid) ? [restoreAction(api, each.aid)] : [])),
     empty: 'No machine is waiting. Run `robonet join` on one to add it.',
   };
 }
 
-function machineRow({ name, fingerprint, address, capabilities, since }: AdmissionRequest): Table['rows'][number] {
+function machineRow(
+  { name, fingerprint, address, capabilities, since }: AdmissionRequest,
+  first: readonly Action[],
+): Table['rows'][number] {
   return {
     cells: [
       name,
@@ -62,6 +68,7 @@ function machineRow({ name, fingerprint, address, capabilities, since }: Admissi
       time(since),
     ],
     actions: [
+      ...first,
       confirmAction(name, fingerprint),
       {
         label: 'Deny',

@@ -1,20 +1,21 @@
 /** The buttons that change a node through approvals. Each shows its plan first. */
 import { createHash } from 'node:crypto';
 import { findNode } from '#agent/cli/find-node.ts';
-import { diffLines } from '#agent/features/cluster/config/public/diff-lines.ts';
+import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { planReplacement, replace } from '#agent/features/maintenance/backups/public/replacement.ts';
+import type { Performer } from '#agent/features/maintenance/backups/public/replacement-parts.ts';
 import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { preparationRequests, requireReaders } from '#agent/features/deploy/services/public/preparation-requests.ts';
 import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-plan.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, ActionContext, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
+import type { Action, ActionContext, ActionResult, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
 import { describeOnlyCopies, mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 type Caller = ActionContext['api'];
 
 interface Plan extends Pick<Preview, 'steps' | 'warnings'> {
-  /** Resolves with the message to show. */
-  readonly apply: (context: ActionContext) => Promise<string>;
+  readonly apply: (context: ActionContext) => Promise<ActionResult>;
 }
 
 /** Applies only the plan that the person has read. */
@@ -29,7 +30,7 @@ function planned(api: ApiCaller, planWith: (api: Caller) => Promise<Plan>): Acti
       const plan = await planWith(context.api);
       if (previewOf(plan).id !== context.plan)
         return { message: 'The plan has changed meanwhile. Nothing was done.', tone: 'warning' };
-      return { message: await plan.apply(context) };
+      return plan.apply(context);
     },
   };
 }
@@ -43,7 +44,7 @@ export function prepareAction(api: ApiCaller, node: string): Action {
       steps: requests.map(({ what }) => `This will ${what}.`),
       async apply({ callApproved }) {
         for (const { operation } of requests) await callApproved('approvals.request', operation);
-        return `${needs.name} is prepared.`;
+        return { message: `${needs.name} is prepared.` };
       },
     };
   });
@@ -65,7 +66,7 @@ export function takeOverAction(api: ApiCaller, node: string): Action {
       ],
       async apply() {
         const down = (await plan.apply()).skipped.map(({ service }) => ` ${service} stays down.`);
-        return `The mesh goes on without ${node}.${down.join('')}`;
+        return { message: `The mesh goes on without ${node}.${down.join('')}` };
       },
     };
   });
@@ -81,7 +82,7 @@ export function forgetAction(api: ApiCaller, name: string): Action {
       async apply(context) {
         await removeVote(context, node);
         await context.callApproved('forget', { node: node.aid });
-        return `${node.name} is no longer a member.`;
+        return { message: `${node.name} is no longer a member.` };
       },
     };
   });
@@ -91,26 +92,29 @@ export function forgetAction(api: ApiCaller, name: string): Action {
 /** `restore` is the identity of the re-flashed node. */
 export function restoreAction(api: ApiCaller, restore: string): Action {
   const steps = planned(api, async (caller) => {
-    const { change } = await caller.call('config.change', { restore, dryRun: true }, { timeoutMs: 0 });
-    const board = (await caller.call('config.reflashed', {})).find(({ aid }) => aid === restore);
-    const former = (await caller.call('status', {})).nodes.find(({ aid }) => aid === board?.formerAid);
+    const plan = await planReplacement(caller, restore);
+    const { board, former } = plan;
+    const copies = former === undefined ? [] : await onlyCopiesOn(caller, former, undefined);
     return {
-      steps: [
-        ...(former ? [`Permanently close the former identity of ${former.name} (${former.fingerprint}).`] : []),
-        ...(change ? diffLines(change) : []),
+      steps: plan.steps.map((step) => `This will ${step}.`),
+      warnings: [
+        ...(copies.length > 0 ? [`${describeOnlyCopies(board.name, copies)}.`] : []),
+        'Go on only if you have re-flashed it yourself. Any device can claim to be that board.',
       ],
-      warnings: former ? await lossesWith(caller, former) : [],
       async apply(context) {
-        if (former !== undefined) {
-          await removeVote(context, former);
-          await context.callApproved('close', { node: former.aid, replacedBy: restore });
-        }
-        await context.callApproved('config.change', { restore });
-        return 'Its old name and labels are being applied.';
+        const performer: Performer = {
+          ...context,
+          signal: new AbortController().signal,
+          restoreSettings: () => context.callApproved('config.change', { restore }),
+          restoreVolumes: (name) => context.api.call('backups.restore-app', { name }, { timeoutMs: 0 }),
+        };
+        const failures = await replace(performer, plan);
+        if (failures.length > 0) return { message: failures.join(' '), tone: 'warning' };
+        return { message: `${board.name} has its place back, and starts its apps.` };
       },
     };
   });
-  return { label: 'Restore its name', method: 'config.change', input: { restore }, danger: true, ...steps };
+  return { label: 'Restore its place', method: 'config.change', input: { restore }, danger: true, ...steps };
 }
 
 async function lossesWith(api: Caller, { aid: node, name }: NodeView): Promise<readonly string[]> {

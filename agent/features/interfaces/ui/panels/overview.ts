@@ -26,7 +26,7 @@ export const overviewPanel: CorePanel = {
     const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
     return [
       { kind: 'notices', notices: problemNotices(request.api, status, SHOWN_UNDER_APPROVALS) },
-      ...(status.requests.length === 0 ? [] : [waitingMachines(status.requests)]),
+      ...(status.requests.length === 0 ? [] : [await waitingMachines(request.api, status.requests)]),
       figures(request, nodes, await request.tiles()),
       {
         kind: 'map',

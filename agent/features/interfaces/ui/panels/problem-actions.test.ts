@@ -55,19 +55,28 @@ test.each([
 ])('%s names the data that is lost, and refuses if the person has not read that', async (method, input, calls) => {
   const holdings = [];
   const results = {
-    status: { nodes: [{ aid: 'old', name: 'a', fingerprint: 'F' }] },
+    status: {
+      nodes: [
+        { aid: 'old', name: 'a', fingerprint: 'F' },
+        { aid: 'new', name: 'a', fingerprint: 'G', liveness: 'up', access: { admission: 'verified' } },
+      ].slice(0, calls.length),
+      requests: [],
+    },
     'members.holdings': { holdings },
     'approvals.all-dependants': [],
     'config.change': { change: null },
-    'config.reflashed': [{ aid: 'new', formerAid: 'old' }],
+    'config.reflashed': [{ aid: 'new', formerAid: 'old', former: { name: 'a' } }],
+    'services.definitions': [],
+    'services.node-needs': { packages: false, secrets: [] },
+    'volumes.inventory': { volumes: [] },
   };
-  const context = { api: { call: async (name) => results[name] }, callApproved: vi.fn() };
+  const context = { api: { call: async (name) => results[name] }, callApproved: vi.fn(), progress: vi.fn() };
   const [{ preview, run }] = buttonsOf(method, input, context.api);
   const stale = await preview();
   holdings.push({ kind: 'volume', name: 'wiki', folder: 'wiki', text: 'the volumes of wiki' });
   expect(await run({ ...context, plan: stale.id })).toMatchObject({ tone: 'warning' });
   const { id, warnings } = await preview();
-  expect(warnings).toEqual([expect.stringContaining('the volumes of wiki')]);
+  expect(warnings).toContainEqual(expect.stringContaining('the volumes of wiki'));
   await run({ ...context, plan: id });
   expect(context.callApproved.mock.calls.map(([name]) => name)).toEqual(calls);
 });

@@ -1,0 +1,143 @@
+/**
+ * Gives a board with a new system the place of its former identity, for the command and the page. Each step needs the
+ * owner's signature, and follows from the mesh's present state, so that a second run continues an interrupted one.
+ */
+import { findNode } from '#agent/cli/find-node.ts';
+import { diffLines } from '#agent/features/cluster/config/public/diff-lines.ts';
+import { errors } from '#agent/features/cluster/config/public/errors.ts';
+import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
+import { preparationRequests } from '#agent/features/deploy/services/public/preparation-requests.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { appsOf, describeApp, endRecovery, returnApp, useOwnDisk } from './replacement-apps.ts';
+import { type Board, type Caller, type Performer, until } from './replacement-parts.ts';
+
+export interface Replacement {
+  readonly board: Board;
+  /** Undefined once it is no member. */
+  readonly former: NodeView | undefined;
+  /** Each completes "Would …". */
+  readonly steps: readonly string[];
+}
+
+/** `reference` is a member, or the fingerprint or identity of a waiting machine. */
+export async function planReplacement(api: Caller, reference: string): Promise<Replacement> {
+  const status = await api.call('status', {});
+  const waiting = status.requests.find(
+    (each) => each.aid === reference || each.fingerprint === parseFingerprint(reference),
+  );
+  const machine = waiting ?? findNode(status, reference);
+  const board = await findBoard(api, machine);
+  const { aid, name, formerAid, wasVoter, dataDisk } = board;
+  const former = status.nodes.find((node) => node.aid === formerAid);
+  const { change } = waiting ? {} : await api.call('config.change', { restore: aid, dryRun: true }, { timeoutMs: 0 });
+  const steps = [
+    `give ${machine.name} (${machine.fingerprint}) the name, labels, settings${wasVoter ? ', vote' : ''} and secrets of ${name}`,
+    ...(former ? [`permanently close the former identity of ${name} (${former.fingerprint})`] : []),
+    ...(change ? diffLines(change).map((line) => `apply ${line}`) : []),
+    ...(dataDisk === undefined ? [] : ['use its data disk again, which must be connected']),
+    ...(await appsOf(api, board, former !== undefined)).map((app) => describeApp(app, board)),
+  ];
+  return { board, former, steps };
+}
+
+/** Throws unless the former machine is known and off. */
+async function findBoard(
+  api: Caller,
+  { aid, fingerprint, name }: Pick<Board, 'aid' | 'fingerprint' | 'name'>,
+): Promise<Board> {
+  const { formerAid = '', former } = (await api.call('config.reflashed', {})).find((each) => each.aid === aid) ?? {};
+  if (former === undefined)
+    throw new Fault(errors['RN-CONFIG-001'], `${name} is offline, or is not known as the board of an offline node`, {
+      next: 'Run this through an updated member that knew the board. For another board, first run `robonet node close OLD --replaced-by NEW`.',
+    });
+  if (former.mayBeRunning)
+    throw new Fault('RN-MESH-027', `${former.name} may still be running, so it is not replaced`, {
+      next: `Switch it off, and try again in a minute. If another device has its address now, first run \`robonet node forget ${former.name}\`.`,
+    });
+  return { ...former, aid, fingerprint, formerAid };
+}
+
+/** Returns a message for each part that is not back. One that fails does not stop the others. */
+export async function replace(performer: Performer, { board }: Replacement): Promise<readonly string[]> {
+  const { api, progress, signal } = performer;
+  await takeIdentity(performer, board);
+  const failures: string[] = [];
+  const attempt = async (what: string, work: () => Promise<unknown>): Promise<void> => {
+    progress(`Restoring ${what}…`);
+    try {
+      await work();
+    } catch (error) {
+      if (!isFault(error) || signal.aborted) throw error;
+      failures.push(`Not restored: ${what}: ${error.message}. ${error.next}`);
+    }
+  };
+  await attempt('its name and labels', async () => {
+    await performer.restoreSettings();
+    await until(
+      performer,
+      'it has not been renamed',
+      async () => (await memberOf(api, board.aid))?.name === board.name,
+    );
+  });
+  if (board.wasVoter) await attempt('its vote', () => giveVote(performer, board));
+  await attempt('its packages and secrets', () => prepare(performer, board));
+  if (board.dataDisk !== undefined) await attempt('its data disk', () => useOwnDisk(performer, board));
+  for (const app of await appsOf(api, board, false)) await attempt(app.name, () => returnApp(performer, board, app));
+  await endRecovery(api, board);
+  return failures;
+}
+
+const memberOf = async (api: Caller, aid: string): Promise<NodeView | undefined> =>
+  (await api.call('status', {})).nodes.find((node) => node.aid === aid);
+
+async function takeIdentity(performer: Performer, board: Board): Promise<void> {
+  const { api, callApproved } = performer;
+  const { aid, formerAid } = board;
+  // The former node may have returned while the owner read the plan.
+  if ((await findBoard(api, board)).formerAid !== formerAid) throw new Fault('RN-MESH-027', 'the plan has changed');
+  const isVerified = async (): Promise<boolean> => {
+    const { liveness, access, capabilities } = (await memberOf(api, aid)) ?? {};
+    return liveness === 'up' && access?.admission === 'verified' && capabilities !== null;
+  };
+  if (!(await isVerified())) await callApproved('services.confirm-node', { node: board.fingerprint });
+  await until(performer, 'the new system has not joined', isVerified);
+  const former = await memberOf(api, formerAid);
+  if (former?.voter === true)
+    await awaitVoteRemoval(api, former, performer, () => callApproved('remove-voter', { node: formerAid }));
+  if (former !== undefined) await callApproved('close', { node: formerAid, replacedBy: aid });
+}
+
+/** The mesh may be giving it the vote at the same time, or have given that to another node. */
+function giveVote(performer: Performer, { aid }: Board): Promise<void> {
+  return until(performer, 'it has not become a voter', async () => {
+    const { nodes, approvals } = await performer.api.call('status', {});
+    const voters = nodes.filter(({ voter }) => voter);
+    const isComplete = voters.length % 2 === 1 && (voters.length > 1 || nodes.length === 2);
+    if (isComplete || voters.some((node) => node.aid === aid)) return true;
+    if (approvals.some(({ operation }) => operation === 'voter-add')) return false;
+    await performer.callApproved('add-voter', { node: aid, witness: false });
+    return true;
+  });
+}
+
+async function prepare(performer: Performer, { aid, formerAid }: Board): Promise<void> {
+  const { api, callApproved } = performer;
+  const query = { node: aid, replaces: formerAid };
+  const needs = await api.call('services.node-needs', query);
+  const secrets = needs.secrets.filter(({ from }) => from !== null);
+  for (const { operation } of preparationRequests({ ...needs, secrets }))
+    await callApproved('approvals.request', operation);
+  await until(
+    performer,
+    'its packages are not ready',
+    async () => !(await api.call('services.node-needs', query)).packages,
+  );
+  const lost = needs.secrets.filter(({ from }) => from === null).map(({ name }) => name);
+  const missing = lost.length === 0 ? [] : ((await performer.restoreSecrets?.(lost)) ?? lost);
+  if (missing.length > 0)
+    throw new Fault('RN-MESH-023', `no online node can read ${missing.join(', ')}`, {
+      next: `Run \`robonet node restore ${needs.name}\` on a computer with the backup's recovery key, or \`robonet app up\` in the app's folder.`,
+    });
+}
