@@ -23,6 +23,7 @@ export const makers = {
   'raspberry-pi-zero': '28:cd:c1',
   'raspberry-pi-5': 'd8:3a:dd',
   'raspberry-pi-5b': '2c:cf:67',
+  'raspberry-pi-2026': '98:fe:54',
   intel: 'a4:bf:01',
   dell: 'd0:94:66',
   'hewlett-packard': '3c:d9:2b',

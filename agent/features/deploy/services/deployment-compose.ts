@@ -70,7 +70,8 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
   // Unless the owner has named the nodes, private values must outlive the card of the one that a host path has chosen.
-  const keepers = hostsFor(draft, named).filter(({ access }) => access?.rights.receivesSecrets === true);
+  const isStrict = draft.acting.node.policy().rights === 'strict';
+  const keepers = hostsFor(draft, named).filter(({ access }) => !isStrict && access?.admission === 'verified');
   const hosts = hostsFor(draft, on.length === 0 ? on : [...on, ...keepers.map(({ aid }) => aid)]);
 
   const pinned = await planImages(

@@ -128,7 +128,7 @@ const stat =
     const at = modifiedAt.get(Number(found.ino)) ?? 0;
     const isOnOtherDisk = /\/mnt\/[^/]/.test(String(input[0]));
     if (isOnOtherDisk) found.dev += typeof found.dev === 'bigint' ? 1n : 1;
-    return Object.assign(found, { mtimeMs: at, ctimeMs: at, atimeMs: at, birthtimeMs: at });
+    return Object.assign(found, { uid: 0, mtimeMs: at, ctimeMs: at, atimeMs: at, birthtimeMs: at });
   };
 
 const REPLACED = {
