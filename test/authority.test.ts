@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import { approvalSubject } from '#agent/features/work/workflows/gates.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { addOperator } from '#test/kit/operators.ts';

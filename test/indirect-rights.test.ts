@@ -14,7 +14,7 @@ import { Permissions } from '#agent/features/deploy/services/permissions.ts';
 import { Records } from '#agent/features/deploy/services/records.ts';
 import { MANAGER_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';
 import { Scheduler } from '#agent/features/maintenance/backups/scheduler.ts';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import { pack } from '#agent/platform/codec/payload.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';

@@ -115,3 +115,21 @@ test("without the holder's card, the app has its password and its record", async
   await first.powerCut();
   expect(await owner.readNotes()).toBe(record);
 });
+
+test('its board with a new card gets its name, its vote and the app back with one confirmation', async () => {
+  const board = await lan.lab.addHost(boardWithCard('reflashed', BOARDS[first.name]));
+  await askToJoin(board);
+  await page.goto('https://home.local/#/approvals');
+  await page.reload();
+  await press(page, /^Restore its place/);
+  await page
+    .getByRole('dialog')
+    .getByText(/move notes back/)
+    .waitFor();
+  await inspect(page, 'restore');
+  await press(page.getByRole('dialog'), /^Restore its place/);
+  expect(await owner.outcome(page)).toContain(`${first.name} has its place back`);
+  await until('it votes', async () => (await statusOf(board)).self.voter);
+  expect((await statusOf(board)).self.name).toBe(first.name);
+  expect(await owner.readNotes(`http://${board.address}:53`)).toBe(record);
+});

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { DNS_SECRET } from './public/https.ts';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import { protect } from '#agent/platform/definitions/protected-services.ts';
 import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { isConfirmedByRole } from '#agent/features/cluster/onboarding/contract.ts';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
 // Nothing is installed on the machine that runs the tests.

@@ -1,7 +1,7 @@
 /** Keeps an app's values from `.env`, `env_file` and `secrets` in one secret, which only its nodes can decrypt. */
 import { APP_LIMITS as LIMITS } from './public/compose/parser/limits.ts';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
-import type { Reader } from '#agent/features/security/secrets/public/schemas.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import type { Reader } from '#agent/lib/secrets/schemas.ts';
 import { PRIVATE_VALUES } from './public/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Draft } from './deployment-draft.ts';

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
-import { envelope } from '#agent/features/security/secrets/public/schemas.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
 import { errors } from './public/errors.ts';
 import { appSource, sourceView, type SourceView } from './public/source.ts';
 import { validate } from '#agent/platform/codec/validate.ts';

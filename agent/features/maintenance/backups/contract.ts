@@ -7,7 +7,7 @@ import { errors } from './storage/errors.ts';
 import { setName } from '#agent/features/deploy/volumes/contract.ts';
 import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { key as publicKey } from '#agent/features/security/secrets/public/schemas.ts';
+import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
 import { backupJob, excludes, job } from './restic/job.ts';
 import { restoreContract } from './restore-contract.ts';

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import { type DrillCopy, drillLabel } from '#agent/features/deploy/services/public/drill-copy.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { SavedState } from './saved-state.ts';

@@ -5,7 +5,7 @@ import { confirm } from '#agent/features/cluster/approvals/public/run-operation.
 import { submitChange } from '#agent/features/cluster/config/public/submit-change.ts';
 import { noteOnlyCopies, onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';

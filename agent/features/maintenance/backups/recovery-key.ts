@@ -11,7 +11,7 @@ import {
   saveRecoveryFile,
 } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
-import { publicKeyOf } from '#agent/features/security/secrets/public/envelope.ts';
+import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

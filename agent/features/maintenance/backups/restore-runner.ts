@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
-import type { Envelope } from '#agent/features/security/secrets/public/schemas.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import type { Envelope } from '#agent/lib/secrets/schemas.ts';
 import { parseRecoveryFile, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';

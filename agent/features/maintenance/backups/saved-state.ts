@@ -1,8 +1,8 @@
 /** Reads one generation of the features' state. */
 import { json } from 'node:stream/consumers';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
-import { publicKeyOf, unseal } from '#agent/features/security/secrets/public/envelope.ts';
-import type { Envelope } from '#agent/features/security/secrets/public/schemas.ts';
+import { publicKeyOf, unseal } from '#agent/lib/secrets/envelope.ts';
+import type { Envelope } from '#agent/lib/secrets/schemas.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { contentOf, verifyContent } from './chunk-series.ts';

@@ -1,6 +1,6 @@
 /** The buttons that make the recovery key and schedule a backup. */
 import { randomBytes } from 'node:crypto';
-import { publicKeyOf } from '#agent/features/security/secrets/public/envelope.ts';
+import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
 import { parseRecoveryFile, recoveryText } from '#agent/features/storage/objects/public/recovery-file.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';

@@ -1,5 +1,5 @@
 /** `backups.set-up`, with the rights of its caller. */
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { renamedSecret } from './public/app-secrets.ts';
-import { seal } from './public/envelope.ts';
-import { envelope } from './public/schemas.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 

@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { type Envelope, key, reader, envelope } from './public/schemas.ts';
+import { type Envelope, key, reader, envelope } from '#agent/lib/secrets/schemas.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
-import { READERS_MAX } from './public/limits.ts';
+import { READERS_MAX } from '#agent/lib/secrets/limits.ts';
 
 const name = z
   .string()

@@ -2,9 +2,9 @@
 import type { KeyObject } from 'node:crypto';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
-import { envelope, type Envelope } from './public/schemas.ts';
-import { unseal } from './public/envelope.ts';
-import { MASKED_MAX } from './public/limits.ts';
+import { envelope, type Envelope } from '#agent/lib/secrets/schemas.ts';
+import { unseal } from '#agent/lib/secrets/envelope.ts';
+import { MASKED_MAX } from '#agent/lib/secrets/limits.ts';
 
 const kept = z.array(z.object({ key: z.string(), value: envelope }));
 

@@ -3,7 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Reader } from './public/schemas.ts';
+import type { Reader } from '#agent/lib/secrets/schemas.ts';
 import { errors } from './errors.ts';
 
 interface Choice {

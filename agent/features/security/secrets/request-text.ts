@@ -1,4 +1,4 @@
-import { envelope } from './public/schemas.ts';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { change, type Effect, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { appOfSecret } from './public/app-secrets.ts';

@@ -10,10 +10,10 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { SecretView } from './contract.ts';
-import { seal } from './public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import { errors } from './errors.ts';
 import { appOfSecret, howToReplace } from './public/app-secrets.ts';
-import { readValue } from './public/read-value.ts';
+import { readValue } from '#agent/lib/secrets/read-value.ts';
 
 export async function set(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;

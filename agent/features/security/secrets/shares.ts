@@ -4,8 +4,8 @@
  */
 import type { KeyObject } from 'node:crypto';
 import type * as z from 'zod';
-import { rewrap } from './public/envelope.ts';
-import { envelope, type Envelope, key } from './public/schemas.ts';
+import { rewrap } from '#agent/lib/secrets/envelope.ts';
+import { envelope, type Envelope, key } from '#agent/lib/secrets/schemas.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,5 +1,5 @@
 /** Creates the mesh's local certificate authority. */
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { AUTHORITY_SECRET as name, LOCAL_DOMAINS } from './https.ts';
 

@@ -1,6 +1,6 @@
 /** The first part of a drill's upload. The archives of the volumes follow it. */
 import * as z from 'zod';
-import { envelope } from '#agent/features/security/secrets/public/schemas.ts';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
 import { serviceSpec } from './spec.ts';
 
 export const drillCopy = z.object({

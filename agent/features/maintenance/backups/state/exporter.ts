@@ -1,6 +1,6 @@
 /** Lists the features' state inside the agent, and reads its blobs on the nodes that have them. */
 import { text } from 'node:stream/consumers';
-import { seal } from '#agent/features/security/secrets/public/envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';

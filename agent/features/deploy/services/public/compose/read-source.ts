@@ -1,7 +1,7 @@
 /** Translates a source, and checks its sizes. The agent and `app config` both use it, so they refuse the same. Pure. */
 import { hash } from 'node:crypto';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
-import { SECRET_BYTES_MAX } from '#agent/features/security/secrets/public/limits.ts';
+import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import { sizeProblemOf } from '#agent/features/deploy/services/public/stored-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
