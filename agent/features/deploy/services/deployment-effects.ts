@@ -7,6 +7,7 @@ import type { ServiceSpec } from './public/spec.ts';
 import { isPrivileged, versionOf, withdraws, isGlobal } from './public/versions.ts';
 import { isSelected } from './nodes.ts';
 import type { Draft } from './deployment-draft.ts';
+import { selects } from './node-selectors.ts';
 
 export interface PlannedChange {
   readonly spec: ServiceSpec;
@@ -25,6 +26,7 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...fallback(draft, change),
     ...outsideFiles(change),
     ...shellVariables(change),
+    ...unmatchedVariables(draft, change),
     ...grants(draft, change),
   ];
 }
@@ -57,6 +59,17 @@ async function whyAllRestart({ name, restore, parts }: Draft, node: string): Pro
   if (report === undefined) return undefined;
   const isAdopted = report.replicas.some((each) => each.name === name && each.restartsTogether === true);
   return isAdopted || report.specFormat === undefined ? 'release 0.2 started them' : undefined;
+}
+
+function unmatchedVariables({ parts }: Draft, { spec }: PlannedChange): readonly Effect[] {
+  return Object.keys(spec.nodeEnv ?? {})
+    .filter((selector) => !parts.platform.members.list().some((node) => selects(selector, node)))
+    .map((subject) => ({
+      kind: 'source',
+      level: 'notice',
+      subject,
+      text: `No node gets the variables for ${subject}.`,
+    }));
 }
 
 function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {

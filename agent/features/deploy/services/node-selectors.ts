@@ -4,11 +4,11 @@ import type { ServiceSpec } from './public/spec.ts';
 import type { Assignment } from './records.ts';
 import { mapContainers } from './saved-service.ts';
 
-const labelsOf = ({ capabilities }: NodeView): [string, string][] => Object.entries(capabilities?.labels ?? {});
+const labelsOf = (node?: NodeView): [string, string][] => Object.entries(node?.capabilities?.labels ?? {});
 
 /** `selector` is a node's name, or a label as KEY=VALUE. */
-export const selects = (selector: string, node: NodeView): boolean =>
-  selector.toLowerCase() === node.name.toLowerCase() || labelsOf(node).some((label) => label.join('=') === selector);
+export const selects = (selector: string, node: NodeView | undefined): boolean =>
+  selector.toLowerCase() === node?.name.toLowerCase() || labelsOf(node).some((label) => label.join('=') === selector);
 
 export const canariesOf = ({ canary }: ServiceSpec): readonly string[] => canary?.match(/[^\s,]+/g) ?? [];
 

@@ -29,3 +29,32 @@ test('a node that lacks only restic needs packages', () => {
   const needs = (skills) => preparationOf({}).needsOf({ ...shed, capabilities: { skills } }, false).packages;
   expect([needs(['btrfs']), needs(['btrfs', 'no-restic'])]).toEqual([false, true]);
 });
+
+test.each([
+  ['a verified node that matches', {}, 1],
+  ['no unverified node', { admission: 'invited' }, 0],
+  ['no node that does not match', { needs: 'room=attic' }, 0],
+  ['no node without an approval', { refusal: 'not approved' }, 0],
+  ["no node if they are another app's", { secret: 'app.vault.1' }, 0],
+])('the private values of a global app go to %s', async (_whom, given, count) => {
+  const { admission = 'verified', needs = '', refusal = null, secret = 'app.probe.1' } = given;
+  const capabilities = { skills: ['containers'], cpu: {}, storage: {} };
+  const member = (aid, how) => ({
+    aid,
+    capabilities,
+    conditions: [],
+    access: { admission: how, rights: { work: true } },
+  });
+  const spec = { mode: 'global', on: [], needs, secrets: { APP_VALUES: secret } };
+  const parts = {
+    platform: {
+      members: { self: () => ({ aid: 'a' }), online: () => [member('a', 'verified'), member('b', admission)] },
+    },
+    records: { all: () => [{ key: 'probe', value: { spec } }], placementOf: () => ({ versions: {} }) },
+    permissions: { refusal: () => refusal },
+    nodes: { find: vi.fn() },
+  };
+  const share = vi.fn();
+  await new Preparation(parts, { readers: () => ['a'], share }).shareWithMatching();
+  expect(share).toHaveBeenCalledTimes(count);
+});

@@ -110,12 +110,9 @@ export class Scheduler {
       return refusal === null ? rankNodes(this.#parts, name, each.spec, order).filter(isWilling) : [];
     };
     const fitting = new Map(Array.from(known, ([version, each]) => [version, nodesFor(each)]));
-    const canaries = this.#parts.platform.members
-      .list()
-      .filter((node) => canariesOf(spec).some((each) => selects(each, node)));
     const observed = before.replicas.map((each) => ({
       ...this.#observe(each, known.get(each.version), responses.get(each.node)),
-      isCanary: canaries.some(({ aid }) => aid === each.node),
+      isCanary: canariesOf(spec).some((selector) => selects(selector, this.#parts.nodes.find(each.node))),
     }));
     const situation = {
       ...before,

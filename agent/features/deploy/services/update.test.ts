@@ -205,3 +205,26 @@ test.each([
     trial.observe(stateOf('running'), null, seconds * 1_000, [{ detail: 'closed', earlier }]).state;
   expect([10, 12, 300, 302].map(stateAt)).toEqual(expected);
 });
+
+test.each([
+  ['during its stage', true, 60_000, 'before'],
+  ['after its stage', false, 60_000, undefined],
+  ['after a day out of reach', true, 86_400_000, undefined],
+])('the data of a global app whose update failed %s', async (_when, withData, ageMs, snapshot) => {
+  const versionsOf = () => ({ committed: 'new', marks: [{ from: 'old', to: 'new', snapshot: 'before', at: 0 }] });
+  const parts = {
+    volumes: { featureFor: () => ({ versionsOf }), setOf: () => 'shop@a' },
+    records: {
+      isGlobal: () => true,
+      placementOf: () => ({
+        versions: {},
+        replicas: [{ node: 'a', version: 'old', undone: { version: 'new', withData } }],
+      }),
+      definitions: { local: new Map([['shop', { value: { spec: { ...NEW.spec, mode: 'global' } } }]]) },
+    },
+    platform: { clock: { wall: () => ageMs }, members: { self: () => ({ aid: 'a' }) } },
+  };
+  const undo = new Update(parts, 'shop', { isActive: () => false });
+  await undo.observe(OLD);
+  expect(undo.restoreOf(OLD)).toBe(snapshot);
+});

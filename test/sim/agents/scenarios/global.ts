@@ -129,10 +129,10 @@ export const scenarios: Record<string, Scenario> = {
     app.updateConfig = 'parallelism: 0';
     await succeeds(app.deploy());
     const { holder } = manual;
-    const outage = inject(world, 'unplug', holder, 110_000);
-    assert(!(await world.until(() => !world.serves(manual) || app.releases() !== '2,2,2', 25_000)));
+    const outage = inject(world, 'unplug', holder, 70_000);
     await inject(world, 'power-cut', holder, 0);
-    assert(await world.until(() => world.serves(manual) && app.releases() === '2,2,2', 70_000), app.releases());
+    assert(await world.until(() => world.serves(manual) && app.releases() === '2,2,2', 45_000), app.releases());
+    assert(!(await world.until(() => !world.serves(manual) || app.releases() !== '2,2,2', 15_000)));
     await outage;
     await sleep(20_000);
     await holder.shutDown();

@@ -351,3 +351,27 @@ test.each(['x-roboNet', 'x-robnet'])('warns that %s is ignored', (key) => {
     `compose.yaml:4: ${key} is ignored; did you mean x-robonet?`,
   ]);
 });
+
+describe('a global app', () => {
+  test('takes its stages from update_config', () => {
+    const config = 'parallelism: 0, delay: 1m, monitor: 30s, failure_action: rollback, order: stop-first';
+    const { app, warnings } = read(
+      `${web(`deploy: {mode: global, update_config: {${config}}}`)}x-robonet: {canary: [a, ring=1]}`,
+    );
+    expect(warnings).toEqual([]);
+    expect(app.spec).toMatchObject({
+      mode: 'global',
+      canary: 'a,ring=1',
+      updateParallelism: 0,
+      updateDelayMs: 60_000,
+      updateMonitorMs: 30_000,
+      updateFailureAction: 'rollback',
+    });
+  });
+
+  test('has no replicated service, and no folder that would fill its volumes', () => {
+    const global = web('deploy: {mode: global}', 'volumes: [./data:/data]');
+    expect(read(`${global}  db: {image: db, deploy: {mode: replicated}}`).errors.join()).toContain('share deploy.mode');
+    expect(read({ 'compose.yaml': global, 'data/file': 'x' }).errors.join()).toContain('starts empty on each node');
+  });
+});
