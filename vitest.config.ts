@@ -9,6 +9,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Each of these LAN files keeps almost a whole processor busy. The longest come first. */
 const BUSY = [
+  'real-programs',
   'mishaps',
   'updates',
   'upgrade-apps',

@@ -7,6 +7,7 @@ import { spawn } from 'node:child_process';
 import { cloudInitTree, engineTrees, speechTree, wineTree } from '#test/lan/lab/base-tree.ts';
 import { debianImages, networkImages } from '#test/lan/lab/debian-images.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
+import { realProgramImages } from '#test/lan/real-programs/images.ts';
 import { podmanPackages } from '#test/lan/stage/podman-packages.ts';
 import { windowsNode } from '#test/lan/stage/windows-node.ts';
 
@@ -15,7 +16,17 @@ const DOWNLOADS = new Map<string, readonly (() => Promise<unknown>)[]>([
   ['lan-journeys', [speechTree]],
   [
     'lan*',
-    [cloudInitTree, speechTree, podmanPackages, engineTrees, debianImages, networkImages, wineTree, windowsNode],
+    [
+      cloudInitTree,
+      speechTree,
+      podmanPackages,
+      engineTrees,
+      debianImages,
+      networkImages,
+      wineTree,
+      windowsNode,
+      realProgramImages,
+    ],
   ],
 ]);
 

@@ -3,18 +3,21 @@
  * Docker Hub, and has busybox as its shell. They are built once, outside the lab, and cached with its trees.
  */
 import { hash } from 'node:crypto';
+import { globSync } from 'node:fs';
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { bootstrap, cachedFolder } from './base-tree.ts';
+import { bootstrap, cachedFolder, SUITES } from './base-tree.ts';
 import { runChecked } from './command.ts';
 
-interface Recipe {
+export interface Recipe {
   readonly tag: string;
-  /** Files and folders of the packages. The libraries that the programs link to are added. */
+  /** Files and folders of the packages, as glob patterns. The libraries that the programs link to are added. */
   readonly programs: readonly string[];
   readonly data: readonly string[];
   readonly files: Readonly<Record<string, string>>;
+  /** Files and folders from outside the packages, by their path in the image. */
+  readonly copies?: Readonly<Record<string, string>>;
   readonly config: Readonly<Record<string, unknown>>;
 }
 
@@ -135,12 +138,13 @@ export const debianImages = (): Promise<Archives<keyof typeof RECIPES>> => build
 export const networkImages = (): Promise<Archives<keyof typeof NETWORK_RECIPES>> =>
   buildImages(NETWORK_PACKAGES, NETWORK_RECIPES);
 
-async function buildImages<Name extends string>(
+export async function buildImages<Name extends string>(
   packages: readonly string[],
   recipes: Readonly<Record<Name, Recipe>>,
+  suite: string = SUITES[0],
 ): Promise<Archives<Name>> {
   const folder = await cachedFolder('images', [2, packages, BASE, recipes], async (target) => {
-    const tree = await cachedFolder('unpacked', packages, (root) => unpack(root, packages));
+    const tree = await unpacked(packages, suite);
     const work = join(target, 'work');
     const base = await layerOf(tree, BASE, await skeleton(tree, join(work, 'base')));
     for (const [name, recipe] of Object.entries<Recipe>(recipes))
@@ -155,12 +159,19 @@ async function buildImages<Name extends string>(
   return Object.fromEntries(Object.keys(recipes).map((name) => [name, join(folder, `${name}.tar`)])) as Archives<Name>;
 }
 
-async function unpack(tree: string, packages: readonly string[]): Promise<void> {
-  await bootstrap('trixie', tree, packages, 'extract');
-  await runChecked(['sh', '-ec', 'for name in lib lib64; do [ -e $name ] || ln -s usr/$name $name; done'], {
-    cwd: tree,
+/** Debian 12's packages still have files outside `/usr`, and an absolute link to the loader. */
+const MERGE_USR = `for name in bin sbin lib lib64; do
+  [ ! -L $name ] || continue
+  [ ! -d $name ] || { cp -alf $name usr/; rm -r $name; }
+  ln -s usr/$name $name
+done
+for link in $(find usr/lib*/ -maxdepth 1 -name 'ld-*' -lname '/*'); do ln -sfr ".$(readlink $link)" $link; done`;
+
+const unpacked = (packages: readonly string[], suite: string): Promise<string> =>
+  cachedFolder('unpacked', [suite, packages], async (tree) => {
+    await bootstrap(suite, tree, packages, 'extract');
+    await runChecked(['sh', '-ec', MERGE_USR], { cwd: tree });
   });
-}
 
 /** The folders and links that the packages' installation scripts would make. */
 async function skeleton(tree: string, root: string): Promise<string> {
@@ -178,9 +189,11 @@ async function skeleton(tree: string, root: string): Promise<string> {
 /** An uncompressed tar file. */
 async function layerOf(
   tree: string,
-  { programs, data, files }: Pick<Recipe, 'programs' | 'data' | 'files'>,
+  { files, copies = {}, ...patterns }: Omit<Recipe, 'tag' | 'config'>,
   root: string,
 ): Promise<Buffer> {
+  const programs = globSync(patterns.programs, { cwd: tree });
+  const data = globSync(patterns.data, { cwd: tree });
   const paths = new Set(programs);
   const loader = process.arch === 'x64' ? '/lib64/ld-linux-x86-64.so.2' : '/lib/ld-linux-aarch64.so.1';
   for (const program of programs) {
@@ -193,13 +206,18 @@ async function layerOf(
       loader,
       `/${program}`,
     ]);
-    for (const library of stdout.match(/\/lib\S+/g) ?? []) paths.add(`usr${library}`);
+    for (const library of stdout.match(/\/lib\S+(?= \(0x)/g) ?? []) paths.add(`usr${library}`);
   }
   await mkdir(root, { recursive: true });
   // A library's name is usually a link, and Debian's time zones have links that lead nowhere.
-  await runChecked(['cp', '--parents', '--dereference', ...paths, root], { cwd: tree });
+  if (paths.size > 0) await runChecked(['cp', '--parents', '--dereference', ...paths, root], { cwd: tree });
   if (data.length > 0) await runChecked(['cp', '--parents', '--archive', ...data, root], { cwd: tree });
+  for (const [path, source] of Object.entries(copies)) {
+    await mkdir(dirname(join(root, path)), { recursive: true });
+    await runChecked(['cp', '--archive', source, join(root, path)]);
+  }
   for (const [path, text] of Object.entries(files)) {
+    await rm(join(root, path), { force: true });
     await mkdir(dirname(join(root, path)), { recursive: true });
     await writeFile(join(root, path), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
   }
