@@ -2,6 +2,7 @@
 import { mkdir, readFile, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { runChecked } from '#test/lan/lab/command.ts';
+import { persistentJournal } from '#test/lan/lab/host/alterations.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 
 /** Holds the volumes. */
@@ -36,6 +37,7 @@ export async function addDisks(root: string): Promise<void> {
     await symlink(join(system, engine), join(dirname(root), engine));
   }
   await bind(join(system, 'state'), join(root, 'var/lib/robonet'));
+  await persistentJournal(root);
   await bind(join(system, 'journal'), join(root, 'var/log/journal'));
   await bind(join(root, DATA_DISK, 'docker'), join(system, 'docker/volumes'));
 }

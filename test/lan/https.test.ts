@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { acmeServers } from '#test/kit/acme.ts';
+import { persistentJournal } from './lab/host/alterations.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
@@ -36,7 +37,12 @@ const withKey = (domain, token = acme.token) =>
 
 const lan = useLan(
   () => [
-    ...['a', 'b', 'c'].map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })),
+    ...['a', 'b', 'c'].map((name) => ({
+      name,
+      kind: 'full',
+      alterations: [persistentJournal],
+      programs: { robonet: robonetProgram() },
+    })),
     { name: 'client', kind: 'full' },
   ],
   async () => {

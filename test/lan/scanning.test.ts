@@ -4,7 +4,7 @@
  * prove no host was changed or logged into.
  */
 import { expect, test } from 'vitest';
-import { announcingServices } from '#test/lan/lab/host/alterations.ts';
+import { announcingNothing, announcingServices } from '#test/lan/lab/host/alterations.ts';
 import type { Snapshot } from '#test/lan/lab/host/snapshot.ts';
 import { record } from '#test/lan/lab/report.ts';
 import { Terminal, keys } from '#test/lan/lab/terminal.ts';
@@ -26,7 +26,7 @@ const lan = useLan(
     { name: 'member', programs: { robonet: robonetProgram() } },
     { name: 'foreign', programs: { robonet: robonetProgram() }, maker: 'intel' },
     { name: 'announcing', alterations: [announcingServices], maker: 'raspberry-pi-5' },
-    { name: 'plain', maker: 'raspberry-pi-zero' },
+    { name: 'plain', alterations: [announcingNothing], maker: 'raspberry-pi-zero' },
     { name: 'silent', avahi: false, maker: 'hewlett-packard' },
     { name: 'filtered', maker: 'raspberry-pi-400' },
   ],

@@ -1,11 +1,13 @@
 /** A laptop, the example app, and a NAS with a registry, sshd and S3: what a test of a whole restore needs. */
 import { readFileSync } from 'node:fs';
 import { condaProgram } from '#scripts/toolchain/conda.ts';
+import { labPasswords } from '../lab/base-tree.ts';
 import { debianImages } from '../lab/debian-images.ts';
 import type { Host } from '../lab/host/host.ts';
 import type { HostOptions } from '../lab/lab.ts';
 import { waitFor } from '../lab/wait-for.ts';
 import { laptopPrograms } from './programs.ts';
+import { asPi, passwordFile } from './provisioning.ts';
 import { startRegistry } from './registry.ts';
 
 export const CATEGORIES = 'curl -fsS -m 5 -u admin:hunter22 http://feeds.local/v1/categories';
@@ -54,10 +56,12 @@ export async function startS3(nas: Host, clients: readonly Host[]): Promise<void
     await client.writeFile('/root/s3.env', variables.map((each) => `export AWS_${each}\n`).join(''));
 }
 
+/** Through the account `pi`, whose sudo asks for its password. */
 export async function provision(laptop: Host, mesh: string, nodes: readonly Host[]): Promise<void> {
+  const password = await passwordFile(laptop, '.password', labPasswords.pi);
   await sh(
     laptop,
-    `provision --found ${mesh} ${nodes.map(({ address }) => `admin@${address}`).join(' ')} --accept-new --yes`,
+    `provision --found ${mesh} ${nodes.map(asPi).join(' ')} --password-file ${password} --accept-new --yes`,
   );
 }
 

@@ -53,14 +53,22 @@ export const withoutStandardCxx: Alteration = async (root) => {
   }
 };
 
-/** The host says its address on `_workstation._tcp` and `_ssh._tcp` as some distributions do. */
-export const announcingServices: Alteration = async (root) => {
+/** Debian's default. */
+export const persistentJournal: Alteration = (root) =>
+  rm(join(root, 'usr/lib/systemd/journald.conf.d/40-rpi-volatile-storage.conf'));
+
+/** Debian's default: avahi answers for the host's name, and announces no service. */
+export const announcingNothing: Alteration = async (root) => {
   await runChecked([
     'sed',
     '-i',
-    's/^publish-workstation=.*/publish-workstation=yes/',
+    's/^publish-workstation=.*/publish-workstation=no/',
     join(root, 'etc/avahi/avahi-daemon.conf'),
   ]);
+};
+
+/** The host also announces `_ssh._tcp`, as some distributions do. */
+export const announcingServices: Alteration = async (root) => {
   await writeFile(
     join(root, 'etc/avahi/services/ssh.service'),
     '<?xml version="1.0" standalone="no"?><!DOCTYPE service-group SYSTEM "avahi-service.dtd">\n<service-group><name replace-wildcards="yes">%h</name><service><type>_ssh._tcp</type><port>22</port></service></service-group>\n',

@@ -53,8 +53,7 @@ export async function makeRoot(options: RootOptions): Promise<HostRoot> {
     root.merged,
   ]);
   const at = (path: string): string => join(root.merged, path);
-  // Every real machine has it, and the agent's unit may not read it.
-  await mkdir(at('usr/lib/modules'), { recursive: true });
+  await runChecked(['sh', '-e', join(import.meta.dirname, 'raspberry-pi-os.sh')], { cwd: root.merged });
   await writeFile(at('etc/hostname'), `${name}\n`);
   await writeFile(at('etc/hosts'), `127.0.0.1 localhost\n127.0.1.1 ${name}\n`);
   await writeFile(at('etc/machine-id'), `${randomBytes(16).toString('hex')}\n`);
