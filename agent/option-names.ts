@@ -36,6 +36,7 @@ declare module '#core/node/command-line/invocation.ts' {
     finalize: true;
     follow: true;
     force: true;
+    fromDocker: true;
     guest: true;
     ifCopied: true;
     input: true;

@@ -102,6 +102,7 @@ export function workloadCases({ startAgent, sleep, isReached }: Subject): Record
       assert.deepEqual([await fill('first'), await fill('second')], [true, false]);
       assert.deepEqual([...(await filesOf(await bytesOf(paths.pack('/srv/media'))))], [['film', 'first']]);
       assert.equal(await paths.kindOf('/srv/media'), 'folder');
+      assert.deepEqual((await paths.changedAt(['/srv/absent', '/srv/media'])).map(Math.sign), [0, 1]);
       await paths.remove('/srv/media');
       assert.equal(await paths.kindOf('/srv/media'), 'missing');
       await assert.rejects(bytesOf(paths.pack('/srv/media')), /does not exist/);

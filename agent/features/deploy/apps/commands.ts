@@ -55,14 +55,23 @@ const verbs: readonly VerbSpec[] = [
       { flags: '--canary <list>', text: 'update these nodes or labels first, as `canary` under x-robonet' },
       { flags: '--pull', text: 'also ask the registries for newer images' },
       { flags: '--no-build', text: 'use the images that were last built or pushed' },
+      {
+        flags: '--from-docker',
+        text: 'stop the project in Docker on this machine, and copy its images and volumes; needs root',
+        conflicts: ['pull', 'detach'],
+      },
       ...deployOptions,
     ],
     examples: [
       ['robonet app up', 'compose.yaml or docker-compose.yml in this folder'],
       ['robonet app up wiki/compose.yaml --dry-run', 'only show the difference'],
+      ['robonet app up --from-docker', 'move in from Docker Compose; run it with `sudo -E`'],
     ],
     exits: [invalid, [EXIT.partlyFailed, 'the app runs, but an edited file may not have arrived'], ...deployExits],
-    run: async (invocation, context) => (await import('./deploy-command.ts')).up(invocation, context),
+    run: async (invocation, context) =>
+      invocation.flag('fromDocker')
+        ? (await import('./move-in-command.ts')).moveIn(invocation, context)
+        : (await import('./deploy-command.ts')).up(invocation, context),
   },
   {
     name: 'config',

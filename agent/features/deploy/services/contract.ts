@@ -659,7 +659,7 @@ export const contract = {
     SERVICE_STALLED:
       'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
-    SERVICE_FILES_KEPT: "an app started without some of the owner's edits in a writable folder",
+    SERVICE_FILES_KEPT: "an app lacks some of the owner's files or edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',
     SERVICES_UNEVEN: 'the apps use far more of the memory of one node than of another, as after a failover',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',

@@ -12,8 +12,9 @@ import type { ServiceSpec } from './public/spec.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { withDockerVolumes } from './deployment-docker.ts';
 import type { Draft } from './deployment-draft.ts';
-import { type ExistingVolumes, planFolders } from './deployment-folders.ts';
+import { type ExistingVolumes, planFolders, planReplacedFolders } from './deployment-folders.ts';
 import { planImages } from './deployment-images.ts';
 import { hostsFor, nodesFor } from './deployment-placement.ts';
 import { planPrivateValues } from './deployment-private-values.ts';
@@ -65,7 +66,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
     });
   const volumes = await volumesOf(draft);
   const translation = translate(draft, source, volumes);
-  const { app } = translation;
+  const app = { ...translation.app, spec: withDockerVolumes(draft, translation.app.spec, volumes.names) };
   draft.renamed = app.renamed;
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
@@ -82,6 +83,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const { bundles, isSealed } = await planSource(draft, translation, hosts);
   const secrets = { ...app.spec.secrets };
   if (app.privateValues.size > 0) secrets[PRIVATE_VALUES] = await planPrivateValues(draft, privateText(app), hosts);
+  planReplacedFolders(draft, translation);
   const ownerFiles = await planFolders(draft, translation, volumes, isSealed);
 
   const digests = new Map(bundles.map((digest, index) => [pendingDigest(index), digest]));

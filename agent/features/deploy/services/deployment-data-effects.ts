@@ -56,7 +56,7 @@ export async function windowEffects(
   return [{ kind: 'volume-window', level: 'notice', subject: name, text }];
 }
 
-const lastSpecOf = ({ name, parts }: Draft): ServiceSpec | undefined =>
+export const lastSpecOf = ({ name, parts }: Draft): ServiceSpec | undefined =>
   parts.records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec ?? undefined;
 
 function afterRemoval(draft: Draft, spec: ServiceSpec, existing: Existing): readonly Effect[] {

@@ -1,6 +1,6 @@
 /** What the parts of a plan share while it is made. */
 import type { RestrictedEdit } from './public/compose/restricted-edit.ts';
-import type { DeploymentPlan, Effect } from './public/deployment.ts';
+import type { DeploymentPlan, DockerVolume, Effect } from './public/deployment.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -30,6 +30,8 @@ export interface Draft {
   readonly steps: Step[];
   /** Set if the source has stored private files that `by` may not read. */
   restrictedEdit?: RestrictedEdit;
+  /** Set if the app moves in from Docker. */
+  fromDocker?: readonly DockerVolume[] | undefined;
   /** A secret that a step stores, so that no node has it yet. */
   pendingSecret?: string;
   /** By its name in the Compose file, each volume that has another name in the mesh. */

@@ -25,6 +25,22 @@ interface Folder {
   readonly listing: FolderListing;
 }
 
+const asTyped = ({ tree }: Translation, path: string): string =>
+  tree.relative(path).replace(/^(?!\.\.?(?:\/|$))/, './');
+
+/** Under Docker, the owner and the app share these folders. Only a source from a computer has any. */
+export function planReplacedFolders({ name, current, effects, steps, parts }: Draft, translation: Translation): void {
+  const { app, source } = translation;
+  if (source.host === undefined) return;
+  const added = [...app.folders].filter(([volume]) => current?.volumes?.[volume] === undefined);
+  if (added.length > 0) {
+    const paths = added.map(([, path]) => asTyped(translation, path)).join(', ');
+    const text = `Volumes take the place of ${paths}: ${name} does not write there, and gets only small files from there, at each \`app up\`. To share a folder with it, mount its absolute path.`;
+    effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
+  }
+  steps.push(async () => parts.replacedFolders.watch(name, source.host, [...app.folders.values()]));
+}
+
 /** Returns `ownerFiles` by volume. A volume whose folder is now missing or empty keeps its value. */
 export async function planFolders(
   draft: Draft,
@@ -36,7 +52,7 @@ export async function planFolders(
   const { app, tree } = translation;
   const digests = new Map(current && ownerFilesOf(current));
   for (const [volume, seed] of app.seeds) {
-    const path = tree.relative(seed.path).replace(/^(?!\.\.?(?:\/|$))/, './');
+    const path = asTyped(translation, seed.path);
     const listing = listingOf(tree, path);
     const { hashes, executables } = listing;
     const isPartial = tree.isPartial(path);

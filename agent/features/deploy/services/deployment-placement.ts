@@ -1,5 +1,6 @@
 /** Which nodes an app may run on. */
 import { errors } from './public/compose/errors.ts';
+import { dataPathsOf } from './public/host-data.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { isBoundToNode, nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
@@ -65,6 +66,10 @@ export async function nodesFor(
   // The translation has warned of Docker's socket.
   const missing = best.missing.filter((path) => !path.endsWith('/docker.sock'));
   const where = isTied ? 'the nodes that were asked' : best.name;
+  if (draft.fromDocker !== undefined && dataPathsOf(spec).some((path) => missing.includes(path)))
+    throw new Fault(errors['RN-APP-001'], `${name} would start without ${missing.join(', ')} on ${where}`, {
+      next: 'Run `robonet image setup --on NODE` for the machine that has these files, or copy them to a node.',
+    });
   if (missing.length > 0)
     notice(`Not found on ${where}: ${missing.join(', ')}. A missing folder is created empty, as in Docker.`);
   const devices = isTied ? [] : (online.find((node) => node.name === best.name)?.capabilities?.devices ?? []);

@@ -10,6 +10,8 @@ import { HOST_PATHS_SCRIPT } from './shell/scripts.ts';
 export interface HostPaths {
   /** `unknown` if the lookup fails. A device counts as a file. */
   kindOf(path: string): Promise<'file' | 'folder' | 'missing' | 'unknown'>;
+  /** For each folder, when a file in its top three levels last arrived or changed; 0 if it has none. */
+  changedAt(folders: readonly string[]): Promise<readonly number[]>;
   /** The path without links. Throws if it or its disk is missing. */
   resolve(path: string): Promise<string>;
   /** A tar archive. Throws if the path or its disk is missing. */
@@ -22,6 +24,9 @@ export interface HostPaths {
   unpack(folder: string, archive: AsyncIterable<Uint8Array>): Promise<void>;
   remove(folder: string): Promise<void>;
 }
+
+/** The agent's unit has its own folders at these paths. */
+export const PRIVATE_TO_AGENT = /^(?:\/var)?\/tmp\//;
 
 const scriptFor = (action: string, path: string): RootScript => ({
   script: HOST_PATHS_SCRIPT,
@@ -63,7 +68,11 @@ const lookUp: HostPaths['kindOf'] = (path) =>
 
 const linux: HostPaths = {
   resolve: (path) => runAsRoot(scriptFor('resolve', path)),
-  kindOf: shared(lookUp),
+  kindOf: shared((path) => (PRIVATE_TO_AGENT.test(path) ? lookUpAsRoot(path) : lookUp(path))),
+  changedAt: async (folders) => {
+    const printed = await runAsRoot({ script: HOST_PATHS_SCRIPT, words: ['changed_at', ...folders] });
+    return printed.split('\n', folders.length).map(Number);
+  },
   pack: (path) => streamAsRoot(scriptFor('pack', path)),
   fill: async (path, archive) => {
     const staging = await runAsRoot(scriptFor('stage', path));
@@ -89,6 +98,7 @@ export const HOST_PATHS: Port<HostPaths> = {
   name: 'the disk of a host path',
   deadlines: {
     kindOf: MINUTE,
+    changedAt: HOUR,
     create: MINUTE,
     resolve: HOUR,
     pack: HOUR,

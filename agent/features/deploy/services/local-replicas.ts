@@ -18,6 +18,7 @@ import { Replica } from './replica.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
 import { Update } from './update.ts';
 import { PORT_HOLDS } from '#agent/platform/workloads/port-hold.ts';
+import { SavedLogs } from './saved-logs.ts';
 import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { variablesOn } from './node-selectors.ts';
 import { isGlobal } from './public/versions.ts';
@@ -25,6 +26,7 @@ import { isGlobal } from './public/versions.ts';
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
 export class LocalReplicas {
+  readonly savedLogs: SavedLogs;
   readonly #parts: Parts;
   readonly #secrets: Secrets;
   readonly #supervisor: Supervisor;
@@ -38,6 +40,7 @@ export class LocalReplicas {
   #wasCurrent = false;
 
   constructor(parts: Parts, secrets: Secrets, supervisor: Supervisor) {
+    this.savedLogs = new SavedLogs(parts);
     this.#parts = parts;
     this.#secrets = secrets;
     this.#supervisor = supervisor;
@@ -140,7 +143,7 @@ export class LocalReplicas {
     const current = this.#replicas.get(name)?.assignment;
     // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
     if (current !== undefined && after === undefined) await this.#readSecrets(current);
-    return (await this.#supervisor.logs(name, lines, after, container)).map((line) => ({
+    return (await this.savedLogs.read(name, lines, after, container)).map((line) => ({
       ...line,
       text: this.#parts.platform.redactor.mask(line.text),
     }));
@@ -185,6 +188,7 @@ export class LocalReplicas {
 
   async close(): Promise<void> {
     await Promise.all([...this.#replicas.values()].map(({ loop }) => loop.ended));
+    await this.savedLogs.close(this.report());
     await this.#supervisor.close();
   }
 

@@ -9,6 +9,7 @@ import { nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
 import { HOUR } from '#core/time/time.ts';
 import type { NodeReport, ReplicaStatus } from './contract.ts';
 import { devicesOf } from './devices.ts';
+import { PRIVATE_TO_AGENT } from './host-paths.ts';
 import { missingPaths } from './local-containers.ts';
 import type { Parts } from './parts.ts';
 import { startPeriodOf } from './public/containers.ts';
@@ -16,8 +17,6 @@ import { dataPathsOf } from './public/host-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ServiceSpec } from './public/spec.ts';
 
-/** The agent's unit has its own folders at these paths. */
-const PRIVATE_TO_AGENT = /^(?:\/var)?\/tmp\//;
 const FULL_BYTES = 1_024 * 1_024;
 /** For a start that waits for data to move, or for images while the earlier version runs. */
 const COPYING_MS_MAX = HOUR;

@@ -179,3 +179,11 @@ test.each(['imported', 'sent', 'tracked by release 0.3'])(
     expect(read('old.jpg', 'new.jpg')).toEqual(['1', '2']);
   },
 );
+
+test.each([
+  ['one is a photo', { settings: '1' }, { 'beach.jpg': '1', 'beach.json': '1' }],
+  ['only hidden files are left', { 'upload/.marker': '' }, { '3fa9': '1' }],
+])('files that were added and then removed stay if %s', async (_why, first, later) => {
+  for (const files of [first, { ...first, ...later }, first]) await merge(files);
+  expect(read(...Object.keys(later))).toEqual(Object.values(later));
+});

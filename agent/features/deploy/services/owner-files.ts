@@ -3,6 +3,7 @@
  * records what the owner delivered last. It is the base of a three-way comparison of each file.
  */
 import { hash } from 'node:crypto';
+import { basename, extname } from 'node:path';
 import * as z from 'zod';
 import type { SourceTree } from './public/compose/source-tree.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
@@ -26,6 +27,8 @@ type Manifest = z.infer<typeof manifest>;
 const PATHS_PER_SCRIPT = 100;
 const CONFLICTS_SHOWN = 5;
 const MISSING = 'missing';
+/** Of settings and scripts. Any other file, such as a photo or a document, is the app's once it has arrived. */
+const DELETABLE_EXTENSION = /^(?:|\.(?:conf|cfg|cnf|ini|env|json|toml|xml|ya?ml|properties|rules|sh|js|py|php|lua))$/;
 
 const contentOf = ({ content }: BundledFile): Buffer => Buffer.from(content ?? '', 'base64');
 
@@ -105,8 +108,12 @@ export async function compareFiles(
   const owned = new Set(delivered?.origin === listing.origin ? delivered.owned : []);
   const deletable = result.removed.filter((path) => owned.has(path));
   const added = new Set(delivered?.added);
+  const isWithdrawnSetting = (path: string): boolean =>
+    added.has(path) && !changedByApp.has(path) && DELETABLE_EXTENSION.test(extname(path));
+  // `rm -r *` leaves hidden files.
+  const isCleared = [...wanted.keys()].every((path) => path.startsWith('.') || basename(path).startsWith('.'));
   // Otherwise the owner has cleared out an old copy of the app's data, of which no part may go.
-  if (deletable.every((path) => added.has(path) && !changedByApp.has(path))) {
+  if (!isCleared && deletable.every(isWithdrawnSetting)) {
     result.deleted = deletable;
     result.removed = result.removed.filter((path) => !owned.has(path));
   }

@@ -5,6 +5,7 @@ import type { Nodes } from './nodes.ts';
 import type { Permissions } from './permissions.ts';
 import type { Publisher } from './publisher.ts';
 import type { Records } from './records.ts';
+import type { ReplacedFolders } from './replaced-folders.ts';
 import type { VolumeLink } from './volume-link.ts';
 import type { Layouts } from './layouts.ts';
 import type { DiskStops } from './disk-stops.ts';
@@ -18,5 +19,6 @@ export interface Parts {
   readonly volumes: VolumeLink;
   readonly publisher: Publisher;
   readonly devices: LocalDevices;
+  readonly replacedFolders: ReplacedFolders;
   readonly diskStops: DiskStops;
 }

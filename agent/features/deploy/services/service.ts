@@ -30,6 +30,7 @@ import { Problems } from './problems.ts';
 import { Publisher } from './publisher.ts';
 import { Records } from './records.ts';
 import { Registry } from './registry.ts';
+import { ReplacedFolders } from './replaced-folders.ts';
 import { Revert } from './revert.ts';
 import { Scheduler } from './scheduler.ts';
 import { sendPrivatePart } from './stored-source.ts';
@@ -68,6 +69,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     volumes,
     publisher,
     devices: new LocalDevices(platform, hardware),
+    replacedFolders: new ReplacedFolders(platform, records),
     diskStops: new DiskStops(platform, records),
   };
   const supervisor = supervisorOf(parts);
@@ -106,6 +108,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const subscriptions = [store.onChange('', onChange), members.onChange(onChange), changes.close];
   platform.loop('looking for data in service folders', { every: LIMITS.folderScanMsMin }, () =>
     folders.publish(local.report()).catch(ignoreLostQuorum),
+  );
+  platform.loop('looking for new files in project folders', { every: 3 * LIMITS.checkMs }, () =>
+    parts.replacedFolders.check(),
+  );
+  platform.loop('saving the logs of services', { every: 3 * LIMITS.checkMs }, () =>
+    local.savedLogs.round(local.report()),
   );
   platform.loop('loading images for failover', { every: LIMITS.preloadMs, ...LONG_ROUNDS }, () => preloader.round());
   platform.loop('watching the devices of services', { every: LIMITS.deviceCheckMs }, () => local.followDevices());
@@ -268,6 +276,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     problems: () => [
       ...problems.list(local.report()),
       ...preparation.problems(),
+      ...parts.replacedFolders.problems(),
       ...forecastProblems(diskGuard.forecasts()),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
     ],

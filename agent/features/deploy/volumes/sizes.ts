@@ -1,6 +1,7 @@
 /** The disk space of this node's volumes and snapshots. */
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { pathOf } from './contents.ts';
 import type { VolumeSpace } from './contract.ts';
@@ -20,6 +21,8 @@ export class Sizes {
   readonly #trends: Trends;
   readonly #queue = new Semaphore(2);
   readonly #validUntil = new Map<string, number>();
+  /** Their sizes are unknown, because the last measurement failed. */
+  readonly #failed = new Set<string>();
   /** By two IDs with a space between them. Snapshots never change. */
   readonly #differences = new WeakMap<LocalSet, Map<string, number>>();
   readonly #held = new WeakMap<LocalSet, number>();
@@ -40,7 +43,7 @@ export class Sizes {
       return {
         service: set.service,
         name,
-        bytes: samples.at(-1)?.bytes ?? null,
+        bytes: this.#failed.has(`${set.id}/${name}`) ? null : (samples.at(-1)?.bytes ?? null),
         bytesPerDay: growthOf(samples),
         limitBytes: limitOf(set, name),
         snapshots: kind === 'local' ? 0 : set.copy.snapshots.length,
@@ -51,7 +54,7 @@ export class Sizes {
 
   /** What its snapshots hold beyond the newest, as last measured. */
   heldBy(set: LocalSet): number | null {
-    return this.#held.get(set) ?? null;
+    return this.#failed.has(set.id) ? null : (this.#held.get(set) ?? null);
   }
 
   /** Renews old measurements on the holder. Slow ones continue in the background. */
@@ -95,13 +98,16 @@ export class Sizes {
   }
 
   async #renew(key: string, measure: () => Promise<void>): Promise<void> {
-    const { clock } = this.#parts.platform;
+    const { clock, log } = this.#parts.platform;
     if (clock.mono() < (this.#validUntil.get(key) ?? -Infinity)) return;
     this.#validUntil.set(key, Infinity);
     await this.#queue.run(async () => {
       const startedAt = clock.mono();
-      // The last value stays. A failing disk has a problem of its own.
-      await measure().catch(() => undefined);
+      this.#failed.delete(key);
+      await measure().catch((error: unknown) => {
+        this.#failed.add(key);
+        log('warning', `the size of the volume ${key} cannot be measured: ${messageOf(error)}`);
+      });
       this.#validUntil.set(key, clock.mono() + Math.max(VALID_MS_MIN, VALID_FACTOR * (clock.mono() - startedAt)));
     });
   }

@@ -116,6 +116,7 @@ function refuse(fd: number, why: string): never {
 
 export function wordsFor(error: unknown, way: string): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  if (code === 'ENOENT' && way.startsWith('/var/tmp/')) return `${way} is missing or hidden from the agent; use /tmp`;
   if (code === 'ENOENT') return `${way} does not exist`;
   // A link where a folder was expected says "not a directory".
   return code === 'ELOOP' || code === 'ENOTDIR'

@@ -14,7 +14,9 @@ export function fakeHostPaths(host: FakeHost, folders: Map<string, Uint8Array>):
     if (archive === undefined) throw new Error('it does not exist');
     return archive;
   };
+  const filledAt = new Map<string, number>();
   const paths: HostPaths = {
+    changedAt: (wanted) => host.call('paths.changedAt', 5, () => wanted.map((path) => filledAt.get(path) ?? 0)),
     kindOf: (path) => host.call('paths.kindOf', 1, () => (folders.has(path) ? 'folder' : 'missing')),
     resolve: (path) => host.call('paths.resolve', 5, () => archiveOf(path) && path),
     async *pack(path) {
@@ -34,6 +36,7 @@ export function fakeHostPaths(host: FakeHost, folders: Map<string, Uint8Array>):
     unpack: async (folder, archive) => {
       const pieces = await Array.fromAsync(archive, (piece) => Buffer.from(piece));
       await host.call('paths.unpack', 100, () => folders.set(folder, Buffer.concat(pieces)));
+      filledAt.set(folder, Date.now());
     },
     remove: (folder) =>
       host.call('paths.remove', 50, () => {

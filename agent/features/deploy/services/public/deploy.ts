@@ -70,6 +70,13 @@ export async function applyPlan(
   return viewOf(client, name, context);
 }
 
+export async function confirmPlan(plan: DeploymentPlan, invocation: Invocation, context: VerbContext): Promise<void> {
+  const questions = textsOf(plan, 'confirm');
+  for (const text of textsOf(plan, 'notice')) context.output.note(text);
+  for (const text of questions) context.output.complain(text);
+  if (questions.length > 0 && !invocation.flag('yes')) await confirm(context.signal);
+}
+
 /** Asks if the plan needs it, applies it and reports. The command has `--yes` and `--detach`. */
 export async function confirmAndApply(
   client: AgentClient,
@@ -78,10 +85,7 @@ export async function confirmAndApply(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<{ readonly view: ServiceView; readonly exit: number }> {
-  const questions = textsOf(plan, 'confirm');
-  for (const text of textsOf(plan, 'notice')) context.output.note(text);
-  for (const text of questions) context.output.complain(text);
-  if (questions.length > 0 && !invocation.flag('yes')) await confirm(context.signal);
+  await confirmPlan(plan, invocation, context);
   const isDetached = invocation.flag('detach');
   const awaitsStop = request.target.kind === 'stop' && !isDetached;
   const before = awaitsStop ? await viewOf(client, request.name, context) : undefined;

@@ -8,12 +8,16 @@ import { serviceName, serviceSpec, text } from './spec.ts';
 
 export const versionPrefix = z.string().regex(/^[\da-f]{4,32}$/, { error: 'expected a version such as 1c91ab0' });
 
+const dockerVolume = z.strictObject({ container: containerName, target: text.min(1), path: text.min(1) });
+export type DockerVolume = Readonly<z.infer<typeof dockerVolume>>;
+
 export const deployTarget = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('compose'),
     source: appSource,
     pull: z.boolean().optional().describe('ask the registries for newer images'),
     unbuilt: z.array(text).optional().describe('only for a plan: the images that would be built first'),
+    fromDocker: z.array(dockerVolume).optional().describe("Docker's volumes, which become the plan's `imports`"),
   }),
   z
     .strictObject({

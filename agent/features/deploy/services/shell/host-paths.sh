@@ -14,6 +14,14 @@ kind() {
   if [ -d "$path" ]; then printf folder; elif [ -e "$path" ]; then printf file; else printf missing; fi
 }
 
+# Takes further folders instead of options, and prints milliseconds for each. A moved file keeps its mtime, but not its ctime.
+changed_at() {
+  for folder in "$path" "$@"; do
+    nice find -H "$folder" -mindepth 1 -maxdepth 3 -name '.*' -prune -o -type f -printf '%C@\n' 2>/dev/null || true
+    echo end
+  done | awk '$1 == "end" { printf "%.0f\n", 1000 * last; last = 0; next } $1 > last { last = $1 }'
+}
+
 resolve() {
   [ -e "$path" ] || refuse 'it does not exist'
   # The empty mount point of an absent disk must not replace the backup of its files.

@@ -47,14 +47,15 @@ export function optionsOf(invocation: Invocation, { env }: VerbContext): Project
   };
 }
 
-/** Prints the warnings, and throws the errors. */
+/** Prints the warnings if it has a context, and throws the errors. */
 export function collectSource(
   { options, local, findings, project, app }: LocalReading,
-  { output }: VerbContext,
+  context?: VerbContext,
 ): { readonly name: string; readonly source: AppSource } {
   const { workingDirectory, environment, files, envFiles = [], profiles } = options;
   const here = portablePath(process.cwd());
-  for (const warning of locate(findings.warnings, here)) output.complain(printable(formatProblems('', [warning])));
+  for (const warning of locate(findings.warnings, here))
+    context?.output.complain(printable(formatProblems('', [warning])));
   if (project === undefined || app === undefined) throw refusal(findings.errors, here);
 
   const absolute = (path: string): string => resolve(workingDirectory, path);

@@ -28,6 +28,8 @@ export interface App {
   readonly uploads: readonly LocalPath[];
   /** By volume, the folder that fills it when it is created. */
   readonly seeds: ReadonlyMap<string, LocalPath>;
+  /** By volume, the folder that it replaces, which may be empty or missing. */
+  readonly folders: ReadonlyMap<string, string>;
   /** By its name in the file, each volume that has another name in the mesh. */
   readonly renamed: ReadonlyMap<string, string>;
   readonly privateValues: ReadonlyMap<string, string>;
@@ -129,6 +131,7 @@ export function appOf(
       spec: { ...data, containers: published.containers },
       uploads: mounts.uploads,
       seeds: mounts.seeds,
+      folders: mounts.folders,
       renamed: mounts.renamed,
       privateValues: draft.privateValues,
       builds,

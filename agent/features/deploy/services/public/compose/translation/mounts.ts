@@ -25,11 +25,16 @@ export interface LocalPath {
 /** Stands for the upload with this index until its digest is known. */
 export const pendingDigest = (index: number): string => `sha256:${String(index).padStart(64, '0')}`;
 
+/** The usual names of folders through which people hand files to an app, or get files from it. */
+const EXCHANGE_FOLDER = /^(?:consume|inbox|incoming|ingest|imports?|exports?|scans?|watch|downloads?)$/i;
+
 export class Mounts {
   /** Mounted as they are, and copied again at every deployment. */
   readonly uploads: LocalPath[] = [];
   /** By volume, the folder that fills it when it is created. */
   readonly seeds = new Map<string, LocalPath>();
+  /** By volume, the folder that it replaces, which may be empty or missing. */
+  readonly folders = new Map<string, string>();
   readonly volumes = new Set<string>();
   /** The entries of `renamed` that apply. */
   readonly renamed = new Map<string, string>();
@@ -140,7 +145,7 @@ export class Mounts {
     if (external !== undefined)
       draft.findings.warn(
         external.at,
-        `Docker's volume is not used, and the app's own ${key} starts empty; bring the data with \`robonet volume import\``,
+        `Docker's volume is not used, and the app's own ${key} starts empty; bring the data with \`--from-docker\` or \`robonet volume import\``,
       );
     return { type, source: this.#volumeName(key), ...access, noCopy };
   }
@@ -188,6 +193,12 @@ export class Mounts {
       );
     const volume = this.#folderVolume(root);
     this.volumes.add(volume);
+    this.folders.set(volume, root);
+    if (EXCHANGE_FOLDER.test(basename(path)) && !this.#settings.volumes.has(volume))
+      findings.warn(
+        item.at,
+        `${shown} becomes a volume, so the app does not see files that you put into the folder, nor write to it; to share a folder, mount its absolute path on a node`,
+      );
     if (
       kind === 'missing' &&
       (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path))
@@ -311,7 +322,7 @@ export class Mounts {
 }
 
 /** Depends on nothing but `origin`, so that no edit of another mount hands a container different data. */
-function volumeNameOf(origin: string, prefix: string): string {
+export function volumeNameOf(origin: string, prefix: string): string {
   const plain = prefix + origin.replaceAll('/', '.');
   const isFaithful =
     /^[a-z\d][\w.-]{0,62}$/i.test(plain) && (prefix === '' ? !/^(?:dir|anon)\./.test(plain) : !origin.includes('.'));

@@ -1,0 +1,91 @@
+/** What Docker runs for a Compose project, and whether that is what its files say. */
+import { execFile } from 'node:child_process';
+import { existsSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import * as z from 'zod';
+import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
+import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
+import { type ContainerSpec, startOrder } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+
+const dockerContainer = z.object({
+  Id: z.string(),
+  Name: z.string(),
+  Image: z.string(),
+  State: z.object({ Running: z.boolean() }),
+  Config: z.object({ Image: z.string(), Labels: z.record(z.string(), z.string()).nullable() }),
+  HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string() }) }),
+  Mounts: z.array(z.object({ Type: z.string(), Source: z.string(), Destination: z.string() })),
+});
+type DockerContainer = z.infer<typeof dockerContainer>;
+/** With the names that the app has for it and for its image. */
+export type Matched = DockerContainer & { readonly container: string; readonly image: string };
+
+const ANONYMOUS_VOLUME = /\/[\da-f]{64}\/_data$/;
+const APPLY_FILES =
+  'Run `docker compose up -d` with the same files, profiles and variables. Use `sudo -E` to keep your variables.';
+
+export const refused = (text: string, next: string): Fault => new Fault(errors['RN-APP-001'], text, { next });
+const labelOf = ({ Config }: DockerContainer, key: string): string =>
+  Config.Labels?.[`com.docker.compose.${key}`] ?? '';
+const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);
+export const volumesOf = ({ Mounts }: DockerContainer): DockerContainer['Mounts'] =>
+  Mounts.filter(({ Type }) => Type === 'volume');
+
+export async function outputOf([program = '', ...words]: readonly string[], nextStep: string): Promise<string> {
+  const { stdout } = await promisify(execFile)(program, words, { maxBuffer: Infinity }).catch((error: unknown) => {
+    throw refused(messageOf(error).trim(), nextStep);
+  });
+  return stdout;
+}
+
+export const docker = (...words: readonly string[]): Promise<string> =>
+  outputOf(['docker', ...words], 'Run this on the machine where Docker runs the app.');
+
+export async function dockerContainers(): Promise<readonly DockerContainer[]> {
+  const ids = (await docker('ps', '--all', '--quiet')).split('\n').filter(Boolean);
+  return ids.length === 0 ? [] : dockerContainer.array().parse(JSON.parse(await docker('inspect', ...ids)));
+}
+
+/** The project's containers, in the order of their start. Throws if the app would start with other data than theirs. */
+export function matchContainers(app: App, project: string, all: readonly DockerContainer[]): readonly Matched[] {
+  const own = all.filter((each) => labelOf(each, 'project') === project && labelOf(each, 'oneoff') !== 'True');
+  const matched = startOrder(app.spec.containers).map((container) => {
+    const spec = app.spec.containers[container] as ContainerSpec;
+    const found = own.find((each) => labelOf(each, 'service') === container);
+    if (found === undefined) throw refused(`Docker has no container ${container} in a project ${project}`, APPLY_FILES);
+    const isBuilt = [`${project}-${container}`, `${project}_${container}`].includes(found.Config.Image);
+    const difference = isBuilt || found.Config.Image === spec.image ? changedMount(app, spec, found) : 'its image';
+    if (difference !== undefined)
+      throw refused(`Docker's container ${container} differs from the file in ${difference}`, APPLY_FILES);
+    return { ...found, container, image: spec.image };
+  });
+  const twice = matched.find((one) => matched.some(({ image, Image }) => image === one.image && Image !== one.Image));
+  if (twice !== undefined) throw refused(`Docker runs two versions of ${twice.image}`, APPLY_FILES);
+
+  const copied = [...matched.flatMap(volumesOf).map(({ Source }) => Source), ...app.folders.values()];
+  const other = all
+    .filter(({ Id, State }) => State.Running && !matched.some((each) => each.Id === Id))
+    .find((each) => own.includes(each) || each.Mounts.some(({ Source }) => copied.includes(Source)));
+  if (other === undefined) return matched;
+  throw refused(
+    `Docker's container ${other.Name.slice(1)} would stay behind, but belongs to the project or shares its data`,
+    'Enable its profile with --profile, or stop it.',
+  );
+}
+
+/** The target of a mount whose source is not the same in both. */
+function changedMount({ folders }: App, { mounts = [] }: ContainerSpec, found: DockerContainer): string | undefined {
+  const changed = mounts.find((mount) => {
+    if (mount.type !== 'volume' && mount.type !== 'host') return false;
+    const actual = found.Mounts.find(({ Destination }) => Destination === mount.target);
+    if (actual?.Type !== 'bind') return actual === undefined || folders.has(mount.source);
+    const path = mount.type === 'host' ? mount.source : folders.get(mount.source);
+    const subpath = mount.type === 'volume' ? (mount.subpath ?? '') : '';
+    return path === undefined || real(join(path, subpath)) !== real(actual.Source);
+  });
+  const unnamed = found.Mounts.filter(({ Destination }) => !mounts.some(({ target }) => target === Destination));
+  return changed?.target ?? unnamed.find(({ Source }) => !ANONYMOUS_VOLUME.test(Source))?.Destination;
+}

@@ -1,0 +1,121 @@
+/** `robonet app up --from-docker`. It only reads Docker's data, and stops its containers as late as possible. */
+import { existsSync } from 'node:fs';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { collectSource, optionsOf, readApp } from '#agent/features/deploy/services/public/compose/load.ts';
+import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
+import {
+  type CommandRequest,
+  confirmAndApply,
+  confirmPlan,
+  planDeployment,
+} from '#agent/features/deploy/services/public/deploy.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import {
+  docker,
+  dockerContainers,
+  matchContainers,
+  type Matched,
+  outputOf,
+  refused,
+  volumesOf,
+} from './docker-project.ts';
+
+export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const reading = readApp(optionsOf(invocation, context));
+  const { name, source } = collectSource(reading, context);
+  const app = reading.app as App;
+  if (process.getuid?.() !== 0) throw refused("only root can read Docker's data", 'Run the command with `sudo -E`.');
+  await requireUnused(client, name);
+  const containers = matchContainers(app, source.project ?? name, await dockerContainers());
+  const images = new Map(containers.map(({ image, Image }) => [image, Image]));
+  const fromDocker = containers.flatMap((each) =>
+    volumesOf(each).map(({ Source, Destination }) => ({
+      container: each.container,
+      target: Destination,
+      path: Source,
+    })),
+  );
+  if (!fromDocker.every(({ path }) => existsSync(path)))
+    throw refused("Docker's volumes are on another or a virtual machine", 'Use `robonet volume import` for each.');
+
+  const steps = [
+    ...images.keys().map((image) => `store the running image as ${image} for all apps of the mesh`),
+    `stop ${name} in Docker`,
+    ...fromDocker.map(({ container, target }) => `copy the volume at ${target} of ${container}`),
+    ...app.seeds.values().map(({ path }) => `copy ${path}`),
+    `deploy ${name}`,
+  ].map(printable);
+  if (invocation.flag('dryRun')) return sayWould(context, ...steps);
+  for (const step of steps) output.note(`About to ${step}.`);
+  if (!invocation.flag('yes')) await confirm(signal);
+  const connection = (['socket', 'context'] as const)
+    .filter((option) => invocation.text(option) !== undefined)
+    .map((option) => `--${option}=${invocation.text(option)}`);
+  for (const [image, id] of images) {
+    output.note(printable(`Copying the image ${image}.`));
+    await outputOf([...selfCommand(), 'image', 'push', ...connection, id, image], 'Remove the cause, and try again.');
+  }
+
+  const requestFor = (files: typeof source): CommandRequest => ({
+    name,
+    reason: invocation.text('reason'),
+    folder: files.directory,
+    target: { kind: 'compose', source: { ...files, on: invocation.texts('on') }, fromDocker },
+  });
+  await confirmPlan(await planDeployment(client, requestFor(source), context), invocation, context);
+  try {
+    await stop(containers);
+    // A program may write its files as it stops.
+    const request = requestFor(collectSource(readApp(reading.options)).source);
+    const plan = await planDeployment(client, request, context);
+    const { view, exit } = await confirmAndApply(client, request, { ...plan, effects: [] }, invocation, context);
+    output.document('app-status', view);
+    return exit;
+  } finally {
+    output.note(await resumeUnlessDeployed(client, name, containers));
+  }
+}
+
+/** Also asks after Ctrl-C. */
+const isDeployed = async (client: AgentClient, name: string): Promise<boolean> =>
+  (await client.call('services.list', {})).some((each) => each.name === name);
+
+/** Docker's data may be older than the mesh's. */
+export async function requireUnused(client: AgentClient, name: string): Promise<void> {
+  if (await isDeployed(client, name))
+    throw refused(`${name} is in the mesh already`, 'To update it, leave out --from-docker.');
+  const { volumes } = await client.call('volumes.inventory', {});
+  if (volumes.some(({ service }) => service === name))
+    throw refused(
+      `the mesh has volumes of ${name}`,
+      `If Docker has the data that you want, run \`robonet volume remove ${name}\` first.`,
+    );
+}
+
+async function stop(containers: readonly Matched[]): Promise<void> {
+  for (const { Id, HostConfig } of containers.toReversed()) {
+    // Docker would start it again at the next boot.
+    if (HostConfig.RestartPolicy.Name === 'always') await docker('update', '--restart=unless-stopped', Id);
+    await docker('stop', Id);
+  }
+}
+
+/** Both must never run at once, so Docker's containers stay stopped if the mesh does not answer. Returns what to say. */
+async function resumeUnlessDeployed(
+  client: AgentClient,
+  name: string,
+  containers: readonly Matched[],
+): Promise<string> {
+  if (await isDeployed(client, name).catch(() => true))
+    return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\` and \`docker compose start\`.`;
+  for (const { Id, State } of containers) if (State.Running) await docker('start', Id);
+  return `${name} was not moved, and is in Docker as before.`;
+}
