@@ -3,6 +3,7 @@
  * machines.
  */
 import { readFileSync } from 'node:fs';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 const PATH = '/proc/net/arp';
 /** How long the table is cached. */
@@ -40,10 +41,5 @@ export class NeighbourTable {
 
 // A system without such a table, or a sandbox without /proc: machines are told apart by address alone.
 function readTable(): ReadonlyMap<string, string> {
-  try {
-    return parseNeighbours(readFileSync(PATH, 'latin1'));
-  } catch (error) {
-    if (error instanceof Error && 'code' in error) return new Map();
-    throw error;
-  }
+  return parseNeighbours(trySystemCall(() => readFileSync(PATH, 'latin1')) ?? '');
 }

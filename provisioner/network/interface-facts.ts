@@ -8,6 +8,7 @@ import type { networkInterfaces } from 'node:os';
 import { basename, join } from 'node:path';
 import { fixedInterfaces } from '#core/node/own-interfaces.ts';
 import type { InterfaceAddress, InterfaceFacts } from '#provisioner/network/interfaces.ts';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 const FLAG_UP = 0x1;
 const FLAG_LOOPBACK = 0x8;
@@ -104,37 +105,9 @@ function interfaceNames(procNet: string): readonly string[] {
   return lines.flatMap((line) => /^\s*([^:\s]+):/.exec(line)?.[1] ?? []);
 }
 
-function linkName(path: string): string | null {
-  try {
-    return basename(readlinkSync(path));
-  } catch (error) {
-    return ignoreAbsence(error, null);
-  }
-}
+const linkName = (path: string): string | null => trySystemCall(() => basename(readlinkSync(path))) ?? null;
 
-function list(path: string): readonly string[] {
-  try {
-    return readdirSync(path);
-  } catch (error) {
-    return ignoreAbsence(error, []);
-  }
-}
+const list = (path: string): readonly string[] => trySystemCall(() => readdirSync(path)) ?? [];
 
 // Reading `carrier` of an interface that is down fails with EINVAL; interfaces may vanish between listing and reading.
-function read(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8').trim();
-  } catch (error) {
-    return ignoreAbsence(error, undefined);
-  }
-}
-
-function ignoreAbsence<Value>(error: unknown, value: Value): Value {
-  if (
-    error instanceof Error &&
-    'code' in error &&
-    ['ENOENT', 'EINVAL', 'ENODEV', 'ENOTDIR', 'EACCES'].includes(String(error.code))
-  )
-    return value;
-  throw error;
-}
+const read = (path: string): string | undefined => trySystemCall(() => readFileSync(path, 'utf8').trim());

@@ -72,7 +72,6 @@ test("one command takes the running image and all volumes, and leaves Docker's d
   await root("docker exec papers-db-1 sh -c 'echo open >/named/state'");
   const before = await root(DOCKER_DATA);
   const printed = await pi(`${MOVE} --yes`);
-  console.log(printed);
   await expectData();
   expect(await pi("robonet app exec papers db -- sh -c 'cat /named/state; stat -c %u:%a /named'")).toBe(
     'closed\n70:700',

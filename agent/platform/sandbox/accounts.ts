@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import type { Grant } from './grant.ts';
-import { refusalOf } from './group-places.ts';
 import { PATH } from './sandbox.ts';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 /** systemd's range for dynamic users, which no distribution gives to accounts. */
 export const DYNAMIC_UIDS = { first: 61_184, last: 65_519 } as const;
@@ -63,10 +63,4 @@ export function unwritableFolder({ user, write = [] }: Grant): string | undefine
 }
 
 /** The command itself reports a missing path: the agent cannot see all of them. */
-function statOf(path: string): Stats | undefined {
-  let stats: Stats | undefined;
-  refusalOf(() => {
-    stats = statSync(path);
-  });
-  return stats;
-}
+const statOf = (path: string): Stats | undefined => trySystemCall(() => statSync(path));

@@ -1,11 +1,12 @@
 /** A feature's SQLite database. `user_version` counts the migrations applied. */
-import { accessSync, constants, existsSync, mkdirSync, statfsSync } from 'node:fs';
+import { existsSync, mkdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { type Condition, DamageError, type StateFile } from './state-file.ts';
+import { isWritable } from '#core/node/try-system-call.ts';
 
 const SQLITE = { readOnly: 8, ioError: 10, corrupt: 11, full: 13, cannotOpen: 14, notADatabase: 26 } as const;
 /** SQLite maps its shared-memory file, and a write to a mapping on a full disk can end the process with SIGBUS. */
@@ -202,13 +203,4 @@ function codeOf(error: unknown): number | undefined {
   return error instanceof Error && 'errcode' in error && typeof error.errcode === 'number'
     ? error.errcode & 0xff
     : undefined;
-}
-
-function isWritable(path: string): boolean {
-  try {
-    accessSync(path, constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }

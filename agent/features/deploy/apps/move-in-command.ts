@@ -33,6 +33,8 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
   const { name, source } = collectSource(reading, context);
   const app = reading.app as App;
   if (process.getuid?.() !== 0) throw refused("only root can read Docker's data", 'Run the command with `sudo -E`.');
+  if (app.spec.mode === 'global')
+    throw refused(`${name} has separate volumes on each node`, 'Use `robonet volume import`.');
   await requireUnused(client, name);
   const containers = matchContainers(app, source.project ?? name, await dockerContainers());
   const images = new Map(containers.map(({ image, Image }) => [image, Image]));

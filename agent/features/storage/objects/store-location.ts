@@ -1,5 +1,5 @@
 /** Where this node keeps its part of the store, and how that moves to another disk. The keys always stay in the state folder. */
-import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs';
+import { existsSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -11,6 +11,7 @@ import { errors } from './public/errors.ts';
 import { isSameFolder } from './public/same-folder.ts';
 import { networkMountOnTheWay } from './network-mount.ts';
 import { removeStoreFiles, sizeOfStore } from './store-files.ts';
+import { isWritable } from '#core/node/try-system-call.ts';
 
 const recordSchema = z.object({
   /** The folder was on a file system of its own, mounted by the owner. */
@@ -128,14 +129,5 @@ export class StoreLocation {
   #save(record: LocationRecord): void {
     this.#file.writeJson(record);
     this.#record = record;
-  }
-}
-
-function isWritable(path: string): boolean {
-  try {
-    accessSync(path, constants.W_OK);
-    return true;
-  } catch {
-    return false;
   }
 }

@@ -10,6 +10,7 @@ import type { Answerer } from './answer.ts';
 import { fileMessage, journalMessage, kernelMessage } from './log-formats.ts';
 import { type LogMessage, rowsOf } from './log-message.ts';
 import { outputOf } from './program.ts';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 const JOURNALS = ['/var/log/journal', '/run/log/journal'];
 /** The first existing file of each pair is read: general messages, and authentication messages. */
@@ -112,20 +113,7 @@ function endOf(path: string): string | null {
 }
 
 /** Non-blocking, because the file could be a pipe. */
-function opened(path: string): number | null {
-  try {
-    return openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
-  } catch (error) {
-    if (error instanceof Error) return null; // missing or not readable
-    throw error;
-  }
-}
+const opened = (path: string): number | null =>
+  trySystemCall(() => openSync(path, constants.O_RDONLY | constants.O_NONBLOCK)) ?? null;
 
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch (error) {
-    if (error instanceof Error) return [];
-    throw error;
-  }
-}
+const namesIn = (folder: string): readonly string[] => trySystemCall(() => readdirSync(folder)) ?? [];

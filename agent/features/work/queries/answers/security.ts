@@ -1,5 +1,6 @@
 /** A scan for weaknesses and tampering. It changes nothing but its own record, with which the next scan is compared. */
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 import { dirname, join } from 'node:path';
 import { type FactsRoot, openFacts } from '#agent/lib/facts/facts-root.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -126,13 +127,8 @@ const RECORDS_MAX = 2_000;
 /** Failed logins of the last day. */
 export function failedLogins(now: number, path = '/var/log/btmp', arch = process.arch): readonly Count[] {
   const { recordBytes, timeAt } = arch === 'arm64' ? RECORD_ARM64 : RECORD_X64;
-  let file: number;
-  try {
-    file = openSync(path, 'r');
-  } catch (error) {
-    if (error instanceof Error) return []; // this machine keeps no such log
-    throw error;
-  }
+  const file = trySystemCall(() => openSync(path, 'r'));
+  if (file === undefined) return []; // this machine keeps no such log
   try {
     const { size } = fstatSync(file);
     const bytes = Buffer.alloc(Math.min(size - (size % recordBytes), RECORDS_MAX * recordBytes));

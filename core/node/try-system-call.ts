@@ -1,0 +1,20 @@
+import { accessSync, constants } from 'node:fs';
+
+/** Undefined if the kernel refuses, as for a path that is missing or hidden from this process. */
+export function trySystemCall<Result>(call: () => Result): Result | undefined {
+  try {
+    return call();
+  } catch (error) {
+    if (error instanceof Error && 'syscall' in error) return undefined;
+    throw error;
+  }
+}
+
+export function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
