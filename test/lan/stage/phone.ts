@@ -1,6 +1,8 @@
 /** Chromium or Firefox on the network of a lab host. It resolves `.local` by multicast DNS, and no other name. */
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type Browser, chromium, firefox } from 'playwright-core';
 import { runChecked } from '../lab/command.ts';
@@ -43,8 +45,10 @@ export async function launchPhone(
   await once(resolver.child.stdout ?? resolver.child, 'data');
   writeFileSync(join(home, 'nsswitch.conf'), 'hosts: dns\n');
   writeFileSync(join(home, 'resolv.conf'), 'nameserver 127.0.0.2\noptions no-aaaa timeout:2\n');
+  const port = program === 'chromium' ? '' : `shift; set -- --remote-debugging-port=${await forwardPort(host)} "$@"`;
   // `ip netns exec` gives the browser mounts of its own.
   const script = `#!/bin/sh
+${port}
 exec ip netns exec ${host.description.namespace} sh -ec '
 for file in nsswitch.conf resolv.conf; do mount --bind ${home}/$file /etc/$file; done
 HOME=${home} exec /usr/bin/${program} "$@"' sh "$@"
@@ -58,10 +62,25 @@ HOME=${home} exec /usr/bin/${program} "$@"' sh "$@"
     '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE *.local',
   ];
   // This channel speaks WebDriver BiDi, which an unpatched Firefox has. Its profile holds the certificates.
+  // Playwright 1.66 needs a command that Firefox 153 lacks.
   const options = { executablePath, channel: 'moz-firefox', firefoxUserPrefs: FIREFOX_PREFERENCES };
   const browser =
     program === 'chromium'
       ? await chromium.launch({ executablePath, args })
       : (await firefox.launchPersistentContext(database, options)).browser()!;
   return browser.on('disconnected', () => resolver.child.kill());
+}
+
+/** Playwright connects to Firefox on loopback. Returns a port that leads to the same one on the host's loopback. */
+async function forwardPort({ description }: Host): Promise<number> {
+  const server = createServer((socket) => {
+    const script = `process.stdin.pipe(net.connect(${port}, '127.0.0.1').setNoDelay()).pipe(process.stdout)`;
+    const relay = spawn('ip', ['netns', 'exec', description.namespace, process.execPath, '-e', script]);
+    relay.stdout
+      .pipe(socket.setNoDelay().on('error', () => relay.kill()))
+      .pipe(relay.stdin.on('error', () => socket.destroy()));
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  const { port } = server.address() as AddressInfo;
+  return port;
 }

@@ -26,6 +26,14 @@ const addComputer: Action = {
 export const devicesPanel: CorePanel = {
   id: 'devices',
   title: 'Devices',
+  async checklist({ api }) {
+    const { url, devices } = await api.call('ui.status', {});
+    const hasCode = devices.some(({ isRecoveryCode }) => isRecoveryCode === true);
+    const state = { text: hasCode ? 'made' : 'not yet', tone: hasCode ? 'good' : 'warning' } as const;
+    const actions = hasCode ? [] : [recoveryCodeAction(api)];
+    if (url === null) return [];
+    return [{ kind: 'details', title: 'If you lose this device', entries: [['Sign-in code', state]], actions }];
+  },
   async load(request) {
     const { api } = request;
     const { devices } = await api.call('ui.status', {});

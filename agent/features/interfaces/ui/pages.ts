@@ -29,7 +29,7 @@ import { operatorText, type Session } from './session.ts';
 /** The browser draws it from the list of panels. */
 const morePanel: CorePanel = { id: MORE_PANEL, title: 'More', load: () => Promise.resolve([{ kind: 'toolbar' }]) };
 const setupPanel: CorePanel = { id: 'setup', title: 'Set-up', load: ({ checklist }) => checklist() };
-const CHECKLIST = ['disks', 'backups', 'receivers', 'recovery'];
+const CHECKLIST = ['disks', 'backups', 'receivers', 'devices', 'recovery'];
 
 const CORE_PANELS = [
   appsPanel,

@@ -46,7 +46,8 @@ export async function planSentence({ client }: Session, sentence: string): Promi
     id: plan.id,
     summary: plan.summary,
     changes: plan.needsConfirmation,
-    graph: { kind: 'graph', title: 'Plan', steps },
+    // The step of a call would only repeat the summary, as a method and its input.
+    ...(stepsOf(plan.steps, 'call').length === 0 && { graph: { kind: 'graph', title: 'Plan', steps } }),
   };
 }
 
