@@ -11,7 +11,7 @@ const COMPOSE = `services:
   web:
     image: localhost/papers:latest
     restart: always
-    ports: ['8000:8080']
+    ports: ['80:8080']
     depends_on: [db]
     volumes: [/anonymous, ./library:/library, ./consume:/consume, '~/films:/films', /tmp/spool:/spool]
   db:

@@ -48,7 +48,8 @@ ENABLED = false
     setUp:
       'robonet app exec gitea -- gitea admin user create --admin --username owner --password hunter22 --email owner@example.test',
     write: `${GITEA}/user/repos --json '{"name": "'$word'", "auto_init": true}'`,
-    read: `for name in $(${GITEA}/user/repos | grep -oP '"full_name":"\\Kowner/\\w+'); do ${GITEA}/repos/$name/raw/README.md; done`,
+    read: `names=$(${GITEA}/user/repos | grep -oP '"full_name":"\\Kowner/\\w+')
+for name in $names; do ${GITEA}/repos/$name/raw/README.md; done`,
     version: `${GITEA}/version`,
   },
   syncthing: {

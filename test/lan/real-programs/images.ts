@@ -102,6 +102,7 @@ const MOSQUITTO: Program = {
 
 const gitea = (version: string): Program => ({
   programs: [RUNTIME, 'usr/bin/{git,bash}'],
+  data: ['usr/bin/git-{upload,receive}-pack'],
   copies: { 'usr/bin/gitea': condaProgram(`gitea=${version}`, 'gitea') },
   start: 'exec gitea web',
   config: { User: '65534' },

@@ -1,6 +1,7 @@
 /** Nine real programs in eight apps, through an installation, a version update, a failover and a restore. */
-import { readFileSync } from 'node:fs';
-import { expect, test, vi } from 'vitest';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { afterAll, expect, test, vi } from 'vitest';
+import { runChecked } from '../lab/command.ts';
 import { waitFor } from '../lab/wait-for.ts';
 import { useLan } from '../stage/lan.ts';
 import { adopt, found, waitForMembers } from '../stage/mesh.ts';
@@ -31,8 +32,20 @@ async function deploy(name, age, on) {
   await sh(`robonet app up ${name} --on ${on} --yes || { robonet app logs ${name} >&2; false; }`);
 }
 
+// A host's root is in memory, where the stored images would count against the agent's memory limit.
+const disk = mkdtempSync('/var/tmp/robonet-programs-');
+afterAll(() => rmSync(disk, { recursive: true }));
+const stateOnDisk = (root) =>
+  runChecked(['mount', '--mkdir', '--bind', mkdtempSync(`${disk}/`), `${root}/var/lib/robonet`]);
+
 const lan = useLan(
-  () => ['a', 'b', 'c'].map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })),
+  () =>
+    ['a', 'b', 'c'].map((name) => ({
+      name,
+      kind: 'full',
+      alterations: [stateOnDisk],
+      programs: { robonet: robonetProgram() },
+    })),
   async () => {
     await found(lan.host('a'));
     await adopt(lan.host('a'), [lan.host('b'), lan.host('c')]);

@@ -1,6 +1,8 @@
-import { expect, test } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { readSource } from '#agent/features/deploy/services/public/compose/read-source.ts';
-import { matchContainers } from './docker-project.ts';
+import { matchContainers, volumesToCopy } from './docker-project.ts';
 
 const COMPOSE = `services:
   web: {image: 'shop:1', volumes: [./site:/site, /mnt/films:/films], depends_on: [db]}
@@ -41,4 +43,13 @@ test.each([
   ['reader would stay behind', [web, db, container('reader', db.Mounts, 'other')]],
 ])('refuses a project that would start with other data: %s', (text, all) => {
   expect(() => matchContainers(app, 'shop', all)).toThrow(text);
+});
+
+test('refuses a volume that Docker would unmount before it is copied', async () => {
+  const folder = mkdtempSync(`${tmpdir()}/docker-`);
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(`${folder}/docker`, '#!/bin/sh\necho local nfs', { mode: 0o755 });
+  vi.stubEnv('PATH', folder);
+  const Mounts = [{ Type: 'volume', Source: folder, Destination: '/db' }];
+  await expect(volumesToCopy(app, [{ container: 'db', Mounts }])).rejects.toThrow('no plain folder');
 });

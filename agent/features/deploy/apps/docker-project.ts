@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
+import { isWithin } from '#agent/features/deploy/services/public/compose/source-tree.ts';
+import type { DockerVolume } from '#agent/features/deploy/services/public/deployment.ts';
 import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import { type ContainerSpec, startOrder } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -17,7 +19,9 @@ const dockerContainer = z.object({
   State: z.object({ Running: z.boolean() }),
   Config: z.object({ Image: z.string(), Labels: z.record(z.string(), z.string()).nullable() }),
   HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string() }) }),
-  Mounts: z.array(z.object({ Type: z.string(), Source: z.string(), Destination: z.string() })),
+  Mounts: z.array(
+    z.object({ Type: z.string(), Name: z.string().optional(), Source: z.string(), Destination: z.string() }),
+  ),
 });
 type DockerContainer = z.infer<typeof dockerContainer>;
 /** With the names that the app has for it and for its image. */
@@ -31,7 +35,7 @@ export const refused = (text: string, next: string): Fault => new Fault(errors['
 const labelOf = ({ Config }: DockerContainer, key: string): string =>
   Config.Labels?.[`com.docker.compose.${key}`] ?? '';
 const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);
-export const volumesOf = ({ Mounts }: DockerContainer): DockerContainer['Mounts'] =>
+const volumesOf = ({ Mounts }: DockerContainer): DockerContainer['Mounts'] =>
   Mounts.filter(({ Type }) => Type === 'volume');
 
 export async function outputOf([program = '', ...words]: readonly string[], nextStep: string): Promise<string> {
@@ -68,7 +72,10 @@ export function matchContainers(app: App, project: string, all: readonly DockerC
   const copied = [...matched.flatMap(volumesOf).map(({ Source }) => Source), ...app.folders.values()];
   const other = all
     .filter(({ Id, State }) => State.Running && !matched.some((each) => each.Id === Id))
-    .find((each) => own.includes(each) || each.Mounts.some(({ Source }) => copied.includes(Source)));
+    .find(
+      (each) =>
+        own.includes(each) || each.Mounts.some(({ Source }) => copied.some((path) => isWithin(path, Source || '/'))),
+    );
   if (other === undefined) return matched;
   throw refused(
     `Docker's container ${other.Name.slice(1)} would stay behind, but belongs to the project or shares its data`,
@@ -88,4 +95,19 @@ function changedMount({ folders }: App, { mounts = [] }: ContainerSpec, found: D
   });
   const unnamed = found.Mounts.filter(({ Destination }) => !mounts.some(({ target }) => target === Destination));
   return changed?.target ?? unnamed.find(({ Source }) => !ANONYMOUS_VOLUME.test(Source))?.Destination;
+}
+
+/** Docker unmounts a volume with options, such as a share, when its containers stop. Its copy would be empty. */
+export async function volumesToCopy(app: App, containers: readonly Matched[]): Promise<readonly DockerVolume[]> {
+  const volumes: DockerVolume[] = [];
+  for (const { container, ...found } of containers)
+    for (const { Name = '', Source: path, Destination: target } of volumesOf(found)) {
+      const { type = 'volume' } = app.spec.containers[container]?.mounts?.find((each) => each.target === target) ?? {};
+      if (type !== 'volume') continue;
+      const driver = await docker('volume', 'inspect', '--format={{.Driver}}{{range .Options}} {{.}}{{end}}', Name);
+      if (driver.trim() !== 'local' || !existsSync(path))
+        throw refused(`Docker's volume ${Name} is no plain folder of this machine`, 'Use `robonet volume import`.');
+      volumes.push({ container, target, path });
+    }
+  return volumes;
 }

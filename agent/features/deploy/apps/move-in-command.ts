@@ -1,5 +1,4 @@
 /** `robonet app up --from-docker`. It only reads Docker's data, and stops its containers as late as possible. */
-import { existsSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
@@ -12,6 +11,8 @@ import {
   planDeployment,
 } from '#agent/features/deploy/services/public/deploy.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -23,7 +24,7 @@ import {
   type Matched,
   outputOf,
   refused,
-  volumesOf,
+  volumesToCopy,
 } from './docker-project.ts';
 
 export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -38,15 +39,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
   await requireUnused(client, name);
   const containers = matchContainers(app, source.project ?? name, await dockerContainers());
   const images = new Map(containers.map(({ image, Image }) => [image, Image]));
-  const fromDocker = containers.flatMap((each) =>
-    volumesOf(each).map(({ Source, Destination }) => ({
-      container: each.container,
-      target: Destination,
-      path: Source,
-    })),
-  );
-  if (!fromDocker.every(({ path }) => existsSync(path)))
-    throw refused("Docker's volumes are on another or a virtual machine", 'Use `robonet volume import` for each.');
+  const fromDocker = await volumesToCopy(app, containers);
 
   const steps = [
     ...images.keys().map((image) => `store the running image as ${image} for all apps of the mesh`),
@@ -72,17 +65,22 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     folder: files.directory,
     target: { kind: 'compose', source: { ...files, on: invocation.texts('on') }, fromDocker },
   });
-  await confirmPlan(await planDeployment(client, requestFor(source), context), invocation, context);
+  // Docker may still hold a port that the app's name needs.
+  const preview = await planDeployment(client, requestFor(source), context).catch((error: unknown) =>
+    isFault(error, 'RN-INGRESS-001') ? undefined : Promise.reject(error),
+  );
+  if (preview !== undefined) await confirmPlan(preview, invocation, context);
   try {
     await stop(containers);
     // A program may write its files as it stops.
     const request = requestFor(collectSource(readApp(reading.options)).source);
     const plan = await planDeployment(client, request, context);
-    const { view, exit } = await confirmAndApply(client, request, { ...plan, effects: [] }, invocation, context);
+    const effects = plan.effects.filter(({ text }) => preview?.effects.some((each) => each.text === text) !== true);
+    const { view, exit } = await confirmAndApply(client, request, { ...plan, effects }, invocation, context);
     output.document('app-status', view);
     return exit;
   } finally {
-    output.note(await resumeUnlessDeployed(client, name, containers));
+    output.note(await conclude(client, name, containers).catch(messageOf));
   }
 }
 
@@ -111,13 +109,13 @@ async function stop(containers: readonly Matched[]): Promise<void> {
 }
 
 /** Both must never run at once, so Docker's containers stay stopped if the mesh does not answer. Returns what to say. */
-async function resumeUnlessDeployed(
-  client: AgentClient,
-  name: string,
-  containers: readonly Matched[],
-): Promise<string> {
+async function conclude(client: AgentClient, name: string, containers: readonly Matched[]): Promise<string> {
   if (await isDeployed(client, name).catch(() => true))
-    return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\` and \`docker compose start\`.`;
-  for (const { Id, State } of containers) if (State.Running) await docker('start', Id);
-  return `${name} was not moved, and is in Docker as before.`;
+    return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\` and \`docker compose start\`. A copied image gets updates again after \`robonet image pull IMAGE\`.`;
+  for (const { Id, State, HostConfig } of containers) {
+    if (HostConfig.RestartPolicy.Name === 'always') await docker('update', '--restart=always', Id);
+    // After Ctrl-C, it may still be stopping.
+    if (State.Running) await docker('restart', Id);
+  }
+  return `${name} was not moved, and is in Docker as before. Remove any copied volumes with \`robonet volume remove ${name}\`.`;
 }
