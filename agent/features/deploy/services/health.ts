@@ -24,6 +24,7 @@ export class Health {
   #process = { pid: 0, since: 0, hasPassed: false, failedChecks: 0 };
   /** The supervisor's counts, which begin at zero whenever the agent starts the replica. Undefined until an adopted replica is seen. */
   #supervised: { readonly restarts: number; readonly exits: number } | undefined;
+  #unreadyAt = 0;
   #earlierRestarts = 0;
   #failures = 0;
   /** The first and the latest check of an unbroken series of passed ones. Valid only while it is healthy. */
@@ -65,10 +66,12 @@ export class Health {
     return this.#waits.size > 0;
   }
 
-  /** Whether this process is new enough that its published ports are waited for. */
-  awaitsPorts(pid: number, now: number): boolean {
+  /** Whether its published ports are still waited for. The time counts from when all its containers are ready. */
+  awaitsPorts(pid: number, now: number, isReady: boolean): boolean {
+    if (!isReady) this.#unreadyAt = now;
     const { pid: known, hasPassed, since } = this.#process;
-    return pid !== known || (!hasPassed && now - since < Math.min(LIMITS.listenMs, this.#startPeriodMs));
+    const listenBy = Math.max(since, this.#unreadyAt) + LIMITS.listenMs;
+    return pid !== known || (!hasPassed && now < Math.min(listenBy, since + this.#startPeriodMs));
   }
 
   waitAt(now: number): Pick<ReplicaStatus, 'wait'> {

@@ -370,7 +370,7 @@ export class Replica {
     if (health !== this.#health) return 0;
     const now = systemClock.mono();
     const http = update.pages.page?.port;
-    const awaitedPort = health.awaitsPorts(pid, now) ? notListening[0]?.why : undefined;
+    const awaitedPort = health.awaitsPorts(pid, now, ofChecks === null) ? notListening[0]?.why : undefined;
     const lostPort = this.#hasListened ? whyFrontendIsClosed(spec, running, http) : undefined;
     const failure = ofChecks ?? awaitedPort ?? lostPort ?? regression;
     const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running, this.#usage?.figures.cpuPercent);
