@@ -56,7 +56,7 @@ test('two blank cards make one mesh, even if both are told to start one, and onl
   await Promise.all(pages.map((each) => press(each, 'Start a new mesh')));
   for (const each of pages) await each.getByText(/Trust this mesh|has just started a mesh|already in use/).waitFor();
   const founded = await meshes();
-  expect(founded.toSorted()).toEqual(['home', undefined]);
+  expect(founded.filter(Boolean)).toEqual(['home']);
   const winner = founded.indexOf('home');
   first = boards[winner];
   second = boards[1 - winner];

@@ -77,11 +77,12 @@ export class PhoneOwner {
   async installNotes(page: Page): Promise<void> {
     const registry = await startRegistry(this.#host);
     await registry.push(await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }), 'notes:1');
-    await page.getByLabel('Question or command').fill(`set images.insecure to ${registry.address}`);
-    await press(page, 'Plan');
-    await press(page, 'Confirm and run');
-    await page.goto('https://home.local/#/config');
-    await page.getByRole('row', { name: /applied.*images\.insecure/ }).waitFor();
+    await page.goto('https://home.local/#/config/images.insecure');
+    await press(page, 'Change');
+    await page.getByLabel('Value of').fill(registry.address);
+    await press(page.getByRole('dialog'), 'Change');
+    await this.outcome(page);
+    await page.getByText(registry.address, { exact: true }).waitFor();
     await page.goto('https://home.local/#/catalog');
     await press(page, 'Paste a Compose file');
     const dialog = page.getByRole('dialog');

@@ -1,8 +1,19 @@
 /** Settings and their history on the web page. */
-import type { Block, Panel } from '#agent/platform/contract/panel.ts';
+import type { Action, Block, Panel } from '#agent/platform/contract/panel.ts';
 import { diffLines, showValue } from './public/diff-lines.ts';
 
 const TONES = { applied: 'good', running: 'active', reverted: 'critical', cancelled: 'muted' } as const;
+
+const changeAction = (key: string): Action => ({
+  label: 'Change',
+  method: 'config.change',
+  input: { edits: [{ key }] },
+  fields: [{ name: 'text', label: `Value of ${key}`, optional: true, hint: 'For all nodes. Empty is the default.' }],
+  async run({ callApproved, values: { text } }) {
+    await callApproved('config.change', { edits: [{ key, ...(text && { text }) }] });
+    return { message: 'The change is recorded. This page shows where it is in effect.' };
+  },
+});
 
 export const panels: readonly Panel[] = [
   {
@@ -50,7 +61,8 @@ export const panels: readonly Panel[] = [
         }),
         empty: 'No changes yet. Make one with `robonet config set KEY VALUE`.',
       };
-      return [settings, history];
+      if (item === undefined) return [settings, history];
+      return [{ kind: 'toolbar', actions: [changeAction(item)] }, settings, history];
     },
   },
 ];

@@ -156,7 +156,9 @@ export class RegistryClient {
     return new Fault(errors['RN-IMAGE-005'], `the registry ${registry} is unavailable: ${reason}`, {
       cause: error,
       ...(retryAfterMs > 0 && { next: `Try again ${when}.` }),
-      ...(isPlain && { next: `If it has no TLS, run \`robonet config set images.insecure ${registry}\`.` }),
+      ...(isPlain && {
+        next: `If it has no TLS, run \`robonet config set images.insecure ${registry}\`, or set that under Configuration on the web page.`,
+      }),
     });
   }
 

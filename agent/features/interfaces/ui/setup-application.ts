@@ -12,7 +12,8 @@ type Html = ReturnType<typeof html>;
 
 /** No connection may outlive the page, because the mesh's proxy takes over its port. */
 const HEADERS = { 'cache-control': 'no-store', 'x-frame-options': 'DENY', connection: 'close' };
-const STYLE = '.sign-in { padding-top: 6vh } .sign-in svg { width: 44px } details form { margin-top: 14px }';
+const STYLE =
+  '.sign-in { padding-top: 6vh } .sign-in svg { width: 44px } code, a { white-space: nowrap } details form { margin-top: 14px }';
 /** A second tap would lose the response to the first. */
 const SCRIPT = `onsubmit = ({ submitter }) => window.setTimeout(() => Object.assign(submitter, { disabled: true, textContent: 'Please wait…' }));
 const link = document.querySelector('#next')?.href;
@@ -85,7 +86,7 @@ function choices(meshes: readonly FoundMesh[], fingerprint: string, needsCode: b
   const found = form(
     html`<input type="hidden" name="seen" value="${meshes.map(({ tag }) => tag).join()}" />
       <label>Name of the mesh <input name="name" value="${meshes.length === 0 ? 'home' : ''}" required /></label>
-      <p>Its page will be at NAME.local, and this device becomes its admin.</p>
+      <p>The name is also its address, as in home.local. This device becomes its admin.</p>
       <button class="primary">Start a new mesh</button>`,
   );
   if (meshes.length === 0)
