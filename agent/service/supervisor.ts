@@ -38,7 +38,6 @@ export function superviseDefaults(command: readonly string[], signal: AbortSigna
   };
 }
 
-/** Supervise until the signal. */
 export async function supervise({ command, gate, pidPath, logDirectory, signal }: SuperviseOptions): Promise<ExitCode> {
   const log = (text: string | Buffer): void => {
     appendLog(join(logDirectory, 'agent.log'), text);

@@ -1,6 +1,5 @@
 /** Reads the header of a Linux executable (System V ABI, "ELF Header"). */
 
-/** The bytes of the header that are needed. */
 export const ELF_HEAD_BYTES = 20;
 
 const MACHINES: ReadonlyMap<number, string> = new Map([

@@ -11,10 +11,8 @@ export const RECORD_HEAD_BYTES = 8;
 /** Set in the length if the payload is an atomic batch: a sequence of `(u32 length, payload)`. */
 export const BATCH_FLAG = 0x8000_0000;
 
-/** The checksum half of the crypto port. */
 export type Checksum = Pick<CryptoPort, 'crc32'>;
 
-/** Checksum of a record. */
 export function recordChecksum(checksum: Checksum, payload: Uint8Array, flag: 0 | typeof BATCH_FLAG = 0): number {
   return checksum.crc32(payload, checksum.crc32(u32(payload.length + flag)));
 }

@@ -15,7 +15,6 @@ export interface Recovery {
   readonly state: 'clean' | 'torn' | 'corrupt';
 }
 
-/** Scan the bytes of a journal. */
 export function recoverJournal(checksum: Checksum, bytes: Uint8Array): Recovery {
   const records: Uint8Array[] = [];
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

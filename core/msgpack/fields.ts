@@ -10,7 +10,6 @@ export function mapOf(value: RmpValue | undefined): RmpMap | undefined {
   return value instanceof Map ? value : undefined;
 }
 
-/** The value as a list. */
 export function listOf(
   value: RmpValue | undefined,
   countMax = Number.MAX_SAFE_INTEGER,

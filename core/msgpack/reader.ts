@@ -35,7 +35,6 @@ export class RmpReader {
     return this.#at === this.#end;
   }
 
-  /** The number of unread bytes. */
   get bytesLeft(): number {
     return this.#end - this.#at;
   }

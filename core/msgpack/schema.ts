@@ -10,7 +10,6 @@ export interface Codec<Value> {
   readonly read: (stored: unknown) => Value;
 }
 
-/** A stored key and the codec of its value. */
 type Field<Value> = readonly [key: string, codec: Codec<Value>];
 
 class SchemaMismatch extends Error {}

@@ -31,9 +31,7 @@ export interface DiskCalls {
 }
 
 const { O_APPEND, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = fs.constants;
-/** Mode of every state file. */
 export const STATE_FILE_MODE = 0o600;
-/** Mode of the state folder. */
 export const STATE_FOLDER_MODE = 0o700;
 
 /** Make a folder (its parents too) unless it is there; a link or file in its place is a fault. */

@@ -17,7 +17,6 @@ export function printable(text: string): string {
   return text.replace(/[\u0000-\u001f\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu, '\ufffd');
 }
 
-/** Visible width in terminal cells. */
 export function visibleWidth(text: string): number {
   return stringWidth(text);
 }

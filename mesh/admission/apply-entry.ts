@@ -52,7 +52,6 @@ export interface CommittedEntry {
   readonly at: Millis;
 }
 
-/** What an entry did. */
 export type EntryEffect =
   | { readonly kind: 'invited' | 'token-revoked'; readonly token: TokenState }
   | {

@@ -201,7 +201,6 @@ function encodeBody(change: LedgerChange): Uint8Array {
   }
 }
 
-/** The establishment events of an entry. */
 export function readEvents(fields: Fields): readonly SignedObject[] {
   const events = fields.list('e', LIMITS.rotationsPerEntryMax).map((value) => {
     const event = new Fields(value);

@@ -62,7 +62,6 @@ export interface Mesh {
   readonly bytes: Uint8Array;
 }
 
-/** A founder as it signs. */
 export interface FoundingSigner {
   readonly established: Established;
   readonly signKey: SignKey;
@@ -83,7 +82,6 @@ export interface FoundingChoices {
   readonly quorum?: number;
 }
 
-/** Bytes of randomness a genesis takes. */
 export const GENESIS_RANDOM_BYTES = 16;
 
 /** A mesh, or why there is none. */

@@ -15,7 +15,6 @@ import { encodeToken, type Token, TOKEN_ID_BYTES, TOKEN_SECRET_BYTES, tokenPsk }
 /** Random bytes that an invitation takes: its number and its secret. */
 export const INVITATION_RANDOM_BYTES = TOKEN_ID_BYTES + TOKEN_SECRET_BYTES;
 
-/** The options of an invitation. */
 export interface InvitationOrder {
   readonly role: Role;
   readonly uses: number;

@@ -14,7 +14,6 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { isNodeName } from './names.ts';
 import { type Role, ROLES } from './roles.ts';
 
-/** How a member was admitted. */
 export type AdmissionWay =
   | { readonly kind: 'genesis' }
   | { readonly kind: 'token'; /** 8 bytes. */ readonly tokenId: Uint8Array }

@@ -76,7 +76,6 @@ export interface TokenAlarm {
   readonly text: string;
 }
 
-/** The codes with which admission refuses. */
 export type AdmissionRefusal = Extract<
   RefusalCode,
   | 'TOKEN_BAD'
@@ -106,7 +105,6 @@ export type AdmissionDecision =
   | { readonly kind: 'lobby' }
   | Refused;
 
-/** Judge an applicant. */
 export function decideAdmission(applicant: Applicant, state: AdmissionState): AdmissionDecision {
   const { registry } = state;
   const { established, approach } = applicant;

@@ -9,12 +9,10 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { readEvents } from './entries.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 
-/** The entry's kind. */
 export const REPAIR_KIND = 'raft-repair';
 /** A mesh never has more voters than it may have founders. */
 const VOTERS_MAX = LIMITS.foundersMax;
 
-/** The longest reason. */
 export const REPAIR_REASON_CHARACTERS_MAX = 120;
 
 export interface RepairRecord {

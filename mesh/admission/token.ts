@@ -15,7 +15,6 @@ import { type Role, ROLES } from './roles.ts';
 
 /** Bytes of a token's public number. */
 export const TOKEN_ID_BYTES = 8;
-/** Bytes of a token's secret. */
 export const TOKEN_SECRET_BYTES = 32;
 
 export interface Token {
@@ -51,7 +50,6 @@ const PREFIX = `${VERSION}.`;
 const PSK_LABEL = labelled('HCTH1:tok');
 const NOTHING = new Uint8Array(0);
 
-/** The text of a token. */
 export function encodeToken(token: Token): string {
   const bytes = encodeFields({
     m: token.meshId,

@@ -29,7 +29,6 @@ import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 
-/** The border's handlers for connection events. */
 export interface ConnectionHandlers {
   onOpen(session: SessionHandle): void;
   onMessage(session: SessionHandle, message: SessionMessage): void;

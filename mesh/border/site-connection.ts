@@ -81,7 +81,6 @@ export class SiteConnection {
     return method;
   }
 
-  /** Answer a call. */
   answer(id: number, body: Uint8Array): void {
     this.session.send({ kind: 'res', id, body });
   }

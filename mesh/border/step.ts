@@ -38,7 +38,6 @@ export type BorderInput =
   | { readonly kind: 'respond'; readonly connection: number; readonly id: number; readonly body: Uint8Array | null }
   | { readonly kind: 'tick' };
 
-/** An event for the event log. */
 export interface BorderEvent {
   readonly code: 'SITE_UP' | 'SITE_DOWN' | 'SITE_ASKS' | 'SITE_DIFFERS' | 'SITE_BROKE' | 'SITE_WORKED';
   readonly severity: 'info' | 'notice' | 'warning';

@@ -11,13 +11,11 @@ import { bodyBytesMaxOf, type LogEntry, type SealedEntry } from './log.ts';
 export const ENTRY_LABEL = concat(utf8('HCTH1:log'), new Uint8Array(1));
 
 const VERSION = 1;
-/** The longest entry kind. */
 export const KIND_BYTES_MAX = 32;
 const FIELDS = 10;
 /** Reused by every call. */
 const scratch = new RmpWriter(1_024);
 
-/** Encode and sign. */
 export function sealEntry(crypto: CryptoPort, key: SignKey, entry: LogEntry): SealedEntry {
   const writer = scratch.reset();
   writer.arrayHead(FIELDS);
@@ -104,7 +102,6 @@ export function isEntryTooLong(bytes: Uint8Array): boolean {
   return bytes.length > bodyBytesMaxOf(reader.str(KIND_BYTES_MAX) ?? '') + LIMITS.entryBytesMax - LIMITS.bodyBytesMax;
 }
 
-/** Whether the entry is signed by this key. */
 export function verifyEntry(crypto: CryptoPort, key: Uint8Array | undefined, sealed: SealedEntry): boolean {
   return key !== undefined && crypto.verify(key, sealed.signature, ENTRY_LABEL, sealed.bytes);
 }

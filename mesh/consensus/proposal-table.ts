@@ -5,7 +5,6 @@ import type { RmpWriter } from '#core/msgpack/writer.ts';
 import { LOG_LIMITS } from './limits.ts';
 import type { ProposalKey } from './log.ts';
 
-/** A key as text, for maps. */
 export function proposalText(key: ProposalKey): string {
   return `${hex(key.aid)}/${key.incarnation}/${key.request}`;
 }

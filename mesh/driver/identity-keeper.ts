@@ -56,7 +56,6 @@ export class IdentityKeeper {
     return this.#identity;
   }
 
-  /** Where the next key is. */
   get nextKey(): NextKeyWhere {
     const { established, nextSeed, nextKeyPlace } = this.#identity;
     const common = { rotation: established.rotations + 1, digest: hex(established.nextDigest) };
@@ -160,7 +159,6 @@ export class IdentityKeeper {
   }
 }
 
-/** The next key's location, for a message. */
 function placeWords(next: NextKeyWhere): string {
   if (next.where === 'device') return 'on this device';
   return next.place === null

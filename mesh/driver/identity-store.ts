@@ -25,7 +25,6 @@ export type BindingSource =
   | HardwareBinding
   | ((existing: BindingKind | null) => HardwareBinding | Promise<HardwareBinding>);
 
-/** What opening the identity found. */
 export interface OpenedIdentity {
   readonly identity: Identity;
   readonly origin: 'created' | 'opened' | 'replaced';
@@ -128,7 +127,6 @@ function freeName(path: string, calls: DiskCalls): string {
   return `${path}-100`;
 }
 
-/** A started incarnation. */
 export interface StartedIncarnation {
   readonly local: LocalIdentity;
   readonly why: StartReason;

@@ -176,7 +176,6 @@ export interface MeshNode {
   /** Replace the list of sensitive data that a member may receive whatever its trust. */
   grant(aidOrName: string, grants: readonly Grant[]): Promise<Ordered<null>>;
   setRightsPolicy(policy: RightsPolicy): Promise<Ordered<null>>;
-  /** Sets the admission mode. */
   setAdmission(admission: AdmissionMode): Promise<Ordered<null>>;
   /** Sets the approval quorum of a command or class; null restores the default. */
   setQuorum(command: string, quorum: number | null): Promise<Ordered<null>>;
@@ -240,7 +239,6 @@ export interface MeshNode {
   ): void;
 }
 
-/** An identity with its name and fingerprint. */
 export interface NamedIdentity {
   readonly aid: string;
   readonly name: string;

@@ -26,7 +26,6 @@ export function signStand(crypto: CryptoPort, key: SignKey, seats: SiteKeys, sta
   return crypto.sign(key, ...partsOf(seats, stand));
 }
 
-/** Whether enough of the site's keys have signed. */
 export function isBacked(crypto: CryptoPort, seats: SiteKeys, stand: Stand, words: readonly SiteSignature[]): boolean {
   return speaksFor(crypto, seats, words, ...partsOf(seats, stand));
 }

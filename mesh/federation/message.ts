@@ -14,7 +14,6 @@ const REFUSALS = ['not-exported', 'no-way', 'busy', 'failed', 'unknown-outcome']
 /** Why a request was not run. Fixed codes, because free text could reveal the mesh's internals. */
 export type FederationRefusal = (typeof REFUSALS)[number];
 
-/** A message's content. */
 export type FederationContent =
   | { readonly kind: 'ask'; readonly job: string; readonly body: Uint8Array }
   | { readonly kind: 'done'; readonly body: Uint8Array }
@@ -28,16 +27,12 @@ export interface FederationMessage {
   readonly content: FederationContent;
 }
 
-/** Bytes of a message id. */
 export const SITE_MESSAGE_ID_BYTES = 16;
 
-/** Bytes of a whole message. */
 export const SITE_MESSAGE_BYTES_MAX = LIMITS.messageBodyBytesMax + 512;
 
-/** Valid names of jobs and exports. */
 export const JOB_NAME = /^[a-z][a-z0-9-]{0,31}$/;
 
-/** Encodes a message. */
 export function encodeFederationMessage({ way, id, content }: FederationMessage): Uint8Array {
   const word = content.kind === 'ask' ? content.job : content.kind === 'refused' ? content.why : undefined;
   return encodeFields({

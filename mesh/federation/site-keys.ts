@@ -20,7 +20,6 @@ export interface SiteKeys {
   readonly digest: Uint8Array;
 }
 
-/** A signature by one site key. */
 export interface SiteSignature {
   /** The key's index in the list. */
   readonly seat: number;

@@ -15,7 +15,6 @@ import { objectDigest, type SignedObject, signObject, verifyObject } from './sig
 /** Why a node started an incarnation. */
 export type StartReason = 'first' | 'start' | 'restore' | 'unreadable' | 'clock-jump';
 
-/** The body of a boot event. */
 export interface Boot {
   readonly aid: Aid;
   readonly incarnation: number;

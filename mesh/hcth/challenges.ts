@@ -6,13 +6,11 @@ import { bytesEqual } from '#core/bytes/bytes.ts';
 import { assert } from '#core/errors/assert.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 
-/** Bytes of a challenge. */
 export const CHALLENGE_BYTES = 16;
 
 /** The echo before any challenge was received: never credited, never blamed. */
 export const NO_CHALLENGE = new Uint8Array(CHALLENGE_BYTES);
 
-/** The classification of an echo. */
 export type EchoVerdict = 'fresh' | 'stale' | 'never-issued';
 
 /** The challenges issued to one peer in this session and those before, newest last. Owned by the peer's link. */

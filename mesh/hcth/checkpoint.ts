@@ -15,7 +15,6 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import type { LinkChain } from './link-chain.ts';
 import { objectDigest, type SignedObject, signObject, verifyObject } from './signed-object.ts';
 
-/** The body of a checkpoint. */
 export interface Checkpoint {
   readonly from: Aid;
   readonly to: Aid;
@@ -41,7 +40,6 @@ export interface OpenedCheckpoint {
 /** "Nothing received yet". */
 export const NO_POSITION: Position = { incarnation: 0, nonce: new Uint8Array(16), sequence: 0, head: NO_ANCHOR };
 
-/** What a checkpoint is made from. */
 export interface CheckpointOrigin {
   readonly from: Aid;
   readonly to: Aid;

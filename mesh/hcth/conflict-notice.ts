@@ -38,7 +38,6 @@ export interface KnownHolder extends Holder {
   readonly digest: Uint8Array;
 }
 
-/** What a verified notice says. */
 export interface VerifiedNotice {
   readonly aid: Aid;
   readonly established: Established;

@@ -10,13 +10,11 @@ import type { Aid } from './identity-text.ts';
 import { LABELS, labelled } from './labels.ts';
 import { objectDigest, type SignedObject, signObject } from './signed-object.ts';
 
-/** What the identity is for. */
 export type IdentityKind = 'node' | 'operator' | 'cluster' | 'author';
 
 /** Why a key was replaced: with both keys at hand, or with the next key alone. */
 export type RotationCause = 'planned' | 'recovery';
 
-/** The body of an inception event. */
 export interface Inception {
   readonly kind: 'inception';
   readonly identityKind: IdentityKind;
@@ -30,7 +28,6 @@ export interface Inception {
   readonly random: Uint8Array;
 }
 
-/** The body of a rotation event. */
 export interface Rotation {
   readonly kind: 'rotation';
   readonly aid: Aid;

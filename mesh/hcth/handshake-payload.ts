@@ -43,7 +43,6 @@ export function signBinding(
   return crypto.sign(key, BIND, ROLE[role], handshakeHash);
 }
 
-/** The context in which a payload is verified. */
 export interface PayloadContext {
   /** The role of the sender. */
   readonly role: HandshakeRole;

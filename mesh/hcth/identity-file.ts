@@ -91,7 +91,6 @@ export function sealIdentity(
   return encodeFields({ v: 1, cover, nonce, sealed, crc: crypto.crc32(concat(cover, nonce, sealed)) });
 }
 
-/** Open the file on this machine. */
 export function openIdentity(crypto: CryptoPort, file: Uint8Array, binding: HardwareBinding): IdentityFileOutcome {
   const corrupt = (why: string): IdentityFileOutcome => ({ kind: 'corrupt', why });
   const outside = readFields(file);

@@ -12,7 +12,6 @@ declare const aidTextBrand: unique symbol;
 /** Text form of an {@link Aid}; usable as a map key. */
 export type AidText = string & { readonly [aidTextBrand]?: never };
 
-/** Bytes of an identity. */
 export const AID_BYTES = 32;
 const PREFIX = 'rn1';
 const TEXT_CHARACTERS = PREFIX.length + 52;

@@ -16,7 +16,6 @@ export interface StoredIncarnation {
   readonly why: StartReason;
 }
 
-/** The result of reading one slot. */
 export type SlotReading =
   | { readonly kind: 'stored'; readonly stored: StoredIncarnation }
   | { readonly kind: 'absent' }
@@ -48,7 +47,6 @@ export function decodeIncarnation(bytes: Uint8Array): StoredIncarnation | undefi
   return fields.sound ? stored : undefined;
 }
 
-/** The newest of the slots that can be read. */
 export function newestIncarnation(slots: readonly SlotReading[]): StoredIncarnation | undefined {
   let newest: StoredIncarnation | undefined;
   for (const slot of slots)

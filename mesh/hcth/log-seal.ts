@@ -12,7 +12,6 @@ import type { SignedObject } from './signed-object.ts';
 
 const NONE = new Uint8Array(32);
 
-/** The body of a seal. */
 export interface Seal {
   readonly aid: Aid;
   /** The number of records that it replaces, including those of earlier seals. */

@@ -6,7 +6,6 @@ import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import type { Statement } from './statement-log.ts';
 
-/** An incarnation and its nonce. */
 export interface Incarnation {
   readonly incarnation: number;
   readonly nonce: Uint8Array;

@@ -77,7 +77,6 @@ export function decodePeerRecord(bytes: Uint8Array): PeerRecord | undefined {
   return fields.sound ? { ...record, ...(statement === undefined ? {} : { statement }) } : undefined;
 }
 
-/** A signed object as a map. */
 export function encodeObject(signed: SignedObject): RmpInput {
   return { b: signed.body, s: signed.sig };
 }

@@ -10,7 +10,6 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 /** Bytes and the signature over them; the same two fields on the wire, on disk and in evidence. */
 export type SignedObject = SignedBytes;
 
-/** Sign a body for one purpose. */
 export function signObject(crypto: CryptoPort, key: SignKey, label: Label, body: Uint8Array): SignedObject {
   return { body, sig: crypto.sign(key, labelled(label), body) };
 }

@@ -12,10 +12,8 @@ import { LABELS } from './labels.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import { objectDigest, type SignedObject, signObject, verifyObject } from './signed-object.ts';
 
-/** What a statement is about. */
 export type StatementKind = 'ckroot' | 'vote' | 'approve' | 'accuse' | 'report' | 'bye';
 
-/** The body of a statement. */
 export interface Statement {
   readonly aid: Aid;
   readonly incarnation: number;

@@ -34,7 +34,6 @@ export function outlives({ registry, approvals }: Ledger): (entry: LogEntry) => 
   return ({ kind, index }) => LINEAGE.has(kind) || cited.has(index);
 }
 
-/** The Raft configuration at the genesis. */
 export function foundedBy({ founders, genesis }: Mesh): Configuration {
   const voters = founders.map(({ aid }) => aidText(aid));
   return { voters, learners: [], quorum: genesis.quorum === majority(voters.length) ? null : genesis.quorum };

@@ -66,7 +66,6 @@ export interface AppliedLedger {
   readonly refused?: string;
 }
 
-/** The ledger at the genesis. */
 export function foundLedger(mesh: Mesh): Ledger {
   const { version } = mesh.genesis;
   return {

@@ -34,7 +34,6 @@ export interface Dial {
   readonly address: Address;
 }
 
-/** Plans the dials of one node. */
 export class DialPlan {
   readonly #self: string;
   readonly #rng: Rng;
@@ -178,7 +177,6 @@ export class DialPlan {
     for (const [key, entry] of this.#targets) if (entry.target.kind === 'hint') this.#targets.delete(key);
   }
 
-  /** A link to the member is open. */
   linked(id: string): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;

@@ -242,7 +242,6 @@ export class StatusViews {
     };
   }
 
-  /** The trust account of one peer. */
   accountFor(peer: Peer): TrustAccount {
     const { history, profile } = peer.trust;
     const votersScore = this.#deps.access.votersScoreOf(peer);

@@ -25,7 +25,6 @@ export type QueueInput =
   /** A periodic tick, with the nodes that are online. */
   | { readonly kind: 'look'; readonly online: ReadonlySet<string> };
 
-/** Events for users. */
 export type QueueEvent =
   | { readonly kind: 'refused'; readonly id: string; readonly why: 'full' | 'share'; readonly retryAfterMs: Millis }
   | { readonly kind: 'again'; readonly id: string; readonly node: string; readonly attempt: number }

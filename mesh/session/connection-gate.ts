@@ -6,7 +6,6 @@ import type { Millis } from '#core/time/time.ts';
 import { GATE_LIMITS as LIMITS } from './limits.ts';
 import { TokenBucket } from './token-bucket.ts';
 
-/** The origin of a connection. */
 export interface Caller {
   /** An IPv4 address or an IPv6 /64. */
   readonly source: string;

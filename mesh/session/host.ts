@@ -80,12 +80,10 @@ export interface Rejection {
   readonly retryAfterMs?: Millis;
 }
 
-/** The responder's verdict on a HELLO. */
 export type HelloVerdict =
   | { readonly kind: 'go'; readonly psk: Uint8Array | null; readonly answerTag: Uint8Array }
   | Rejection;
 
-/** The verdict on an authenticated peer. */
 export type PeerVerdict =
   | { readonly kind: 'accept'; readonly accept: Accept; readonly link: LinkStart }
   | { readonly kind: 'wait' }

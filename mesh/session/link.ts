@@ -11,7 +11,6 @@ import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Void } from '#mesh/wire/message.ts';
 import { SESSION_LIMITS as LIMITS } from './limits.ts';
 
-/** How a session begins on a link. */
 export interface LinkStart {
   readonly link: Link;
   /** Frames of ours that were lost with the last connection. */

@@ -54,7 +54,6 @@ export class LogFetch {
     return this.events.length === this.#count;
   }
 
-  /** The next request. */
   get request(): EstFetch {
     return { kind: 'est-fetch', aid: this.#aid, from: this.events.length };
   }

@@ -34,7 +34,6 @@ const HANDSHAKE_OVERHEAD_BYTES = 96;
 /** HS1 and HS2 begin with the key that was drawn for this handshake. */
 const EPHEMERAL_BYTES = 32;
 
-/** The handshake's interface to its connection. */
 export interface OpeningPort extends SessionHandle {
   peer: PeerIdentity | null;
   /** Write one frame that is not chained; returns its bytes. */

@@ -138,7 +138,6 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#peerFrames;
   }
 
-  /** Bytes arrived. */
   receive(bytes: Uint8Array, now: Millis): void {
     if (this.#state === 'closed') return;
     this.#now = now;

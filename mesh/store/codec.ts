@@ -120,7 +120,6 @@ function readWrite(reader: RmpReader): Write | undefined {
   return kind === 'put' ? { kind, key, value, lease: number } : { kind: 'put', key, value, ttlMs: number };
 }
 
-/** Writes a prefix rule. */
 export function writeRule(writer: RmpWriter, { prefix, writers, quotaBytes }: Rule): void {
   writer.str(prefix);
   writer.int(WRITERS.indexOf(writers));
@@ -128,7 +127,6 @@ export function writeRule(writer: RmpWriter, { prefix, writers, quotaBytes }: Ru
   else writer.int(quotaBytes);
 }
 
-/** Reads a prefix rule. */
 export function readRule(reader: RmpReader): Rule | undefined {
   const prefix = reader.str(LIMITS.keyBytesMax);
   const writers = readCode(reader, WRITERS);
@@ -161,12 +159,10 @@ export function readBatch(reader: RmpReader): Batch | undefined {
     : { sequence, nonce, mutations };
 }
 
-/** Writes lease ids. */
 export function writeLeaseIds(writer: RmpWriter, ids: readonly number[]): void {
   writeList(writer, ids, (_, id) => writer.int(id));
 }
 
-/** Reads lease ids. */
 export function readLeaseIds(reader: RmpReader): readonly number[] | undefined {
   return readList(reader, LIMITS.queuedRequestsMax, () => reader.uint());
 }
@@ -183,7 +179,6 @@ export function encodeStoreEntry({ expired, batches }: StoreEntry): Uint8Array {
   return writer.copy();
 }
 
-/** Decodes the body of a log entry. */
 export function decodeStoreEntry(body: Uint8Array): StoreEntry | undefined {
   const reader = new RmpReader(body);
   const expired = readLeaseIds(reader);

@@ -63,7 +63,6 @@ export function quotaPrefixes(rules: readonly Rule[], key: string): readonly str
   return prefixes;
 }
 
-/** The quota of one of the {@link quotaPrefixes}. */
 export function quotaOf(rules: readonly Rule[], prefix: string): number {
   return prefix === ''
     ? LIMITS.totalBytesMax

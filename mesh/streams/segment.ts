@@ -31,7 +31,6 @@ export type Receipt = number | 'unknown' | 'busy';
 /** Each message takes this many offsets beyond its length, so that credit also bounds the number of small messages. */
 export const MESSAGE_OVERHEAD = 256;
 
-/** The offset that follows a segment. */
 export function endOf({ kind, offset, data }: Pick<Segment, 'kind' | 'offset' | 'data'>): number {
   return offset + data.length + (kind === SEGMENT.MESSAGE || kind === SEGMENT.END ? MESSAGE_OVERHEAD : 0);
 }

@@ -19,7 +19,6 @@ type Accept = (connection: Connection) => void;
 
 /** Machines that can reach each other. */
 export interface MemoryNetwork {
-  /** A machine of this name. */
   machine(host: string): Transport;
   /** Break every connection between the two, as a pulled cable and a time-out would. */
   sever(a: string, b: string): void;

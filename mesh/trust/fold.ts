@@ -66,7 +66,6 @@ export const NEW_STATE: TrustState = {
   counts: {},
 };
 
-/** The state after an event. */
 export function applyEvent(state: TrustState, event: TrustEvent, profile: TrustProfile): TrustState {
   const after = step(state, event, profile);
   return { ...after, level: nextLevel(after.level, scoreOf(after, profile), after.standing) };

@@ -20,7 +20,6 @@ const NUMBER_MAX = Number.MAX_SAFE_INTEGER;
 /** Length of one line: a break with its reason. */
 const LINE_CHARACTERS_MAX = 64 + LIMITS.whyCharactersMax;
 
-/** One event as a line. */
 export function eventLine(event: TrustEvent): string {
   switch (event.kind) {
     case 'credited':

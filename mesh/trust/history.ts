@@ -53,7 +53,6 @@ function changesSuspension(event: TrustEvent): boolean {
   return event.kind === 'settled' || (event.kind === 'break' && SUSPENDING_BREAKS.includes(event.class));
 }
 
-/** The state that results from a history. */
 export function foldHistory(history: TrustHistory, profile: TrustProfile): TrustState {
   return foldEvents(history.base, history.events, profile);
 }

@@ -7,7 +7,6 @@ import type { Score } from './score.ts';
 /** T0 stranger … T4 core. */
 export type TrustLevel = 0 | 1 | 2 | 3 | 4;
 
-/** Score from which a level is reached. */
 export const LEVEL_SCORE_MIN: readonly [Score, Score, Score, Score, Score] = [0, 500, 3_000, 6_000, 8_500];
 /** How far below its threshold a level is kept … */
 export const LEVEL_HYSTERESIS: Score = 500;
@@ -17,7 +16,6 @@ export const LEVEL_ONE_KEPT: Score = 250;
 /** All levels, lowest first. */
 export const TRUST_LEVELS: readonly TrustLevel[] = [0, 1, 2, 3, 4];
 
-/** What the levels are called. */
 export const LEVEL_NAMES: readonly [string, string, string, string, string] = [
   'stranger',
   'newcomer',

@@ -16,7 +16,6 @@ export const SCORE_ONE: Score = 10_000;
 /** A contested identity never scores above this. */
 export const SCORE_CONTESTED_MAX: Score = 2_900;
 
-/** What the score is computed from. */
 export interface Scored {
   readonly lengthMilli: number;
   readonly timeMs: Millis;
@@ -26,7 +25,6 @@ export interface Scored {
   readonly standing: 'clear' | 'frozen' | 'contested' | 'convicted';
 }
 
-/** The score now. */
 export function scoreOf(state: Scored, profile: TrustProfile): Score {
   if (state.standing === 'convicted') return 0;
   const beyond = state.absentMs - LIMITS.absenceGraceMs;

@@ -7,7 +7,6 @@ import { CHANNEL_MAX, FLAGS_KNOWN, isPermittedType, messageTypeName } from './me
 
 /** "RN". */
 export const MAGIC = 0x524e;
-/** The one frame version there is. */
 export const FRAME_VERSION = 1;
 
 /** The checksum half of {@link CryptoPort}. */

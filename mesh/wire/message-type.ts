@@ -43,12 +43,10 @@ export const MESSAGE_TYPE_IGNORABLE_MIN = 0x80;
 /** Channels: which queue and which part of the node a message belongs to. */
 export const CHANNEL = { CONTROL: 0, RAFT: 1, GOSSIP: 2, RPC: 3, BULK: 4, PLUGIN: 5 } as const;
 
-/** The number of a channel. */
 export type Channel = (typeof CHANNEL)[keyof typeof CHANNEL];
 /** Largest channel number of version 1. */
 export const CHANNEL_MAX = 5;
 
-/** Frame flags. */
 export const FLAG = { ENC: 1, BATCH: 2 } as const;
 /** All flags of version 1; any other bit is reserved. */
 export const FLAGS_KNOWN = FLAG.ENC | FLAG.BATCH;

@@ -246,7 +246,6 @@ export interface BulkOffer {
   readonly digests: Uint8Array;
 }
 
-/** One chunk. */
 export interface BulkChunk {
   readonly kind: 'bulk-chunk';
   readonly id: number;
@@ -300,7 +299,6 @@ export type OpeningMessage = Hello | Accept | Reject;
 /** The session messages that are decoded to objects. Calls and responses are read in place. */
 export type LinkMessage = Exclude<SessionMessage, Req | Res>;
 
-/** Messages inside a session. */
 export type SessionMessage =
   | Bye
   | Ping

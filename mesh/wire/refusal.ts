@@ -61,7 +61,6 @@ export function refusalText(code: RefusalCode | FarewellCode): string {
   return isRefusalCode(code) ? texts[code] : farewells[code];
 }
 
-/** Whether a text from the wire is one of the codes. */
 export function isRefusalCode(code: string): code is RefusalCode {
   return Object.hasOwn(texts, code);
 }

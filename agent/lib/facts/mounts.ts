@@ -66,7 +66,6 @@ export function isFileMount(root: MountSource, { at }: Mount): boolean {
   return root.exists(at) && !root.exists(`${at}/`);
 }
 
-/** The mount that holds a path. */
 export function mountOf(mounts: readonly Mount[], path: string): Mount | undefined {
   let best: Mount | undefined;
   for (const mount of mounts) {

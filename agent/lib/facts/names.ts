@@ -14,7 +14,6 @@ export function cleanName(text: string | null): string | null {
 const PLACEHOLDERS =
   /^(|0+|f+|none|n\/?a|not (specified|applicable|available)|unknown|default string|to be filled.*|system (serial number|product name|manufacturer)|o\.?e\.?m\.?|123456789|0123456789.*|x+|\.+)$/i;
 
-/** Whether a firmware string is a placeholder. */
 export function isPlaceholder(text: string): boolean {
   return PLACEHOLDERS.test(text.trim());
 }

@@ -14,7 +14,6 @@ export const barred = z.strictObject({
   at: wall,
 });
 
-/** The mesh. */
 export const mesh = z.strictObject({
   id: text.describe('64 hexadecimal digits'),
   tag: text.describe('the first 16 digits of the ID'),

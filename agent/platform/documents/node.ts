@@ -4,7 +4,6 @@ import { DEVICE_KINDS } from '#mesh/node/state/views.ts';
 import { ADMISSION_KINDS, GRANTS } from '#mesh/wire/access-names.ts';
 import { aid, count, fingerprint, flag, level, millis, name, text, wall } from './shared.ts';
 
-/** What a node has. */
 export const capabilities = z.strictObject({
   agentVersion: text,
   arch: text.describe('`arm64`, `x64`'),

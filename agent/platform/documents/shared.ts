@@ -1,7 +1,6 @@
 /** Words that all documents have in common: one thing is called and described the same wherever it stands. */
 import * as z from 'zod';
 
-/** Any text. */
 export const text = z.string();
 
 /** Yes or no. */
@@ -10,7 +9,6 @@ export const flag = z.boolean();
 /** A whole number, or a measure. */
 export const count = z.number();
 
-/** A time in milliseconds. */
 export const millis = z.number();
 
 /** Who it is. */

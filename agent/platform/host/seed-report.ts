@@ -19,7 +19,6 @@ export function followed(warnings: readonly string[] = []): SeedReport {
     : { state: 'followed', warnings: warnings.slice(0, 8).map((text) => text.slice(0, 240)) };
 }
 
-/** Leave word for the agent. */
 export function leaveSeedReport(runDirectory: string, report: SeedReport): void {
   ensureDirectory(runDirectory, 0o750);
   replaceFile(pathIn(runDirectory), utf8(JSON.stringify(report)), 0o640);

@@ -43,7 +43,6 @@ export interface Confined {
   cleanUp(isEmpty?: boolean): void;
 }
 
-/** How commands are confined here. */
 export type Sandbox = (order: SandboxCommand) => Confined;
 
 export const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';

@@ -21,7 +21,6 @@ export interface Timing {
   readonly slackMsMax?: Millis;
 }
 
-/** The profiles that ship. */
 export const TIMING_PROFILES = {
   /** Wired network, disks that confirm within some milliseconds. */
   lan: {

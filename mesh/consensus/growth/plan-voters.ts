@@ -33,7 +33,6 @@ export interface Candidate {
   readonly place: string | null;
 }
 
-/** The mesh-wide inputs of the selection. */
 export interface SelectionInputs {
   readonly voters: readonly ServerId[];
   /** Learners that will be promoted when they have caught up. */

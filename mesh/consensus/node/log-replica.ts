@@ -194,7 +194,6 @@ export class LogReplica {
     return new Map([...parted, ...this.words]);
   }
 
-  /** Forgets a link. */
   unlink(peer: string): void {
     const notice = this.notices.get(peer);
     if (notice !== undefined && this.isServer(peer)) this.partingNotices.set(peer, notice);

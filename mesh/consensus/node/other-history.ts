@@ -52,7 +52,6 @@ export type Taken =
   /** A signature is invalid, or the history has no common prefix with the local one. */
   | 'forged';
 
-/** The local history. */
 export interface OwnHistory {
   readonly length: number;
   /** Undefined for a compacted or unknown entry. */

@@ -45,7 +45,6 @@ export function checkLineage(replica: LogReplica, content: SnapshotContent): Log
   return hasRepairs(lineage.kept, replica.repairs) ? lineage.keys : OTHER_HISTORY;
 }
 
-/** Commits an entry on an observer. */
 export function commitObserved(replica: LogReplica, sealed: SealedEntry): void {
   const { index, kind } = sealed.entry;
   const again = replica.log.commit(sealed);

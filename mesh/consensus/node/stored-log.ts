@@ -75,7 +75,6 @@ function unpackPiece(record: Uint8Array): { readonly left: number; readonly byte
   return left === undefined || bytes === undefined || !reader.atEnd ? undefined : { left, bytes };
 }
 
-/** A log as the disk has it. */
 export interface StoredLog {
   readonly snapshot: OpenSnapshot | null;
   /** The verified entries after the snapshot. */

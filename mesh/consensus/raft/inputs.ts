@@ -99,7 +99,6 @@ export type Answer =
   | { readonly kind: 'readable'; readonly id: number; readonly index: number }
   | { readonly kind: 'unreadable'; readonly id: number; readonly refusal: Refusal };
 
-/** Events for the event log. */
 export type ConsensusEvent =
   | { readonly kind: 'leader-changed'; readonly term: number; readonly leader: ServerId | null }
   | { readonly kind: 'stepped-down'; readonly term: number; readonly why: string }

@@ -151,7 +151,6 @@ export function onSnapshotReply(node: RaftNode, from: ServerId, message: Snapsho
 
 // ---- periodic work ----
 
-/** The leader's share of a tick. */
 export function tickLeader(node: RaftNode): void {
   const { leading, timing } = node;
   if (leading === null) return;

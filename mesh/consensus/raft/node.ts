@@ -69,7 +69,6 @@ export interface Stored {
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** The leader's state. */
 export interface Leading {
   readonly progress: Map<ServerId, Progress>;
   readonly lease: Lease;

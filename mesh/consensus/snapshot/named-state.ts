@@ -63,7 +63,6 @@ export function decodeNamedState(body: Uint8Array): NamedState | undefined {
   return reader.atEnd ? { index, form, digest: digest.slice(), words } : undefined;
 }
 
-/** Whether a quorum of the configuration has signed it. */
 export function isSignedByQuorum(
   options: { readonly crypto: CryptoPort; readonly mesh: Uint8Array },
   named: NamedState,

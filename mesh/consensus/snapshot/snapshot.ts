@@ -127,7 +127,6 @@ export function snapshotDigest(crypto: CryptoPort, bytes: Uint8Array): Uint8Arra
   return crypto.sha256(LABEL, bytes);
 }
 
-/** Signs a state digest. */
 export function signSnapshot(crypto: CryptoPort, key: SignKey, mesh: Uint8Array, digest: Uint8Array): Uint8Array {
   return crypto.sign(key, LABEL, mesh, digest);
 }

@@ -37,7 +37,6 @@ import type {
 const STAGING_MS = 2 * APPROVAL_LIMITS.validityMs;
 const APPROVAL_POLL_MS = 100;
 
-/** What the store needs from the node. */
 interface StoreBackend {
   readonly crypto: CryptoPort;
   request(request: StoreRequest): Promise<Committed>;

@@ -23,7 +23,6 @@ export class Isolation {
     if (now - this.#heardAt >= LIMITS.probePeriodMs) this.#until = NEVER;
   }
 
-  /** Ends the isolation. */
   end(): void {
     this.#until = Number.NEGATIVE_INFINITY;
   }

@@ -10,7 +10,6 @@ import { type Case, isSuspicious, suspicionMs } from './suspicion.ts';
 import type { MemberState, MemberTable, Row } from './table.ts';
 import { compareVersions, isPlausibleRise, type Version, versionAbove } from './version.ts';
 
-/** A change of a member's state. */
 export interface MemberChange {
   readonly id: string;
   readonly from: MemberState;

@@ -96,7 +96,6 @@ export class Swim {
     this.#reviewLinks(now);
   }
 
-  /** A member's liveness. */
   state(id: string): MemberState {
     return this.#table.state(id);
   }

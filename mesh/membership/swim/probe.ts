@@ -13,7 +13,6 @@ const ANSWERED = 0;
 
 interface Round {
   readonly number: number;
-  /** Steps done. */
   steps: number;
   nextAt: Millis;
   readonly helpers: Set<string>;
@@ -28,7 +27,6 @@ interface Round {
   refused: boolean;
 }
 
-/** A probe step to perform. */
 export interface ProbeStep {
   readonly target: string;
   readonly number: number;
@@ -36,7 +34,6 @@ export interface ProbeStep {
   readonly indirect: boolean;
 }
 
-/** A failed probe. */
 export interface ProbeFailure {
   readonly target: string;
   /** Whether helpers were asked. */

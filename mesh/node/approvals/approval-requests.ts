@@ -54,7 +54,6 @@ interface Asked extends ProposalOptions {
   void: string | null;
 }
 
-/** The options of a request for approval. */
 export interface ProposalOptions {
   /** A user on this node made the request, which counts as this voter's manual approval. */
   readonly person: boolean;
@@ -206,7 +205,6 @@ export class ApprovalRequests {
       : entry;
   }
 
-  /** Creates and signs a request. */
   sign(order: Order, reason: string, mesh: MeshState): RequestEntry {
     const { crypto, entropy, self } = this.#node;
     // The local log may lag, so also use the commit indexes that peers have reported.

@@ -24,7 +24,6 @@ import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import type { ApprovalRequests } from './approval-requests.ts';
 import type { Endorsements } from './endorsements.ts';
 
-/** This node's latest rollout step, as stored. */
 interface StoredStep extends Fence {
   /** Null while the step runs. */
   readonly result: OutcomeResult | null;

@@ -17,7 +17,6 @@ export interface IdentityConflict {
   readonly pairs: Set<string>;
   /** Whether this node acts on it: it was seen or verified here, or reported by a voter or by two members. */
   believed: boolean;
-  /** The record as stored. */
   kept: Uint8Array | null;
 }
 

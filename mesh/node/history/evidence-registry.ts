@@ -94,7 +94,6 @@ export class EvidenceRegistry {
     return false;
   }
 
-  /** Handles a proof from a peer. */
   #onProof(from: Peer, bytes: Uint8Array): void {
     if (!this.#intake.admits(from.text, hex(this.#node.crypto.sha256(bytes)), this.#node.now.mono)) return;
     this.#judge(bytes, from, true);

@@ -102,7 +102,6 @@ export class CallTable {
     return serving;
   }
 
-  /** Handles a caller's cancellation. */
   cancel(peer: string, wireId: number): void {
     for (const [id, serving] of this.#serving.entries()) {
       if (serving.peer === peer && serving.wireId === wireId) this.served(id);

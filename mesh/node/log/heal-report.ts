@@ -13,12 +13,10 @@ export interface Witness {
   readonly account: SplitAccount | null;
 }
 
-/** An action and the node on which it happened. */
 export interface ReportedAction extends PartitionAction {
   readonly node: string;
 }
 
-/** One side of a split. */
 export interface HealedSide {
   /** Names. */
   readonly members: readonly string[];

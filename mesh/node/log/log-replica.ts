@@ -39,7 +39,6 @@ import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import type { Welcome } from '#mesh/wire/message.ts';
 
-/** A stored log and its state. */
 export interface StoredLedger extends Pick<StoredLog, 'snapshot' | 'entries' | 'hard'> {
   readonly intact: boolean;
 }
@@ -218,7 +217,6 @@ export class LogReplica {
     for (const member of state.members()) this.#deps.members.watch(member.aid);
   }
 
-  /** The verification options and timing for this mesh's log. */
   rulesOf(mesh: Mesh): CopyOptions & { readonly timing: Timing } {
     const { crypto, options } = this.#node;
     const timing = TIMING_PROFILES[options.timing ?? mesh.genesis.timing];

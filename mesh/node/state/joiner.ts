@@ -87,7 +87,6 @@ export function decodeIntent(bytes: Uint8Array): JoinOptions | undefined {
     : undefined;
 }
 
-/** The join in progress. */
 export class Joiner {
   readonly intent: Intent;
   /** The command that awaits a reply; null once answered, and for a join resumed at start. */

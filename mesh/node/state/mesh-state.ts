@@ -59,7 +59,6 @@ export class MeshState {
     return this.#ledger;
   }
 
-  /** The mesh version. */
   get version(): number {
     return this.#ledger.version;
   }

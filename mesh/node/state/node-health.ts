@@ -16,7 +16,6 @@ export class NodeHealth {
     return this.#degraded;
   }
 
-  /** Why the mesh refuses this node. */
   get refused(): string | null {
     return this.#refused;
   }

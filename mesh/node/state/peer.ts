@@ -166,7 +166,6 @@ export class Peer {
     this.#placeForgotten = false;
   }
 
-  /** Newest checkpoint of the peer, decoded. */
   get newestPeerCheckpoint(): OpenedCheckpoint | null {
     const object = this.peerCheckpoints.at(-1);
     if (object === undefined) return null;
@@ -227,7 +226,6 @@ export class Peer {
     });
   }
 
-  /** Restores the state from a stored record. */
   restore(crypto: CryptoPort, record: PeerRecord): void {
     const verdict = record.establishment.length === 0 ? undefined : verifyEstablishment(crypto, record.establishment);
     if (verdict?.kind === 'valid') this.established = verdict.established;

@@ -240,7 +240,6 @@ export type Persist =
 /** Why an identity is set aside: this machine was a copy, or was admitted only in a history that lost. */
 export type AsideReason = 'copy' | 'dropped';
 
-/** A file of the evidence store. */
 export interface StoredEvidence {
   readonly name: string;
   readonly record: Uint8Array;

@@ -14,7 +14,6 @@ export type Liveness = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
 /** `failing`: the wanted link cannot be established, although others may reach the member. `none`: no link is wanted. */
 export type LinkState = 'open' | 'failing' | 'none';
 
-/** This node's membership state. */
 export type NodeState = 'unjoined' | 'joining' | 'lobby' | 'member' | 'contested' | 'refused';
 
 /** T0 stranger … T4 node. */
@@ -114,7 +113,6 @@ export interface ConflictView {
   readonly text: string;
 }
 
-/** A banned identity. */
 export interface BannedView {
   readonly aid: string;
   readonly fingerprint: string;

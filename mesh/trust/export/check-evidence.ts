@@ -20,7 +20,6 @@ export interface Finding {
   readonly why: string;
 }
 
-/** One party with its verified identity. */
 export interface Party {
   readonly name: 'observer' | 'peer';
   readonly part: PartyPart;

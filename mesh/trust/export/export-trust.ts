@@ -42,7 +42,6 @@ export interface TrustExportSource {
   readonly at: Millis;
 }
 
-/** The document, signed. */
 export function exportTrust(crypto: CryptoPort, source: TrustExportSource): JsonDocument {
   const { observer, peer, profile, history } = source;
   const state = foldHistory(history, profile);

@@ -62,7 +62,6 @@ export class BatchWriter {
     return this.#entries;
   }
 
-  /** Bytes collected. */
   get bytes(): number {
     return this.#entries === 0 ? 0 : this.#end;
   }

@@ -7,7 +7,6 @@ import type { Cancel, Err, Gossip, Raft, Req, Res, Sentinel } from '../message.t
 import { DIGEST_BYTES } from './handshake-payload.ts';
 import { complete, writeBinOrNil } from './positional.ts';
 
-/** Bytes of an idempotency key. */
 export const IDEMPOTENCY_KEY_BYTES = 16;
 
 /** `[id, key | nil, method, timeout, body]`. */
@@ -78,14 +77,12 @@ export function writeResHead(writer: RmpWriter, id: number): void {
   writer.int(id);
 }
 
-/** A RES read in place. */
 export interface ResInPlace {
   readonly id: number;
   readonly start: number;
   readonly end: number;
 }
 
-/** Read a RES. */
 export function readRes(reader: RmpReader): ResInPlace | undefined {
   const id = reader.arrayHead() === 2 ? reader.uint() : undefined;
   const size = id === undefined ? undefined : reader.skipBin();

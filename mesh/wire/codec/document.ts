@@ -17,7 +17,6 @@ export interface DocumentCodec<T> {
   readonly read: (map: RmpMap) => T | undefined;
 }
 
-/** Decodes bytes with a document codec. */
 export function decodeDocument<T>(form: DocumentCodec<T>, bytes: Uint8Array): Decoded<T> {
   const outcome = decodeRmp(bytes, form.mode);
   if (outcome.kind === 'refused') return malformed(form.name, `${outcome.error} at byte ${String(outcome.offset)}`);

@@ -10,7 +10,6 @@ import { SIGNATURE_BYTES, signedListOf, signedOf } from './positional.ts';
 
 /** Bytes of SHA-256 digests: identities, heads, mesh ids. */
 export const DIGEST_BYTES = 32;
-/** Bytes of a boot nonce. */
 export const NONCE_BYTES = 16;
 const INCARNATION_MAX = 0xffff_ffff;
 

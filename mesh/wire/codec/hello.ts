@@ -10,11 +10,9 @@ import { HELLO_BYTES_MAX, VERSIONS_OFFERED_MAX } from '../limits.ts';
 import type { Hello, HelloMode } from '../message.ts';
 import { type DocumentCodec, decodeDocument } from './document.ts';
 
-/** Bytes of a mesh tag. */
 export const MESH_TAG_BYTES = 8;
 /** Bytes of a token's public name. */
 export const TOKEN_ID_BYTES = 8;
-/** Bytes of a HELLO's random part. */
 export const HELLO_RANDOM_BYTES = 16;
 const VERSION_MAX = 255;
 

@@ -10,7 +10,6 @@ import type { Ckpt, Est, EstFetch, Evidence, EvidenceKind, Ping, Pong, SignedByt
 import { DIGEST_BYTES } from './handshake-payload.ts';
 import { SIGNATURE_BYTES, complete, readSigned, readSignedList, writeSigned, writeSignedList } from './positional.ts';
 
-/** Bytes of a liveness challenge. */
 export const CHALLENGE_BYTES = 16;
 
 /** Evidence kinds in the order of their numbers on the wire. */

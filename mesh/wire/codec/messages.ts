@@ -55,7 +55,6 @@ const types: Readonly<Record<Message['kind'], MessageType>> = {
   sentinel: MESSAGE_TYPE.SENTINEL,
 };
 
-/** The type byte of a message. */
 export function typeOf(message: Message): MessageType {
   return types[message.kind];
 }

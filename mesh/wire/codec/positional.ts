@@ -35,7 +35,6 @@ export function readSigned(reader: RmpReader): SignedBytes | undefined {
   return body === undefined || sig === undefined ? undefined : { body, sig };
 }
 
-/** Reads a list of signed objects. */
 export function readSignedList(reader: RmpReader, countMax: number): readonly SignedBytes[] | undefined {
   const count = reader.arrayHead();
   if (count === undefined || count > countMax) return undefined;
@@ -48,7 +47,6 @@ export function readSignedList(reader: RmpReader, countMax: number): readonly Si
   return list;
 }
 
-/** Writes a list of signed objects. */
 export function writeSignedList(writer: RmpWriter, list: readonly SignedBytes[]): void {
   writer.arrayHead(list.length);
   for (const item of list) writeSigned(writer, item);
@@ -68,7 +66,6 @@ export function signedListOf(value: RmpValue | undefined, countMax: number): rea
   return items?.every((item) => item !== undefined) === true ? items : undefined;
 }
 
-/** A decoded value as a refusal code. */
 export function refusalCodeOf(value: RmpValue | undefined): RefusalCode | undefined {
   const code = strOf(value);
   return code !== undefined && isRefusalCode(code) ? code : undefined;

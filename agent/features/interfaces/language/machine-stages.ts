@@ -263,7 +263,6 @@ function withoutNow(words: readonly Word[]): readonly Word[] {
   return trim(words.slice(0, findWords(words, NOW)?.from));
 }
 
-/** Whether these words begin like an order. */
 export function beginsOrder(words: readonly Word[], lexicon: Lexicon): boolean {
   const [first = '', second = ''] = words.slice(0, 2).map(({ text }) => text);
   if (!ORDER_VERBS.has(first) || lexicon.isName(first)) return false;

@@ -25,7 +25,6 @@ export interface Orderable {
   readonly isErrand?: true;
 }
 
-/** Its risk class. */
 export function riskOf({ operation }: Orderable): Risk {
   return operationOf(operation ?? '')?.risk ?? 'none';
 }

@@ -10,7 +10,6 @@ export interface ActRequest {
   readonly unattended?: boolean | undefined;
 }
 
-/** One target node. */
 export interface ActTarget {
   readonly aid: string;
   readonly name: string;

@@ -51,7 +51,6 @@ export function dependenciesOf(step: Step): readonly string[] {
   ];
 }
 
-/** The steps whose output it reads. */
 export function outputsUsedBy(step: Step): readonly string[] {
   const used = templatesOf(step).flatMap(([path, text]) => referencesIn(path, text));
   return [

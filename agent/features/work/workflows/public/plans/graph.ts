@@ -92,7 +92,6 @@ export function callWords({ method, input }: Extract<Step, { readonly kind: 'cal
   return `${method.replace('.', ' ')}${values.length === 0 ? '' : ` (${values.join(', ')})`}`;
 }
 
-/** The step of this kind. */
 export function stepOf<Kind extends Step['kind']>(
   graph: Graph,
   kind: Kind,
