@@ -1,5 +1,5 @@
 import { describe, test } from 'vitest';
-import { claims } from './conformance.ts';
+import { claims } from '#test/conformance/transport.ts';
 import { createMemoryNetwork } from './memory.ts';
 import { createTcpTransport } from './tcp.ts';
 

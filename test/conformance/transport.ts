@@ -1,10 +1,10 @@
 /**
- * The conformance claims for transports, which `conformance.test.ts` runs against each implementation. They use only the interface, and wait for conditions
+ * The conformance claims for transports, which `mesh/transport/conformance.test.ts` runs against each implementation. They use only the interface, and wait for conditions
  * instead of timeouts.
  */
 import { concat, utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { Address, CloseReason, Connection, Listener, Transport } from './transport.ts';
+import type { Address, CloseReason, Connection, Listener, Transport } from '#mesh/transport/transport.ts';
 
 /** One implementation under examination. */
 export interface Subject {
