@@ -61,6 +61,8 @@ async function inspect(name) {
   if (process.env.SCREENSHOTS)
     await page.screenshot({
       path: join(process.env.SCREENSHOTS, `${name}.png`),
+      // Hiding it needs a style that the page's policy refuses.
+      caret: 'initial',
       fullPage: (await dialog().count()) === 0,
     });
   const messages = await page.locator('.notice p, .empty, .preview, .note').allInnerTexts();

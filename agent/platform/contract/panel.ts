@@ -106,6 +106,8 @@ export interface ActionContext {
   readonly progress: (text: string) => void;
   /** Signs a high-risk request, if the person is an admin. By default it must stem from the action's own call. */
   readonly sign: (request: string, origin?: { readonly method: string; readonly input: unknown }) => Promise<void>;
+  /** A session token, with which the node of this identity acts in the person's name. */
+  readonly tokenFor: (node: string) => Promise<string | undefined>;
   /** Calls a high-risk method, signs its requests and waits for them. Throws unless they are done in time. */
   readonly callApproved: ApiCaller['call'];
 }

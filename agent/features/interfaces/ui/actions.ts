@@ -31,7 +31,8 @@ export async function perform(
     const sign: ActionContext['sign'] = (request, origin = { method, input: action.input }) =>
       session.confirm(request, origin, browser);
     const callApproved = approvingCaller(session, browser);
-    return action.run({ api: session.client, values, plan, progress: browser.progress, sign, callApproved });
+    const tokenFor: ActionContext['tokenFor'] = (node) => session.tokenFor(node, browser);
+    return action.run({ api: session.client, values, plan, progress: browser.progress, sign, callApproved, tokenFor });
   }
   if (action.method === 'answer') {
     const { request = '', approves = false } = action.input;
@@ -44,7 +45,9 @@ export async function perform(
   const request = (result as { readonly request?: unknown } | null)?.request;
   if (typeof request !== 'string') return { message: action.done ?? `${label}: done.` };
   await session.confirm(request, { method, input }, browser);
-  return awaitRequest(session, request, action.done ?? `${label}: done.`);
+  // An operation such as formatting a disk ends soon, and the next step needs it.
+  const runningMsMax = method === 'approvals.request' ? UI_LIMITS.stepMsMax : undefined;
+  return awaitRequest(session, request, action.done ?? `${label}: done.`, runningMsMax);
 }
 
 export function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {

@@ -24,7 +24,7 @@ import type { Challenge, Hello } from './panels/protocol.ts';
 import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
 import { Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
-import { forPage } from './wording.ts';
+import { forPage } from './panels/wording.ts';
 import { addDevice, freeName } from './public/pairing.ts';
 
 export interface Logins {

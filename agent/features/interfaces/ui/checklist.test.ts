@@ -64,7 +64,7 @@ test("no backup is offered on the data's own disk, and a restore erases no disk"
   const results = { status: { nodes: [{ self: true }] }, 'disks.list': { node: 'a', path: '/mnt/a', disks } };
   const fake = { call: async (method) => results[method] };
   const [{ choices }] = await targetFields(fake, false);
-  expect(choices.map(({ label }) => label)).toEqual(['spare on a', 'S3 storage']);
+  expect(choices.map(({ label }) => label)).toEqual(['Disk spare on a', 'S3 storage']);
   expect(await backupDiskActions(fake, false)).toMatchObject([{ confirm: expect.stringContaining('erase every') }]);
   expect(await backupDiskActions(fake, true)).toEqual([]);
 });

@@ -1,6 +1,7 @@
 /** `robonet ui`'s connection to the mesh: the same one that the operator's commands use. */
 import type { AgentClient, SentCall } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { sessionSource } from '#agent/cli/session.ts';
 import { answerRequest } from '#agent/features/cluster/approvals/public/answer-command.ts';
 import { signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
@@ -100,6 +101,10 @@ export class CommandSession implements Session {
 
   async confirm(request: string, origin: SentCall): Promise<void> {
     await signIfAdmin({ ...this.#client, originOf: () => origin }, request, this.context);
+  }
+
+  tokenFor(node: string): Promise<string | undefined> {
+    return sessionSource(this.context.env)(() => Promise.resolve(node));
   }
 
   /** An admin signs, and a voter without a key votes; `robonet approve` decides which applies. */

@@ -3,6 +3,7 @@ import type { SentCall } from '#agent/api/client.ts';
 import { compareOrder } from '#agent/features/cluster/approvals/public/intent.ts';
 import { sign } from '#agent/features/cluster/approvals/public/signing.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
+import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal, Role } from '#agent/platform/contract/principal.ts';
@@ -48,6 +49,11 @@ export class DeviceSession implements Session {
   async confirm(request: string, origin: SentCall, browser: Browser): Promise<void> {
     if (this.#device().role !== 'admin') return;
     await this.#endorse('confirm', request, browser, (order) => compareOrder(order, origin) !== 'different');
+  }
+
+  tokenFor(node: string, browser: Browser): Promise<string> {
+    const signer = { publicKey: parsePublicKey(this.#key), sign: browser.sign };
+    return signSession(signer, node, Math.round(this.#platform.clock.wall()) + SESSION_MS);
   }
 
   answer({ request, approves }: Decision, browser: Browser): Promise<void> {

@@ -74,6 +74,9 @@ export class Pages {
     const blocks = await this.#session.whileReachable(
       this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]),
     );
+    // Without apps, the start page has the checklist, which shows these itself.
+    const hasNoApps = blocks.some((block) => block.kind === 'cards' && block.cards.length === 0);
+    const hidden = hasNoApps ? ['ALERT_RECEIVER_MISSING', 'DISK_UNUSED'] : [];
     const { mesh, self, problems } = snapshot.status;
     return {
       mesh: mesh?.name ?? 'No mesh',
@@ -91,7 +94,7 @@ export class Pages {
         id: [code, nodes, text.replace(/\b\d[\d.]* ?\w*/g, '')].join(),
         text,
       })),
-      blocks: [...problemBlocks(this.#session.client, route, snapshot), ...blocks].map((block) =>
+      blocks: [...problemBlocks(this.#session.client, route, snapshot, hidden), ...blocks].map((block) =>
         this.#withButtons(block),
       ),
     };
@@ -222,10 +225,12 @@ function buttonOf(action: Action): Button {
 }
 
 /** The start page shows the problems, also when its panel fails. Backups repeats its own, such as an overdue run. */
-function problemBlocks(api: ApiCaller, { panel, item }: Route, { status }: Snapshot): readonly PageBlock<Action>[] {
+function problemBlocks(api: ApiCaller, { panel, item }: Route, { status }: Snapshot, hidden?: string[]): Blocks {
   if (panel === 'backups') {
     const problems = status.problems.filter(({ code }) => /^(?:BACKUP|RESTORE)_/.test(code));
     return [{ kind: 'notices', notices: problems.map((problem) => noticeOf(api, problem)) }];
   }
-  return panel === START_PANEL && item === undefined ? [{ kind: 'notices', notices: problemNotices(api, status) }] : [];
+  return panel === START_PANEL && item === undefined
+    ? [{ kind: 'notices', notices: problemNotices(api, status, hidden) }]
+    : [];
 }

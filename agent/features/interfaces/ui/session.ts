@@ -20,6 +20,7 @@ export interface Session {
   status(): Promise<StatusAnswer>;
   /** Signs the request if the person is an admin, and it is what `origin` asked for. */
   confirm(request: string, origin: SentCall, browser: Browser): Promise<void>;
+  tokenFor(node: string, browser: Browser): Promise<string | undefined>;
   answer(decision: Decision, browser: Browser): Promise<void>;
   /** Records what was done from the page. */
   record(text: string): void;

@@ -9,6 +9,8 @@ import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary
 import { errors } from './storage/errors.ts';
 
 const RECONNECT_MS = 2 * MINUTE;
+/** The restore is gone, a request was not the planned one, or the browser that signs has left. */
+const FINAL_ERRORS = ['RN-BACKUP-011', 'RN-MESH-134', 'RN-UI-002'];
 
 export interface Follower {
   readonly show: (kind: 'line' | 'note' | 'progress', text: string) => void;
@@ -72,10 +74,10 @@ export async function runRestore(
       );
       failedSince = undefined;
     } catch (error) {
-      if (!isFault(error) || isFault(error, 'RN-BACKUP-011') || isFault(error, 'RN-MESH-134')) throw error;
+      if (!isFault(error) || FINAL_ERRORS.includes(error.code)) throw error;
       const now = systemClock.mono();
       if (failedSince === undefined || now - startedAt > MINUTE) failedSince = now;
-      const { exit, message } = error as Fault;
+      const { exit, message } = error;
       if (signal.aborted || exit === EXIT.notPermitted || now - failedSince > RECONNECT_MS)
         throw new Fault(signal.aborted ? 'RN-CLI-003' : errors['RN-BACKUP-011'], message, {
           effect: 'The restore goes on while its node runs.',

@@ -60,12 +60,12 @@ function previewOf({ formatDate }: PanelRequest, summary: RestoreSummary, app: s
   };
 }
 
-async function run({ api, plan = '', progress, sign }: ActionContext): Promise<ActionResult> {
+async function run({ api, plan = '', progress, sign, tokenFor }: ActionContext): Promise<ActionResult> {
   const [node = '', id = ''] = plan.split(' ');
   const { failed } = await runRestore(api, { node, id }, await summaryOf(api, { node, id }), {
     show: (_, text) => progress(`Keep this page open. ${text}`),
     sign,
-    session: () => Promise.resolve(undefined),
+    session: () => tokenFor(node),
     signal: new AbortController().signal,
   });
   if (failed.length === 0) return { message: 'The restore is complete.', link: { panel: 'apps' } };

@@ -16,7 +16,7 @@ export async function targetFields(api: ApiCaller, isRestore: boolean): Promise<
       const folder = usableOn(disk)?.mountedAt;
       const role = roleOf(report, disk);
       if (folder == null || role === 'system' || (role === 'data' && !isRestore)) return [];
-      return { value: `disk ${report.node} ${folder}`, label: `${disk.name} on ${report.node}` };
+      return { value: `disk ${report.node} ${folder}`, label: `Disk ${disk.name} on ${report.node}` };
     }),
   );
   const choices = [

@@ -20,7 +20,7 @@ export const panels: readonly Panel[] = [
             .filter((disk) => roleOf(report, disk) === 'unused')
             .map((disk) => ({
               ...useDiskAction(api, report.node, requestFor(disk, false)),
-              label: `Keep the data of ${report.node} on ${disk.name}`,
+              label: `Keep the data of ${report.node} on the disk ${disk.name}`,
             })),
         );
       return [

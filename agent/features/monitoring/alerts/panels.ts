@@ -25,7 +25,7 @@ async function load({ api }: PanelRequest): Promise<readonly Block[]> {
     input: {},
     fields: [
       { name: 'kind', label: 'Service', choices: SERVICES.map((label) => ({ value: label.toLowerCase(), label })) },
-      { name: 'url', label: 'Address', hint: 'Such as https://ntfy.sh/a-long-topic, which the ntfy app follows.' },
+      { name: 'url', label: 'Address', hint: 'Such as https://ntfy.sh/a-long-topic. Every node can read it.' },
     ],
     async run(context) {
       const { kind = '', url = '' } = context.values;

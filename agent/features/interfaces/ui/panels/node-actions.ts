@@ -66,7 +66,7 @@ export function takeOverAction(api: ApiCaller, node: string): Action {
       ],
       async apply() {
         const down = (await plan.apply()).skipped.map(({ service }) => ` ${service} stays down.`);
-        return { message: `The mesh goes on without ${node}.${down.join('')}` };
+        return { message: `The mesh goes on without ${node}.${down.join('')}`, tone: down[0] ? 'warning' : 'good' };
       },
     };
   });

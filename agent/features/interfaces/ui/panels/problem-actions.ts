@@ -10,20 +10,23 @@ import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
-/** `names` are the text fields of the remedy's input. */
-type Button = (names: Readonly<Record<string, string>>, input: Remedy['input'], api: ApiCaller) => Action | undefined;
+/** `names` are the text fields of the remedy's input. By default the button calls the remedy's method. */
+type Button<Method extends keyof Api> = (
+  names: Readonly<Record<string, string>>,
+  input: Remedy['input'],
+  api: ApiCaller,
+) => Omit<Action<Method>, 'method'> | Action | undefined;
 
 const reboot = z.object({ action: z.literal('reboot'), on: z.tuple([z.string().min(1)]) });
 const start = z.object({ kind: z.literal('start') });
 const placement = z.object({ kind: z.literal('place'), node: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
-const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
-  'alerts.acknowledge': ({ alert = '' }) => ({ label: 'Acknowledge', method: 'alerts.acknowledge', input: { alert } }),
-  'alerts.unsilence': ({ id = '' }) => ({ label: 'End the silence', method: 'alerts.unsilence', input: { id } }),
+const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
+  'alerts.acknowledge': ({ alert = '' }) => ({ label: 'Acknowledge', input: { alert } }),
+  'alerts.unsilence': ({ id = '' }) => ({ label: 'End the silence', input: { id } }),
   'status.accept': ({ code = '' }) => ({
     label: 'Accept',
-    method: 'status.accept',
     input: { code },
     done: 'That risk is no longer reported.',
     confirm: `Accept the risk "${code.toLowerCase().replaceAll('_', ' ')}", and stop reporting it?`,
@@ -33,14 +36,12 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     const confirm = `Stop reporting the lost changes of ${[volume, ...more].join(', ')}?`;
     return {
       label: more.length > 0 ? 'Dismiss all' : 'Dismiss',
-      method: 'volumes.dismiss',
       input: { volume, more },
       confirm,
     };
   },
   'volumes.move': ({ volume = '', to = '' }, { acceptLoss }) => ({
     label: `Use the copy on ${to}`,
-    method: 'volumes.move',
     input: { volume, to, acceptLoss: acceptLoss === true },
     confirm: `Run ${volume} on ${to}${acceptLoss === true ? ', without any changes that its copy lacks' : ''}?`,
     danger: acceptLoss === true,
@@ -48,14 +49,12 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   'volumes.take-over-from': ({ node = '' }, _, api) => takeOverAction(api, node),
   'volumes.delete-file': ({ volume = '', path = '' }) => ({
     label: 'Delete the file',
-    method: 'volumes.delete-file',
     input: { volume, path },
     confirm: `Delete ${path} from ${volume}? If snapshots hold its space, freeing that is offered next.`,
     danger: true,
   }),
   'volumes.prune': ({ volume = '' }, _, api) => ({
     label: 'Free the space',
-    method: 'volumes.prune',
     input: { volume },
     danger: true,
     async preview() {
@@ -67,64 +66,54 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   }),
   'volumes.set-limit': ({ volume = '' }, { bytes }) => ({
     label: 'Change the limit',
-    method: 'volumes.set-limit',
     input: { volume, bytes: Number(bytes) },
     confirm: `Set the limit of ${volume} to ${formatBytes(Number(bytes))}?`,
   }),
   'volumes.recover': ({ on = '' }) => ({
     label: 'Recover',
-    method: 'volumes.recover',
     input: { on },
     confirm: `Copy the volumes that the mesh lacks from the old folder on ${on}?`,
   }),
   'backups.run': ({ path = '', node }) => ({
     label: 'Back up now',
-    method: 'backups.run',
     input: { path, node },
     confirm: `Run the backup to ${path}?`,
     done: 'The backup has started.',
   }),
   'backups.forget': ({ path = '', node }) => ({
     label: 'End this backup',
-    method: 'backups.forget',
     input: { path, node },
     confirm: `End the backups to ${path}? Its files stay.`,
     danger: true,
   }),
   'backups.cancel-restore': ({ id = '' }) => ({
     label: 'End this restore',
-    method: 'backups.cancel-restore',
     input: { id },
     confirm: 'End this restore? What it has restored stays.',
   }),
   'backups.record-restore': ({ from = '' }) => ({
     label: 'Dismiss',
-    method: 'backups.record-restore',
     input: { from, isSuccessor: false, isFinished: true, missing: [], more: 0 },
     confirm: 'Do without what the restore has left out?',
   }),
   'backups.restore-app': ({ name = '' }) => ({
     label: 'Restore the backup',
-    method: 'backups.restore-app',
     input: { name },
     confirm: `Return the data of ${name} to its newest backup?`,
     danger: true,
   }),
   'services.restart': ({ name = '' }) => ({
     label: 'Restart',
-    method: 'services.restart',
     input: { name },
     confirm: `Restart ${name}?`,
   }),
   'services.rollback': ({ name = '' }) => ({
     label: 'Roll back',
-    method: 'services.rollback',
     input: { name },
     confirm: `Return ${name} to its previous version?`,
   }),
   'services.spread': () => ({
     label: 'Spread the apps',
-    method: 'services.spread',
     input: {},
     confirm: 'Move apps to the less loaded nodes? Each one that moves restarts.',
     async run({ api }) {
@@ -140,7 +129,6 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   },
   'ingress.set-https': () => ({
     label: 'Renew the certificate',
-    method: 'ingress.set-https',
     input: {},
     confirm: "Replace the certificate of the mesh's domain, and its key?",
     async run({ api, callApproved }) {
@@ -153,19 +141,16 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   }),
   'services.dismiss': ({ name = '', node = '' }) => ({
     label: 'Dismiss',
-    method: 'services.dismiss',
     input: { name, node },
     confirm: `Stop reporting the data that ${name} left on ${node}?`,
   }),
   'state.dismiss': ({ node = '' }) => ({
     label: 'Dismiss',
-    method: 'state.dismiss',
     input: { node },
     confirm: `Stop reporting the lost state of ${node}?`,
   }),
   drain: ({ node = '' }) => ({
     label: 'Return to service',
-    method: 'drain',
     input: { node, isOver: true },
     confirm: `Let ${node} take work again?`,
   }),
@@ -173,7 +158,7 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
     const node = reboot.safeParse(input).data?.on[0];
     if (node === undefined) return undefined;
     const confirm = `Reboot ${node}? Its apps and tasks are interrupted.`;
-    return { label: `Reboot ${node}`, method: 'act', input: { action: 'reboot', words: [], on: [node] }, confirm };
+    return { label: `Reboot ${node}`, input: { action: 'reboot', words: [], on: [node] }, confirm };
   },
   'approvals.request': (_, input, api) => {
     const { data } = preparation.safeParse(input);
@@ -182,7 +167,6 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   forget: ({ node = '' }, _, api) => forgetAction(api, node),
   'autoupdate.schedule-nodes': () => ({
     label: 'Update now',
-    method: 'autoupdate.schedule-nodes',
     input: {},
     confirm: "Update the nodes' packages now, one node at a time? They reboot if their schedule allows that.",
     async run({ api, callApproved }) {
@@ -194,7 +178,6 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   'access.verify': ({ node = '' }) => confirmAction(node),
   'workflows.adopt': ({ name = '' }) => ({
     label: 'Take over',
-    method: 'workflows.adopt',
     input: { name },
     confirm: `Run the workflow ${name} with your rights? Read it first.`,
   }),
@@ -203,21 +186,18 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
   's3.remove-key': ({ name = '' }) => removal('s3.remove-key', name, 'S3 key'),
   'forge.remove': ({ name = '', node = '' }) => ({
     label: 'Remove',
-    method: 'forge.remove',
     input: { name, node },
     confirm: `Remove the model server ${name} on ${node}?`,
     danger: true,
   }),
   'pools.undeploy': ({ pool = '' }) => ({
     label: 'Remove the workers',
-    method: 'pools.undeploy',
     input: { pool },
     confirm: `Remove the workers of pool ${pool}? Its jobs stay.`,
     danger: true,
   }),
   'sentinel.release': ({ node = '' }) => ({
     label: 'Release',
-    method: 'sentinel.release',
     input: { node },
     confirm: `End Sentinel's warnings and restrictions for ${node}, on all nodes? Find their cause first.`,
     danger: true,
@@ -227,38 +207,32 @@ const BUTTONS: Readonly<Partial<Record<keyof Api, Button>>> = {
       ? restoreAction(api, restore)
       : {
           label: 'Roll back',
-          method: 'config.change',
           input: { rollBackTo: Number(rollBackTo) },
           confirm: `Return all settings to version ${Number(rollBackTo)}?`,
         },
   'alerts.adopt': () => ({
     label: 'Take over',
-    method: 'alerts.adopt',
     input: {},
     confirm: 'Send alerts to the present receivers with your rights? Check the receivers first.',
   }),
   'plugins.resume': ({ name = '' }) => ({
     label: 'Resume',
-    method: 'plugins.resume',
     input: { name },
     confirm: `Start the plugin ${name} again, with your rights?`,
   }),
-  'schedule-dismiss': ({ schedule = '' }) => ({ label: 'Dismiss', method: 'schedule-dismiss', input: { schedule } }),
+  'schedule-dismiss': ({ schedule = '' }) => ({ label: 'Dismiss', input: { schedule } }),
   'revoke-invitation': ({ tokenId = '' }) => ({
     label: 'Revoke',
-    method: 'revoke-invitation',
     input: { tokenId },
     confirm: `Revoke the invitation ${tokenId}?`,
   }),
   'images.prune': () => ({
     label: 'Remove unused images',
-    method: 'images.prune',
     input: {},
     confirm: 'Remove the images that no app uses?',
   }),
   'objects.scrub': () => ({
     label: 'Check the files',
-    method: 'objects.scrub',
     input: {},
     async run({ api }) {
       const report = (await Array.fromAsync(api.stream('objects.scrub', {}))).at(-1);
@@ -324,5 +298,5 @@ export function actionsFor(api: ApiCaller, { method, input, node, role, assumesO
     typeof value === 'string' ? [[key, value] as const] : [],
   );
   const action = node === null ? button?.(Object.fromEntries(names), input, api) : undefined;
-  return action === undefined ? [] : [action];
+  return action === undefined ? [] : [{ method, ...action } as Action];
 }

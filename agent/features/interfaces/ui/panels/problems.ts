@@ -8,7 +8,7 @@ import {
 } from '#agent/features/cluster/status/public/verdict.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
-import { namesFlag } from '../wording.ts';
+import { namesFlag } from './wording.ts';
 import { actionsFor } from './problem-actions.ts';
 import { SEVERITY_TONES } from './shared.ts';
 
@@ -61,7 +61,7 @@ export function noticeOf(api: ApiCaller, { severity, text, next, remedies = [] }
     if (remedy.method === 'services.logs') advice = advice.replace(command, 'its log');
     return buttons;
   });
-  advice = advice.replaceAll('Run “', 'Choose “').replaceAll('run “', 'choose “');
+  advice = advice.replaceAll('Run “', 'Choose “').replace(/(?:run|accept \w+ with) “/g, 'choose “');
   if (namesFlag(advice)) advice += ' In a terminal, `robonet status` names further steps.';
   return { tone: SEVERITY_TONES[severity], text, next: advice, actions };
 }

@@ -45,7 +45,7 @@ export async function backupDiskActions(api: ApiCaller, isForRestore: boolean): 
       const erases = usableOn(disk) === undefined;
       if (roleOf(report, disk) !== 'unused' || (erases && isForRestore)) return [];
       const input = requestFor(disk, false);
-      const title = `${disk.name} on ${report.node}`;
+      const title = `the disk ${disk.name} on ${report.node}`;
       return {
         label: isForRestore ? `Open ${title}` : `${erases ? 'Erase' : 'Use'} ${title} for backups`,
         submit: erases ? 'Erase' : 'Use it',

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
-import { noticeOf } from './panels/problems.ts';
+import { noticeOf } from './problems.ts';
 import { forPage } from './wording.ts';
 
 const reword = (response) => forPage(response, new Set(['disks.report']));
