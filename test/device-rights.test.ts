@@ -112,9 +112,10 @@ describe.each([1, 2, 3])('with %i voters', (voters) => {
     expect(JSON.stringify(await phone.api.call('services.list', { name }))).toContain('welcome');
   });
 
-  test('adding or dropping a grant waits for an admin', async () => {
+  test('adding a grant, or changing an app that has one, waits for an admin', async () => {
     for (const [service, spec] of [
       ['new', GRANTED],
+      ['granted', { ...GRANTED, failover: 'manual' }],
       ['granted', { ...GRANTED, grant: undefined }],
     ]) {
       await phone.api.call('services.deploy', { name: service, target: { kind: 'spec', spec } });
@@ -151,6 +152,7 @@ test('a reserved app is closed to managers, also at the voters', async () => {
     ['services.restart-container', { name, container: 'web' }],
     ['volumes.restore', { volume: `${name}/data`, at: 1 }],
     ['backups.restore-app', { name }],
+    ['backups.restore-app', { name: `${name}@a` }],
   ])
     await expect(phone.api.call(method, input), method).rejects.toThrow('an admin has reserved');
   const { streams } = mesh.agents[1].platform('services').as(await phone.signedOn(1));

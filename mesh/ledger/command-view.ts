@@ -115,6 +115,10 @@ export function commandView(ledger: Ledger, state: RequestState, live?: LiveFact
   };
 }
 
+/** `what` without its details. */
+export const summaryOf = ({ effects, what }: CommandView): string =>
+  effects?.flatMap(({ text, isDetail }) => (isDetail === true ? [] : text)).join('; ') ?? what;
+
 /** The log records an expiry only with its next entry, which never comes without a quorum. */
 export function phaseAt({ phase }: RequestState, openMs: Millis): Phase {
   return phase === 'open' && openMs > APPROVAL_LIMITS.validityMs ? 'expired' : phase;

@@ -40,7 +40,7 @@ export function deviceOf({ store }: Pick<Platform, 'store'>, key: string | undef
 
 /** Whether an admin has closed the app to managers. */
 export function isReserved({ store }: Pick<Platform, 'store'>, service: string): boolean {
-  return store.raw.local.get(`ui/approved/reserved/${service}`) !== undefined;
+  return store.raw.local.get(`ui/approved/reserved/${service.replace(/@.*/, '')}`) !== undefined;
 }
 
 export function checkReservation(platform: Pick<Platform, 'store'>, service: string, by: Principal): void {

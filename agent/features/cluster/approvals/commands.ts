@@ -4,20 +4,11 @@ import { agentSilent, machineFailed, notApproved, reasonOption } from '#agent/cl
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
-import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { contextCommand } from './context-commands.ts';
 import { operatorCommand } from './operator-commands.ts';
 
 const tooFew = [EXIT.tryAgain, 'too few voters are reachable'] as const;
-
-/** A number of approvals, or `default`. */
-function parseQuorum(text: string): Parsed<number | null> {
-  if (text === 'default') return parsed(null);
-  return /^\d{1,3}$/.test(text)
-    ? parsed(Number(text))
-    : problem(`'${text}' is neither a number of voters nor "default"`);
-}
 
 const accept: VerbSpec = {
   name: 'accept',
@@ -100,8 +91,7 @@ export const commands: readonly CommandGroup[] = [
               ['robonet policy quorum decisions 4', 'four voters must store each log entry before it commits'],
             ],
             exits: [agentSilent, notApproved, tooFew, [EXIT.usage, 'no such command']],
-            run: async (invocation, context) =>
-              (await import('./policy-command.ts')).setQuorum(invocation, context, parseQuorum),
+            run: async (invocation, context) => (await import('./policy-command.ts')).setQuorum(invocation, context),
           },
           {
             name: 'admission',

@@ -4,7 +4,6 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import type { Parsed } from '#core/terminal/parsed.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
@@ -33,14 +32,12 @@ export async function showPolicy(invocation: Invocation, { output, signal }: Ver
   return undefined;
 }
 
-export async function setQuorum(
-  invocation: Invocation,
-  context: VerbContext,
-  parse: (text: string) => Parsed<number | null>,
-): Promise<undefined> {
+export async function setQuorum(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const typed = invocation.argument(0) ?? '';
-  const count = parse(invocation.argument(1) ?? '');
-  if (count.kind === 'problem') throw new Fault('RN-CLI-001', count.problem);
+  const client = clientFor(invocation);
+  const count = invocation.argument(1) ?? '';
+  if (!/^(?:\d{1,3}|default)$/.test(count))
+    throw new Fault('RN-CLI-001', `'${count}' is neither a number of voters nor "default"`);
   const command = commandNameOf(typed);
   if (command === undefined) {
     const suggestion = nearest(typed, [
@@ -53,7 +50,7 @@ export async function setQuorum(
       `unknown command or class '${printable(typed)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
     );
   }
-  const quorum = count.value;
+  const quorum = count === 'default' ? null : Number(count);
   const words = quorum === null ? 'the default number of voters' : `${String(quorum)} voters`;
   const what =
     command === ADMIN_QUORUM
@@ -62,13 +59,7 @@ export async function setQuorum(
         ? `every decision needs the agreement of ${words}`
         : `${command} needs the approval of ${words}`;
   if (invocation.flag('dryRun'))
-    return dryRun(
-      clientFor(invocation),
-      { kind: 'set-quorum', command, quorum },
-      context,
-      `change the policy: ${what}`,
-    );
-  const client = clientFor(invocation);
+    return dryRun(client, { kind: 'set-quorum', command, quorum }, context, `change the policy: ${what}`);
   await approved(client, await client.call('set-quorum', { command, quorum }), context);
   context.output.document('policy-set', { what: 'quorum', command, quorum });
   context.output.line(`From now on ${what}.`);
@@ -76,17 +67,12 @@ export async function setQuorum(
 }
 
 export async function setAdmission(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
   const admission = ADMISSION_MODES.find((mode) => mode === invocation.argument(0));
   if (admission === undefined)
     throw new Fault('RN-CLI-001', `'${invocation.argument(0) ?? ''}' is not one of ${ADMISSION_MODES.join(', ')}`);
   if (invocation.flag('dryRun'))
-    return dryRun(
-      clientFor(invocation),
-      { kind: 'set-admission', admission },
-      context,
-      `set admission to ${admission}`,
-    );
-  const client = clientFor(invocation);
+    return dryRun(client, { kind: 'set-admission', admission }, context, `set admission to ${admission}`);
   await approved(client, await client.call('set-admission', { admission }), context);
   context.output.document('policy-set', { what: 'admission', admission });
   context.output.line(`Admission is now ${admission}.`);

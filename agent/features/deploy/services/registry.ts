@@ -124,8 +124,8 @@ export class Registry {
       if (!dryRun) await this.#noteUnchanged(request, spec, revision, by);
       return { applied: { change: 'unchanged', diff, version, needsApproval: false, request: null }, spec, effects };
     }
-    // Dropping a grant would otherwise give a manager the app's data.
-    const exceedsManager = by.isManager === true && isNewVersion && !permissions.isOpenToManagers(name);
+    const onlyScales = !isNewVersion && diffOf({ ...before, replicas: spec.replicas }, spec).length === 0;
+    const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
     const needsApproval = needsGrant || exceedsManager || (delegated === undefined && permissions.isClosedTo(name, by));
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0

@@ -75,7 +75,8 @@ export async function awaitRequest(
     const view = await client.call('request', { request });
     if (view.phase === 'done') return { message: done };
     if (!isPending(view)) throw new Fault('RN-MESH-072', failureWords(view));
-    if (waitedMs >= (view.phase === 'open' ? UI_LIMITS.requestMsMax : runningMsMax)) {
+    const needsPerson = view.phase === 'open' && (view.operators.length === 0 || view.asksHere !== null);
+    if (waitedMs >= (needsPerson ? UI_LIMITS.requestMsMax : runningMsMax)) {
       const state = view.phase === 'open' ? 'waits for approval' : 'is running';
       return { message: `Request ${shortId(view)} ${state}. Follow it under Approvals.`, tone: 'active' };
     }

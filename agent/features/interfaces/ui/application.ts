@@ -25,7 +25,7 @@ import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
 import { Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
 import { forPage } from './panels/wording.ts';
-import { addDevice, freeName } from './public/pairing.ts';
+import { addDevice, freeName } from './pairing.ts';
 
 export interface Logins {
   sessionOf(headers: IncomingHttpHeaders): Session | undefined;

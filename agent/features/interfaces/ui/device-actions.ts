@@ -12,7 +12,7 @@ import { parsePublicKey } from '#mesh/driver/operator-key.ts';
 import { lettersOf, RECOVERY_LETTERS } from './codes.ts';
 import { DEVICE_ROLES, RIGHTS, roleNamed } from './device-roles.ts';
 import { errors } from './errors.ts';
-import * as pairing from './public/pairing.ts';
+import * as pairing from './pairing.ts';
 
 const TIMELINE_LINES = 1_000;
 
@@ -62,7 +62,11 @@ export function recoveryCodeAction(api: ApiCaller): Action {
     input: {},
     async preview() {
       const code = pairing.newCode(RECOVERY_LETTERS);
-      return { id: code, code, steps: [pairing.recoveryAdvice(await pairing.pageAddress(api))] };
+      return {
+        id: code,
+        code,
+        steps: [pairing.recoveryAdvice(await pairing.pageAddress(api)), 'It works once you confirm.'],
+      };
     },
     async run({ plan: code = '', callApproved }) {
       if (lettersOf(code).length !== RECOVERY_LETTERS) throw new Fault(errors['RN-UI-002'], 'no code was shown');

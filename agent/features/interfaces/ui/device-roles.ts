@@ -33,7 +33,7 @@ const MANAGER_METHODS: readonly (keyof Api)[] = [
 export const DEVICE_METHODS: Readonly<Record<DeviceRole, readonly (keyof Api)[]>> = {
   viewer: [],
   manager: MANAGER_METHODS,
-  admin: ['repair-quorum', 'follow-log'],
+  admin: ['repair-quorum'],
 };
 
 export const RIGHTS: Readonly<Record<DeviceRole, string>> = {

@@ -4,7 +4,7 @@ import type { Action, Row } from '#agent/platform/contract/panel.ts';
 import { pairAction, recoveryCodeAction, revokeAction } from './device-actions.ts';
 import { RIGHTS } from './device-roles.ts';
 import { type CorePanel, time } from './panels/shared.ts';
-import { stateOf } from './public/pairing.ts';
+import { stateOf } from './pairing.ts';
 
 const addComputer: Action = {
   label: 'Add a computer',

@@ -19,7 +19,7 @@ import { UI_LIMITS } from './limits.ts';
 import { createKey, keyOfCode, loginHeaders, offerOf } from './page/device.ts';
 import { problemNotices } from './panels/problems.ts';
 import { formatCode, lettersOf } from './codes.ts';
-import { pageAddress, pairingSteps, recoveryKeyOf } from './public/pairing.ts';
+import { pageAddress, pairingSteps, recoveryKeyOf } from './pairing.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
 let mesh, attic, server, origin, published, manager, admin;

@@ -13,7 +13,7 @@ import { printable } from '#core/terminal/table.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { RECOVERY_LETTERS } from './codes.ts';
 import { operatorRoleOf, RIGHTS, roleNamed } from './device-roles.ts';
-import * as pairing from './public/pairing.ts';
+import * as pairing from './pairing.ts';
 
 export async function pairDevice(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;

@@ -7,7 +7,7 @@ import { leaveSeedReport } from '#agent/platform/host/seed-report.ts';
 import { NO_SETUP_CODE, offerSetup, setupCodeDigest, setupOffer } from '#agent/platform/host/setup-offer.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { Devices } from './devices.ts';
-import { recoveryKeyOf } from './public/pairing.ts';
+import { recoveryKeyOf } from './pairing.ts';
 import { setupApplication } from './setup-application.ts';
 import { Claims } from './setup-claim.ts';
 

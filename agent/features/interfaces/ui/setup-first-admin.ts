@@ -7,7 +7,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { ensureDirectory, removeFile, replaceFile } from '#core/node/disk.ts';
-import { addDevice, newCode, openPairing, receiveKey } from './public/pairing.ts';
+import { addDevice, newCode, openPairing, receiveKey } from './pairing.ts';
 
 const codePath = ({ directory }: Platform): string => join(directory, 'first-pairing');
 

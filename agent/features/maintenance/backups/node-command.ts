@@ -1,6 +1,6 @@
 /** `robonet node restore NODE`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved, approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { submitChange } from '#agent/features/cluster/config/public/submit-change.ts';
 import { noteOnlyCopies, onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
@@ -55,10 +55,7 @@ export async function restoreNode(
     api,
     signal,
     progress: (text) => output.note(printable(text)),
-    callApproved: async (method, input) => {
-      const value = await api.call(method, input, { signal, timeoutMs: 0 });
-      return approved(api, { request: (value as { request?: string | null }).request ?? null, value }, context);
-    },
+    callApproved: approvingCaller(api, context),
     restoreSettings,
     restoreVolumes: (volume, from) => restore({ volume, from }),
     restoreApp: (app, from) => restore({ app, from }),

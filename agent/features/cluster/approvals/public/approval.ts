@@ -9,7 +9,7 @@ import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { operationOf, takesPerson } from '#mesh/approvals/catalogue.ts';
 import { isPending } from '#mesh/approvals/state.ts';
-import type { CommandView } from '#mesh/ledger/command-view.ts';
+import { type CommandView, summaryOf } from '#mesh/ledger/command-view.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { commandText, failureWords, nextOf } from './command-words.ts';
 import { compareOrder } from './intent.ts';
@@ -60,7 +60,7 @@ export async function dryRun(
 /** Calls a method, and has the request that it returns approved. */
 export function approvingCaller(client: AgentClient, context: VerbContext): ApiCaller['call'] {
   return async (method, input) => {
-    const value = await client.call(method, input, { signal: context.signal });
+    const value = await client.call(method, input, { signal: context.signal, timeoutMs: 0 });
     return approved(client, { request: (value as { request?: string } | null)?.request ?? null, value }, context);
   };
 }
@@ -229,7 +229,7 @@ function progressWords(view: CommandView): string {
 export function commandTable(commands: readonly CommandView[], dim: (text: string) => string): readonly string[] {
   const rows = commands.map((view) => [
     shortId(view),
-    commandText(view),
+    commandText({ ...view, what: summaryOf(view) }),
     printable(requesterText(view)),
     view.targets.length === 0 ? '-' : `${String(view.targets.length)} of ${String(view.members)}`,
     `${String(view.given)} of ${String(view.needed)}`,
@@ -237,5 +237,13 @@ export function commandTable(commands: readonly CommandView[], dim: (text: strin
       ? formatRelative(view.expiresAt, systemClock.wall())
       : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),
   ]);
-  return renderTable(['REQUEST', 'COMMAND', 'REQUESTED BY', 'NODES', 'APPROVALS', 'EXPIRES'], rows, dim);
+  const details = commands.flatMap((view) =>
+    (view.effects ?? [])
+      .filter(({ isDetail }) => isDetail)
+      .map(({ text }) => dim(printable(`${shortId(view)}  ${text}`))),
+  );
+  return [
+    ...renderTable(['REQUEST', 'COMMAND', 'REQUESTED BY', 'NODES', 'APPROVALS', 'EXPIRES'], rows, dim),
+    ...details,
+  ];
 }

@@ -11,6 +11,7 @@ import { advertisedDevices, advertisedSkills } from '#mesh/node/links/facts-code
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 import { requesterText } from '#mesh/approvals/requester.ts';
+import { summaryOf } from '#mesh/ledger/command-view.ts';
 
 export const LOG_BEHIND = 'LOG_BEHIND';
 
@@ -458,7 +459,7 @@ function waiting({ requests }: StatusView): readonly Problem[] {
 function commands({ approvals, self }: StatusView): readonly Problem[] {
   return approvals.flatMap((view) => {
     const { id, by, asksHere, given, needed, phase, waitingFor } = view;
-    const what = view.effects?.flatMap(({ text, isDetail }) => (isDetail === true ? [] : text)).join('; ') ?? view.what;
+    const what = summaryOf(view);
     const number = id.slice(0, 8);
     if (phase !== 'open' && phase !== 'certified') return [];
     if (asksHere === null || phase !== 'open') {

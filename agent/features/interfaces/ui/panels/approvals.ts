@@ -103,7 +103,7 @@ function requestNotice(view: CommandView, isOwn: boolean, expiry: string): Notic
     consequences: main.map((text) => ({ text, next: '' })),
     details: [
       ...effects.filter(({ isDetail }) => isDetail).map(({ text }) => text),
-      ...(reason === '' ? [] : [`The requester's reason: ${reason}`]),
+      ...(what.includes(reason) ? [] : [`The requester's reason: ${reason}`]),
       `Request ${shortId(view)} has ${given} of ${needed} voters.`,
     ],
     actions: isOpen ? [answer('Approve', true), isOwn ? withdraw : answer('Deny', false)] : [answer('Stop', false)],

@@ -7,11 +7,11 @@ import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
-import { CODE_LETTERS, formatCode, PAIRING_LETTERS, recoveryMessage } from '../codes.ts';
-import { type DeviceRole, operatorRoleOf } from '../device-roles.ts';
-import { errors } from '../errors.ts';
-import { UI_LIMITS } from '../limits.ts';
-import type { DeviceView } from '../contract.ts';
+import { CODE_LETTERS, formatCode, PAIRING_LETTERS, recoveryMessage } from './codes.ts';
+import { type DeviceRole, operatorRoleOf } from './device-roles.ts';
+import { errors } from './errors.ts';
+import { UI_LIMITS } from './limits.ts';
+import type { DeviceView } from './contract.ts';
 
 type Api = ActionContext['api'];
 
