@@ -113,20 +113,17 @@ export class Handshake {
   read(message: Uint8Array): HandshakeRead {
     if (this.#failed || this.isComplete || this.isOurTurn) return this.#fail('a handshake message came out of turn');
     if (message.length > NOISE_MESSAGE_BYTES_MAX)
-      return this.#fail(
-        `a handshake message of ${String(message.length)} bytes exceeds ${String(NOISE_MESSAGE_BYTES_MAX)}`,
-      );
+      return this.#fail(`a handshake message of ${message.length} bytes exceeds ${NOISE_MESSAGE_BYTES_MAX}`);
     let offset = 0;
     for (const token of this.#tokens()) {
       const next = this.#readToken(token, message, offset);
       if (next === undefined)
-        return this.#fail(`the ${token} part of handshake message ${String(this.#step + 1)} does not verify`);
+        return this.#fail(`the ${token} part of handshake message ${this.#step + 1} does not verify`);
       offset = next;
     }
     this.#hashBeforePayload = this.#symmetric.hash;
     const payload = this.#symmetric.decryptAndHash(message.subarray(offset));
-    if (payload === undefined)
-      return this.#fail(`the payload of handshake message ${String(this.#step + 1)} does not verify`);
+    if (payload === undefined) return this.#fail(`the payload of handshake message ${this.#step + 1} does not verify`);
     this.#step += 1;
     // Do the Diffie-Hellman only after the message has verified. Rejecting a low-order point here means that writing cannot fail.
     if (this.#sharedEphemeral === undefined && !this.isComplete && this.#agreeEphemeral() === undefined)

@@ -39,9 +39,7 @@ export function createMemoryNetwork(): MemoryNetwork {
       const bound: Address = { host, port: address.port === 0 ? freePort() : address.port };
       const name = nameOf(bound);
       if (listeners.has(name))
-        return Promise.reject(
-          new Fault('RN-MESH-003', `port ${String(bound.port)} on ${host} cannot be opened: EADDRINUSE`),
-        );
+        return Promise.reject(new Fault('RN-MESH-003', `port ${bound.port} on ${host} cannot be opened: EADDRINUSE`));
       listeners.set(name, accept);
       return Promise.resolve({
         address: bound,
@@ -90,7 +88,7 @@ export function createMemoryNetwork(): MemoryNetwork {
 }
 
 function nameOf(address: Address): string {
-  return `${address.host}:${String(address.port)}`;
+  return `${address.host}:${address.port}`;
 }
 
 /**

@@ -50,26 +50,20 @@ export class BatchReader {
     const count = reader.arrayHead();
     if (count === undefined) return refused('RMP_INVALID', 'the batch is not an array');
     if (count === 0 || count > BATCH_ENTRIES_MAX)
-      return refused(
-        'RMP_INVALID',
-        `a batch of ${String(count)} messages; 1 to ${String(BATCH_ENTRIES_MAX)} are allowed`,
-      );
+      return refused('RMP_INVALID', `a batch of ${count} messages; 1 to ${BATCH_ENTRIES_MAX} are allowed`);
     for (let index = 0; index < count; index += 1) {
       const fields = reader.arrayHead() === 3;
       const type = fields ? reader.uint(0xff) : undefined;
       const channel = type === undefined ? undefined : reader.uint(CHANNEL_MAX);
       const size = channel === undefined ? undefined : reader.skipBin();
       if (type === undefined || channel === undefined || size === undefined) {
-        return refused(
-          'RMP_INVALID',
-          `entry ${String(index)} of the batch is malformed at byte ${String(reader.offset)}`,
-        );
+        return refused('RMP_INVALID', `entry ${index} of the batch is malformed at byte ${reader.offset}`);
       }
       if (!isPermittedType(type) || isOpeningType(type))
         return refused('FRAME_TYPE', `a batch may not contain ${messageTypeName(type)}`);
       this.#set(index, type, channel, reader.offset - size, reader.offset);
     }
-    if (!reader.atEnd) return refused('RMP_INVALID', `bytes behind the batch at byte ${String(reader.offset)}`);
+    if (!reader.atEnd) return refused('RMP_INVALID', `bytes behind the batch at byte ${reader.offset}`);
     if (this.#types[0] !== frame.type || this.#channels[0] !== frame.channel)
       return refused('FRAME_TYPE', 'the header of a batch does not name its first message');
     this.#count = count;

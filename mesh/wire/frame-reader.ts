@@ -96,12 +96,9 @@ export class FrameReader {
     }
     const version = this.#byte(2);
     if (version !== undefined && version !== FRAME_VERSION)
-      return refused('FRAME_VERSION', `frame version ${String(version)} instead of ${String(FRAME_VERSION)}`);
+      return refused('FRAME_VERSION', `frame version ${version} instead of ${FRAME_VERSION}`);
     if (length !== undefined && length > this.payloadBytesMax) {
-      return refused(
-        'FRAME_SIZE',
-        `a payload of ${String(length)} bytes exceeds the limit of ${String(this.payloadBytesMax)}`,
-      );
+      return refused('FRAME_SIZE', `a payload of ${length} bytes exceeds the limit of ${this.payloadBytesMax}`);
     }
     return undefined;
   }
@@ -152,7 +149,7 @@ export class FrameReader {
     const payload = bytes.subarray(HEADER_BYTES);
     const crc = this.#checksum.crc32(payload, this.#checksum.crc32(covered));
     if (uint32At(bytes, HEADER_BYTES_COVERED) !== crc)
-      return refused('FRAME_CRC', `the checksum of a frame with ${String(payload.length)} bytes of payload is wrong`);
+      return refused('FRAME_CRC', `the checksum of a frame with ${payload.length} bytes of payload is wrong`);
     return {
       kind: 'frame',
       bytes,

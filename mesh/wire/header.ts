@@ -83,12 +83,10 @@ export function checkHeader(frame: Frame, sequenceExpected: number): Refused | u
     return refused('FRAME_TYPE', `message type ${messageTypeName(frame.type)} is not known in version 1`);
   if ((frame.flags & ~FLAGS_KNOWN) !== 0)
     return refused('FRAME_FLAGS', `flags 0x${frame.flags.toString(16)} have reserved bits set`);
-  if (frame.reserved !== 0)
-    return refused('FRAME_FLAGS', `the reserved field is ${String(frame.reserved)} instead of 0`);
-  if (frame.channel > CHANNEL_MAX)
-    return refused('FRAME_FLAGS', `channel ${String(frame.channel)} is above ${String(CHANNEL_MAX)}`);
+  if (frame.reserved !== 0) return refused('FRAME_FLAGS', `the reserved field is ${frame.reserved} instead of 0`);
+  if (frame.channel > CHANNEL_MAX) return refused('FRAME_FLAGS', `channel ${frame.channel} is above ${CHANNEL_MAX}`);
   if (frame.sequence !== sequenceExpected) {
-    return refused('SEQ', `sequence number ${String(frame.sequence)} instead of ${String(sequenceExpected)}`);
+    return refused('SEQ', `sequence number ${frame.sequence} instead of ${sequenceExpected}`);
   }
   return undefined;
 }

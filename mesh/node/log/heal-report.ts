@@ -68,9 +68,7 @@ function sideOf(witnesses: readonly Witness[], names: ReadonlyMap<AidText, strin
   );
   const entries = (of: 'decided' | 'dropped'): readonly PartitionAction[] => {
     const known = new Map(
-      accounts.flatMap((account) =>
-        account[of].newest.map((deed) => [`${String(deed.index)} ${String(deed.at)}`, deed]),
-      ),
+      accounts.flatMap((account) => account[of].newest.map((deed) => [`${deed.index} ${deed.at}`, deed])),
     );
     return [...known.values()].toSorted((a, b) => (a.index ?? 0) - (b.index ?? 0));
   };

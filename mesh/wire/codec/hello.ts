@@ -30,10 +30,7 @@ export function encodeHello(hello: Hello): Uint8Array {
 
 export function decodeHello(payload: Uint8Array): Decoded<Hello> {
   if (payload.length > HELLO_BYTES_MAX) {
-    return refused(
-      'FRAME_SIZE',
-      `HELLO of ${String(payload.length)} bytes exceeds the limit of ${String(HELLO_BYTES_MAX)}`,
-    );
+    return refused('FRAME_SIZE', `HELLO of ${payload.length} bytes exceeds the limit of ${HELLO_BYTES_MAX}`);
   }
   return decodeDocument(form, payload);
 }

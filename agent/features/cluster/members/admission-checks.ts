@@ -14,10 +14,7 @@ export async function checkWritable(client: AgentClient, { signal }: VerbContext
   if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
   const online = nodes.filter(({ voter, liveness }) => voter && liveness === 'up').length;
   if (online < mesh.quorum)
-    throw new Fault(
-      'RN-MESH-019',
-      `read-only: ${String(online)} of ${String(mesh.voters)}, need ${String(mesh.quorum)}`,
-    );
+    throw new Fault('RN-MESH-019', `read-only: ${online} of ${mesh.voters}, need ${mesh.quorum}`);
   return status;
 }
 

@@ -43,7 +43,7 @@ export function checkTrustFile(file: string): TrustCheck {
     );
   }
   const { score, level, observer, peer, verified } = verdict;
-  const conclusion = `Valid: ${observer} trusts ${peer} with ${scoreNumber(score).toFixed(4)} (level T${String(level)}).`;
+  const conclusion = `Valid: ${observer} trusts ${peer} with ${scoreNumber(score).toFixed(4)} (level T${level}).`;
   const counts = `Verified: the chain of ${counted(verdict.events, 'event')}, ${counted(verified.rotations, 'rotation')}, ${counted(verified.boots, 'boot event')}, ${counted(verified.statements, 'statement')} and ${counted(verified.checkpoints, 'checkpoint')} of both, ${counted(verified.proofs, 'proof')} against the peer, the observer's signature; the score was recomputed.`;
   return { score: scoreNumber(score), level, observer, peer, verified, lines: [...verdict.lines, counts, conclusion] };
 }
@@ -64,9 +64,7 @@ function parseJson(file: string, text: string): unknown {
 
 /** `peer.checkpoints[1]`, as `jq` writes it. */
 function placeText(at: ItemPath): string {
-  return at
-    .map((step, index) => (typeof step === 'number' ? `[${String(step)}]` : index === 0 ? step : `.${step}`))
-    .join('');
+  return at.map((step, index) => (typeof step === 'number' ? `[${step}]` : index === 0 ? step : `.${step}`)).join('');
 }
 
 /** `:17` for the line where the item, or its nearest parent, begins. Uses the YAML parser, which accepts JSON and tracks positions. */
@@ -77,7 +75,7 @@ function lineOf(text: string, at: ItemPath): string {
     const node: unknown = document.getIn(at.slice(0, length), true);
     if (typeof node !== 'object' || node === null || !('range' in node) || !Array.isArray(node.range)) continue;
     const start: unknown = node.range[0];
-    if (typeof start === 'number') return `:${String(counter.linePos(start).line)}`;
+    if (typeof start === 'number') return `:${counter.linePos(start).line}`;
   }
   return '';
 }

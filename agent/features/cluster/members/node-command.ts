@@ -77,7 +77,7 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
         : ([
             [
               'pings',
-              `${String(ping.count)}: fastest ${ping.minMs.toFixed(2)} ms, median ${ping.medianMs.toFixed(2)} ms, slowest ${ping.maxMs.toFixed(2)} ms`,
+              `${ping.count}: fastest ${ping.minMs.toFixed(2)} ms, median ${ping.medianMs.toFixed(2)} ms, slowest ${ping.maxMs.toFixed(2)} ms`,
             ],
           ] as const)),
       ['joined', node.joinedAt === null ? '-' : formatTimestamp(node.joinedAt)],
@@ -133,7 +133,7 @@ const WRITERS_SHOWN = 3;
 function writesWords({ disk, bytesPerDay, measuredMs, apps }: DiskWrites): string {
   const total = `${disk}: ${formatBytes(bytesPerDay)} a day, at the rate of the last ${formatDuration(measuredMs)}`;
   const writers = apps.slice(0, WRITERS_SHOWN).map((app) => `${app.name} ${formatBytes(app.bytesPerDay)}`);
-  if (apps.length > WRITERS_SHOWN) writers.push(`${String(apps.length - WRITERS_SHOWN)} more`);
+  if (apps.length > WRITERS_SHOWN) writers.push(`${apps.length - WRITERS_SHOWN} more`);
   return writers.length === 0 ? total : `${total} (${writers.join(', ')})`;
 }
 
@@ -158,7 +158,7 @@ function accessRows({ access, self }: NodeView): readonly (readonly [string, str
 
 function keyWords({ rotation }: NodeView): string {
   if (rotation === null) return '-';
-  return rotation === 0 ? 'original' : `rotation ${String(rotation)}`;
+  return rotation === 0 ? 'original' : `rotation ${rotation}`;
 }
 
 interface PingSummary {
@@ -184,13 +184,9 @@ async function measure(
 
 function conditionLine(condition: Condition, now: number): string {
   const value =
-    condition.value === null
-      ? ''
-      : `, now ${String(condition.value)}${condition.unit === null ? '' : ` ${condition.unit}`}`;
+    condition.value === null ? '' : `, now ${condition.value}${condition.unit === null ? '' : ` ${condition.unit}`}`;
   const worst =
-    condition.worst === null
-      ? ''
-      : `, worst ${String(condition.worst)}${condition.unit === null ? '' : ` ${condition.unit}`}`;
+    condition.worst === null ? '' : `, worst ${condition.worst}${condition.unit === null ? '' : ` ${condition.unit}`}`;
   const span =
     condition.until === null
       ? `for ${formatDuration(now - condition.since)}${value}`
@@ -269,7 +265,7 @@ export async function showTrust(invocation: Invocation, context: VerbContext): P
             [
               printable(peer),
               fingerprint,
-              `T${String(trust.level)}`,
+              `T${trust.level}`,
               trust.score.toFixed(4),
               String(trust.lengthCredit),
               formatDuration(trust.timeCreditMs),
@@ -306,8 +302,7 @@ function explanationLines(
 ): readonly string[] {
   const rows = steps.flatMap((step) => {
     const change = step.after - step.before;
-    const level =
-      step.levelBefore === step.levelAfter ? '' : ` (T${String(step.levelBefore)} → T${String(step.levelAfter)})`;
+    const level = step.levelBefore === step.levelAfter ? '' : ` (T${step.levelBefore} → T${step.levelAfter})`;
     const text = printable(step.text);
     const row = [
       spanText(step.untilMs),
@@ -321,7 +316,7 @@ function explanationLines(
   const table = renderTable(['UNTIL', 'DATE', 'CHANGE', 'TRUST', 'WHAT'], rows, palette.dim);
   const kept = evidence.map(
     ({ name, class: breakClass, why, objects }) =>
-      `Evidence evidence/${name} (${breakClass}, ${String(objects.length)} signed objects of both sides; --json shows them): ${why}.`,
+      `Evidence evidence/${name} (${breakClass}, ${objects.length} signed objects of both sides; --json shows them): ${why}.`,
   );
   return [printable(beginning), ...(rows.length === 0 ? [] : table), ...result.map(printable), ...kept.map(printable)];
 }
@@ -329,7 +324,7 @@ function explanationLines(
 function breakWords(breaks: Readonly<Record<string, number>>): string {
   return (
     Object.entries(breaks)
-      .map(([kind, count]) => `${kind}×${String(count)}`)
+      .map(([kind, count]) => `${kind}×${count}`)
       .join(' ') || '-'
   );
 }

@@ -52,10 +52,7 @@ function repairLines({
     ['lost', lost.join(', ')],
     ...survivors.map(
       (one) =>
-        [
-          'survivor',
-          `${one.name}${one.voter ? ' (voter)' : ''}: ${String(one.entries)} entries, term ${String(one.term)}`,
-        ] as const,
+        ['survivor', `${one.name}${one.voter ? ' (voter)' : ''}: ${one.entries} entries, term ${one.term}`] as const,
     ),
     ['no answer', silent.join(', ')],
     [
@@ -66,9 +63,9 @@ function repairLines({
     ],
     [
       'stays',
-      `the mesh, its members, settings and trust; ${String(entries)} entries${undecided === 0 ? '' : `, ${String(undecided)} of them not known to be committed`}`,
+      `the mesh, its members, settings and trust; ${entries} entries${undecided === 0 ? '' : `, ${undecided} of them not known to be committed`}`,
     ],
-    ['may be lost', `anything committed after entry ${String(entries)}: admissions, bans, settings`],
+    ['may be lost', `anything committed after entry ${entries}: admissions, bans, settings`],
     ...stopped.map((what) => ['stopped', what] as const),
     [
       'warning',
@@ -103,7 +100,7 @@ function followLines({ repair, voters, entries, differences, hasQuorum }: Follow
       repair === null ? 'none' : `${repair.id.slice(0, 8)}, signed by ${repair.heir}, ${formatTimestamp(repair.at)}`,
     ],
     ['reason', repair?.reason ?? ''],
-    ['verified', `${String(entries)} entries`],
+    ['verified', `${entries} entries`],
     ['voters', `${voters.join(', ')}: these voters will control this machine`],
     ['changes', differences.join(', ') || 'no change to members, invitations or admission'],
     [

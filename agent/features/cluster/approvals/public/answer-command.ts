@@ -67,8 +67,7 @@ export async function answerRequest(
       `${approves ? 'approved' : 'denied'}: ${before.what} (${shortId(view)}, requested by ${requesterText(view)}).`,
     ),
   );
-  if (approves && !signs && view.phase === 'open')
-    output.note(`${String(view.given)} of ${String(view.needed)} approvals so far`);
+  if (approves && !signs && view.phase === 'open') output.note(`${view.given} of ${view.needed} approvals so far`);
   return undefined;
 }
 

@@ -24,8 +24,7 @@ export function failureWords(view: CommandView): string {
     .filter(({ approves }) => !approves)
     .map(({ name, why }) => `${name}${why === '' ? '' : ` (${why})`}`);
   if (view.phase === 'vetoed') return printable(`denied by ${noes.join(', ')}: nothing ran`);
-  if (view.phase === 'expired')
-    return `timed out with ${String(view.given)} of ${String(view.needed)} approvals: nothing ran`;
+  if (view.phase === 'expired') return `timed out with ${view.given} of ${view.needed} approvals: nothing ran`;
   const bad = view.outcomes
     .filter(({ result }) => result !== 'done')
     .map(({ name, result, why }) => `${name} ${result}${why === '' ? '' : `: ${why}`}`);

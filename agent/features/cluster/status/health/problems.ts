@@ -188,7 +188,7 @@ function quorumProblems(status: StatusView, absences: ReadonlyMap<string, Absenc
   const links = { explains: [fact('quorum')], dependsOn: lost.map(({ aid }) => fact('online', aid)) };
   if (margin < 0) {
     const offered = mesh.repairs.find(({ kind }) => kind === 'offered');
-    const text = `only ${String(mesh.quorum + margin)} of ${String(mesh.voters)} voters are reachable and ${String(mesh.quorum)} are needed: the mesh is read-only`;
+    const text = `only ${mesh.quorum + margin} of ${mesh.voters} voters are reachable and ${mesh.quorum} are needed: the mesh is read-only`;
     const next =
       offered?.next ??
       advise`Bring a voter back online; until then no service can move or change. If the voters are permanently lost, run ${repair}.`;
@@ -229,7 +229,7 @@ function isolation({ nodes }: StatusView, absences: ReadonlyMap<string, Absence>
   const text =
     others.length === 1
       ? 'the other node cannot be reached'
-      : `none of the ${String(others.length)} other nodes can be reached`;
+      : `none of the ${others.length} other nodes can be reached`;
   const isConnected = second === undefined || hasAnswer(absences);
   const links = isConnected ? { dependsOn: [fact('online', first.aid)] } : { explains: [fact('connected')] };
   return [
@@ -444,8 +444,7 @@ function settleAdvice(node: NodeView, lead: string): Advice {
 function waiting({ requests }: StatusView): readonly Problem[] {
   const [first] = requests;
   if (first === undefined) return [];
-  const who =
-    requests.length === 1 ? `${first.name} (${first.fingerprint}) asks` : `${String(requests.length)} machines ask`;
+  const who = requests.length === 1 ? `${first.name} (${first.fingerprint}) asks` : `${requests.length} machines ask`;
   return [
     problem(
       'REQUESTS_WAITING',
@@ -463,8 +462,7 @@ function commands({ approvals, self }: StatusView): readonly Problem[] {
     const number = id.slice(0, 8);
     if (phase !== 'open' && phase !== 'certified') return [];
     if (asksHere === null || phase !== 'open') {
-      const awaited =
-        phase === 'open' ? `approval (${String(Math.min(given, needed))} of ${String(needed)} voters)` : waitingFor;
+      const awaited = phase === 'open' ? `approval (${Math.min(given, needed)} of ${needed} voters)` : waitingFor;
       const text = `request ${number}${view.requester === undefined ? '' : ` of ${view.requester}`} (${what}) ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
       const cancel = remedy('dismisses', `requests cancel ${number}`, ['approvals.cancel', { request: id }], {
         role: 'local',
@@ -480,7 +478,7 @@ function commands({ approvals, self }: StatusView): readonly Problem[] {
       problem(
         'APPROVAL_WANTED',
         'warning',
-        `${requesterText(view)} wants to ${what} (${String(given)} of ${String(needed)} approvals)`,
+        `${requesterText(view)} wants to ${what} (${given} of ${needed} approvals)`,
         advise`Run ${deny} or ${approve}: ${asksHere.join('; ')}.`,
       ),
     ];
@@ -493,7 +491,7 @@ function strangers(status: OwnStatusView): readonly Problem[] {
     return problem(
       'SYBIL_SUSPECTED',
       'warning',
-      `${String(identities)} unknown identities asked to join from ${from}; ${String(turnedAway)} attempts were refused`,
+      `${identities} unknown identities asked to join from ${from}; ${turnedAway} attempts were refused`,
       'Find that machine. Approve only fingerprints that you have read from your own machines.',
     );
   });

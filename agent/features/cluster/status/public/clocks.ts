@@ -30,10 +30,7 @@ export function clockProblems(readings: readonly ClockReading[]): readonly (read
       [reading.node, { code: 'CLOCK_WRONG', severity, text, next: NEXT }],
     ];
     if (reading.wall < EARLIEST_WALL)
-      return problem(
-        'critical',
-        `the clock is not set: it reads the year ${String(new Date(reading.wall).getUTCFullYear())}`,
-      );
+      return problem('critical', `the clock is not set: it reads the year ${new Date(reading.wall).getUTCFullYear()}`);
     const reference = references.find((one) => !agree(one, reading));
     if (reference === undefined || (!isTied && references.some((one) => agree(one, reading)))) return [];
     const offset = reading.wall - reference.wall;

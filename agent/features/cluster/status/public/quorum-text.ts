@@ -9,13 +9,11 @@ export function quorumWords(status: StatusView): string {
   const margin = quorumMargin(status);
   if (mesh === null || margin === null) return '';
   const { voters, quorum } = mesh;
-  if (margin < 0)
-    return `read-only: ${String(quorum + margin)} of ${String(voters)} voters are reachable, need ${String(quorum)}`;
+  if (margin < 0) return `read-only: ${quorum + margin} of ${voters} voters are reachable, need ${quorum}`;
   const suspected = status.nodes.filter(({ voter, self, liveness }) => voter && !self && liveness === 'suspect').length;
-  if (suspected > margin)
-    return `${String(quorum + margin - suspected)} of ${String(voters)} voters respond, need ${String(quorum)}`;
+  if (suspected > margin) return `${quorum + margin - suspected} of ${voters} voters respond, need ${quorum}`;
   const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
   if (voters === 1) return `1 voter (${printable(only)}). The mesh is read-only while it is offline.`;
-  if (margin === suspected) return `${String(voters)} voters, and one more failure stops all changes`;
-  return `${String(voters)} voters, can lose ${String(margin - suspected)} more`;
+  if (margin === suspected) return `${voters} voters, and one more failure stops all changes`;
+  return `${voters} voters, can lose ${margin - suspected} more`;
 }
