@@ -129,7 +129,7 @@ describe.each([1, 2, 3])('with %i voters', (voters) => {
   });
 });
 
-test("a node gets nothing else with a manager's token, and nothing without one", async () => {
+test("Q-34: a node gets nothing else with a manager's token, and nothing without one", async () => {
   const own = { kind: 'delete', key: 'approved/app.notes1.0123456789ab' };
   await ends(await forge(phone, 'secrets', own), 'done');
   await expectToWait(await forge(user, 'secrets', own));
@@ -186,7 +186,7 @@ test('the sentence box plans what a button would do', async () => {
   });
 });
 
-test('a request names its device, which alone may withdraw it, through any node', async () => {
+test('Q-33: a request names its device, which alone may withdraw it, through any node', async () => {
   const { request } = await phone.api.call('services.restart', { name: 'granted' });
   await expect(old.api.call('ui.withdraw', { request })).rejects.toThrow('only its requester');
   await (await phone.on(0)).client.call('ui.withdraw', { request: await openRequest() });

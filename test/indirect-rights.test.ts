@@ -12,7 +12,7 @@ import { objectOf } from '#agent/features/deploy/images/library.ts';
 import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
 import { Permissions } from '#agent/features/deploy/services/permissions.ts';
 import { Records } from '#agent/features/deploy/services/records.ts';
-import { MANAGER_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';
+import { DEVICE_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';
 import { Scheduler } from '#agent/features/maintenance/backups/scheduler.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
@@ -301,7 +301,7 @@ test.each(routes)('$dependency: $method, $expected', async ({ method, input, exp
 });
 
 test("a paired manager has a user's rights to images, secrets, certificates and the page", () => {
-  expect([...MANAGER_METHODS].filter((method) => /^(?:images|secrets|ingress|ui)\./.test(method))).toEqual([]);
+  expect(DEVICE_METHODS.manager.filter((method) => /^(?:images|secrets|ingress|ui)\./.test(method))).toEqual([]);
 });
 
 test("a member cannot end or replace another's schedule of updates", async () => {

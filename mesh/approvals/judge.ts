@@ -58,7 +58,7 @@ export function judgeRequest(
   if (knows.initiatorHeld) refuse.push('the requester is quarantined or has an identity conflict');
   if (knows.verdictOpen) refuse.push('a verdict against the requester or the leader is open');
   const { requester } = splitReason(state.request.reason);
-  if (requester !== undefined && !approvals.operators.values().some(({ name }) => name === requester))
+  if (requester !== undefined && ![...approvals.operators.values()].some(({ name }) => name === requester))
     refuse.push(`${requester} is no longer an operator`);
   const isConfirmed = confirmedBy(approvals, state) !== undefined;
   if (signersOf(approvals, state).length === 0 && knows.initiatorLevel !== null && knows.initiatorLevel < LEVEL_MIN)
