@@ -75,6 +75,7 @@ export function findReflashed({ state, members, node }: Platform): readonly Refl
   const { requests, closed } = node.status();
   const successors = new Map(closed.map(({ aid, successor }) => [aid, successor?.aid]));
   const unclaimed = absent.filter(({ aid }) => successors.get(aid) === undefined);
+  const isRemovedInOrder = (aid: string): boolean => !members.get(aid) && node.credentials.removal(aid) !== 'bar';
   const waiting = requests.map((request) => ({ ...request, joinedAt: request.since }));
   return [...online, ...waiting].flatMap((member) => {
     const matching = unclaimed.filter(
@@ -85,7 +86,7 @@ export function findReflashed({ state, members, node }: Platform): readonly Refl
       absent.find(({ aid }) => successors.get(aid) === member.aid) ??
       matching.find(({ aid }) => members.get(aid) !== undefined) ??
       matching.at(-1) ??
-      unclaimed.findLast(({ aid, name }) => name === member.name && members.get(aid) === undefined);
+      unclaimed.findLast(({ aid, name }) => name === member.name && isRemovedInOrder(aid));
     return former === undefined ? [] : [{ member, former }];
   });
 }

@@ -92,7 +92,9 @@ export const scenarios: Record<string, Scenario> = {
   async 'a pinned app returns from the backup, with its password'(world) {
     const { owner, app, machine } = await appOnSecond(world, 'x-robonet: {on: b}\n');
     assert(await owner.backUp());
-    assert(await owner.rewind(app, await reflash(world, machine), owner.backups.get(app)));
+    const line = await reflash(world, machine);
+    assert.match(await world.must(`${line} --dry-run`), /from the backup.*passwords were only on the old card/);
+    assert(await owner.rewind(app, line, owner.backups.get(app)));
     await assertServes(world, app, machine);
     assert(await owner.deploy(app));
   },

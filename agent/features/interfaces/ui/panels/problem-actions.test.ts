@@ -66,6 +66,7 @@ test.each([
     'approvals.all-dependants': [],
     'config.change': { change: null },
     'config.reflashed': [{ aid: 'new', formerAid: 'old', former: { name: 'a' } }],
+    'secrets.list': [],
     'services.definitions': [],
     'services.node-needs': { packages: false, secrets: [] },
     'volumes.inventory': { volumes: [] },

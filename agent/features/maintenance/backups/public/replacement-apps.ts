@@ -4,6 +4,8 @@ import type { ServiceSpec } from '#agent/features/deploy/services/public/spec.ts
 import { refused } from '#agent/features/deploy/volumes/public/errors.ts';
 import { ignoreFault, isFault } from '#core/errors/fault.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { describePrivileges } from '#agent/features/deploy/services/public/containers.ts';
+import { reachesBeyondItself, versionOf } from '#agent/features/deploy/services/public/versions.ts';
 import { type Board, type Caller, type Performer, until } from './replacement-parts.ts';
 
 const PATIENT = { timeoutMs: 0 };
@@ -13,7 +15,7 @@ const ON_OTHER_DISK = /^\/(?:mnt|media)\//;
 /** `from` is a standby's name or a backup's target. */
 type Copy = { readonly from: string; readonly at: number } | undefined;
 
-interface App {
+export interface App {
   readonly name: string;
   readonly spec: ServiceSpec;
   /** `lost`: the former identity holds them. `failed-over`: a standby took them from it. */
@@ -50,7 +52,16 @@ export async function appsOf(api: Caller, board: Board, isFormerMember: boolean)
   );
 }
 
-export function describeApp({ name, spec, volumes, standby, backup }: App, { dataDisk }: Board): string {
+export function describeApp(app: App, board: Board, lostSecrets: readonly string[]): string {
+  const getsGrant = app.spec.on.includes(board.formerAid) && reachesBeyondItself(app.name, app.spec);
+  const grant = getsGrant ? `, and grant it ${describePrivileges(app.spec, app.name)}` : '';
+  const need = Object.values(app.spec.secrets).some((name) => lostSecrets.includes(name))
+    ? "; its passwords were only on the old card, so it also needs a computer with the backup's recovery key or the app's folder"
+    : '';
+  return describeData(app, board) + grant + need;
+}
+
+function describeData({ name, spec, volumes, standby, backup }: App, { dataDisk }: Board): string {
   if (volumes === 'failed-over') return `move ${name} back to it, which restarts ${name} once`;
   if (volumes !== 'lost' && dataPathsOf(spec).length === 0) return `let ${name} run on it`;
   const copy = volumes === 'lost' ? (standby ?? backup) : backup;
@@ -100,7 +111,7 @@ export async function returnApp(performer: Performer, board: Board, app: App): P
       `Mount or create that and restore the node again, or run \`robonet backup restore ${name}\`.`,
     );
   }
-  await movePin(performer, board, name);
+  await movePin(performer, board, app);
   if (isLost && standby === undefined) return performer.restoreVolumes(name, backup?.from ?? '');
   if (isLost) await api.call('volumes.move', { volume: name, to: standby?.from ?? '', acceptLoss: true }, PATIENT);
   return isLost || volumes === 'failed-over' ? moveBack(performer, board, name) : undefined;
@@ -130,10 +141,15 @@ export async function endRecovery(api: Caller, { aid: on }: Board): Promise<void
   if (isComplete) await api.call('volumes.recover', { on }, PATIENT);
 }
 
-/** Reads the definition anew, because copying the data may have taken hours. */
-async function movePin({ api, callApproved }: Performer, { aid, formerAid }: Board, name: string): Promise<void> {
+/** Signs only the definition that was in the plan. */
+async function movePin(
+  { api, callApproved }: Performer,
+  { aid, formerAid }: Board,
+  { name, spec: planned }: App,
+): Promise<void> {
   const spec = (await api.call('services.definitions', {})).find((each) => each.name === name)?.spec;
   if (spec?.on.includes(formerAid) !== true) return;
+  if (versionOf(spec) !== versionOf(planned)) throw refused('it was changed meanwhile', 'Restore the node again.');
   const on = spec.on.map((node) => (node === formerAid ? aid : node));
   await callApproved('services.apply', { name, spec: { ...spec, on }, skipPlacement: true });
 }

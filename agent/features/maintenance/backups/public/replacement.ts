@@ -10,13 +10,14 @@ import { preparationRequests } from '#agent/features/deploy/services/public/prep
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { appsOf, describeApp, endRecovery, returnApp, useOwnDisk } from './replacement-apps.ts';
+import { type App, appsOf, describeApp, endRecovery, returnApp, useOwnDisk } from './replacement-apps.ts';
 import { type Board, type Caller, type Performer, until } from './replacement-parts.ts';
 
 export interface Replacement {
   readonly board: Board;
   /** Undefined once it is no member. */
   readonly former: NodeView | undefined;
+  readonly apps: readonly App[];
   /** Each completes "Would …". */
   readonly steps: readonly string[];
 }
@@ -32,14 +33,18 @@ export async function planReplacement(api: Caller, reference: string): Promise<R
   const { aid, name, formerAid, wasVoter, dataDisk } = board;
   const former = status.nodes.find((node) => node.aid === formerAid);
   const { change } = waiting ? {} : await api.call('config.change', { restore: aid, dryRun: true }, { timeoutMs: 0 });
+  const apps = await appsOf(api, board, former !== undefined);
+  const lost = (await api.call('secrets.list', {}))
+    .filter(({ nodes, sharedWith = [] }) => [...nodes, ...sharedWith].every((reader) => reader === former?.name))
+    .map((secret) => secret.name);
   const steps = [
     `give ${machine.name} (${machine.fingerprint}) the name, labels, settings${wasVoter ? ', vote' : ''} and secrets of ${name}`,
     ...(former ? [`permanently close the former identity of ${name} (${former.fingerprint})`] : []),
     ...(change ? diffLines(change).map((line) => `apply ${line}`) : []),
     ...(dataDisk === undefined ? [] : ['use its data disk again, which must be connected']),
-    ...(await appsOf(api, board, former !== undefined)).map((app) => describeApp(app, board)),
+    ...apps.map((app) => describeApp(app, board, lost)),
   ];
-  return { board, former, steps };
+  return { board, former, apps, steps };
 }
 
 /** Throws unless the former machine is known and off. */
@@ -60,7 +65,7 @@ async function findBoard(
 }
 
 /** Returns a message for each part that is not back. One that fails does not stop the others. */
-export async function replace(performer: Performer, { board }: Replacement): Promise<readonly string[]> {
+export async function replace(performer: Performer, { board, apps }: Replacement): Promise<readonly string[]> {
   const { api, progress, signal } = performer;
   await takeIdentity(performer, board);
   const failures: string[] = [];
@@ -84,7 +89,11 @@ export async function replace(performer: Performer, { board }: Replacement): Pro
   if (board.wasVoter) await attempt('its vote', () => giveVote(performer, board));
   await attempt('its packages and secrets', () => prepare(performer, board));
   if (board.dataDisk !== undefined) await attempt('its data disk', () => useOwnDisk(performer, board));
-  for (const app of await appsOf(api, board, false)) await attempt(app.name, () => returnApp(performer, board, app));
+  for (const { name, spec } of apps) {
+    // A standby may have taken over since the plan was made.
+    const app = (await appsOf(api, board, false)).find((each) => each.name === name);
+    if (app !== undefined) await attempt(name, () => returnApp(performer, board, { ...app, spec }));
+  }
   await endRecovery(api, board);
   return failures;
 }
