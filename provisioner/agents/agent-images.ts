@@ -15,6 +15,7 @@ import { embeddedAsset } from '#core/node/embedded-asset.ts';
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
 import { archiveOf, type AgentImage } from '#provisioner/plan/step.ts';
 import { packageFolder } from '#core/node/npm-package.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 
 /** A source of agent executables. */
 export interface AgentImages {
@@ -117,13 +118,9 @@ async function describe(arch: AgentArch, where: string, source: Source): Promise
       }
     });
   } catch (error) {
-    throw new Fault(
-      'RN-PROV-026',
-      `${fileName(arch)} (${where}) cannot be unpacked: ${error instanceof Error ? error.message : String(error)}`,
-      {
-        cause: error,
-      },
-    );
+    throw new Fault('RN-PROV-026', `${fileName(arch)} (${where}) cannot be unpacked: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
   return { arch, bytes, gzipBytes, sha256: hash.digest('hex') };
 }

@@ -36,7 +36,6 @@ async function openStore({ env, output, signal }: VerbContext): Promise<EscrowSt
   );
 }
 
-/** `provision escrow list`. */
 export async function listEscrow(_invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output } = context;
   const store = await openStore(context);
@@ -75,7 +74,6 @@ export async function listEscrow(_invocation: Invocation, context: VerbContext):
   return entries.some((entry) => entry.kind === 'damaged') ? EXIT.failed : EXIT.ok;
 }
 
-/** `provision escrow show NAME`. */
 export async function showEscrow(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output } = context;
   const { path, ...file } = (await openStore(context)).find(invocation.argument(0) ?? '');
@@ -88,7 +86,6 @@ export async function showEscrow(invocation: Invocation, context: VerbContext): 
   return undefined;
 }
 
-/** `provision escrow pull HOST…`. */
 export async function pullEscrow(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const store = await openStore(context);

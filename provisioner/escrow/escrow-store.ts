@@ -18,6 +18,8 @@ import {
   readIdentityDocument,
 } from '#mesh/hcth/identity-document.ts';
 import { homeFolder } from '#provisioner/os/account.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 
 /** The contents of a file: the identity document, its source host and the time. */
 export interface EscrowFile extends IdentityDocument {
@@ -171,23 +173,13 @@ export class EscrowStore {
       return readdirSync(this.folder).filter((name) => /^rn1[a-z2-7]{52}\.json$/.test(name));
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
-      throw new Fault(
-        'RN-PROV-062',
-        `${this.folder} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
-        { cause: error },
-      );
+      throw new Fault('RN-PROV-062', `${this.folder} cannot be read: ${messageOf(error)}`, { cause: error });
     }
   }
 
   #read(path: string): EscrowEntry {
     const bytes = readWholeFile(path, IDENTITY_DOCUMENT_CHARACTERS_MAX * 2);
-    const text = bytes === undefined ? undefined : textOf(bytes);
-    let value: unknown;
-    try {
-      value = JSON.parse(text ?? '');
-    } catch (error) {
-      if (!(error instanceof SyntaxError)) throw error;
-    }
+    const value = jsonOf(bytes && textOf(bytes));
     const read = readIdentityDocument(this.#crypto, value);
     if (typeof read === 'string') return { kind: 'damaged', path, why: read };
     const file = value as Partial<EscrowFile>;

@@ -3,7 +3,7 @@
  * guard process rolls back instead (`target-scripts.ts`).
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import type { Step } from '#provisioner/plan/step.ts';
 import { leaseIntervalMs, rollbackTimeoutMs } from './limits.ts';
 import type { HostRun } from './run.ts';
@@ -46,7 +46,7 @@ export async function execute(steps: readonly Step[], run: HostRun): Promise<voi
 function perform(step: Step, run: HostRun): Promise<void> {
   switch (step.kind) {
     case 'clear-leftovers':
-      return clearLeftovers(step, run);
+      return clearLeftovers(step.paths, run);
     case 'configure-host':
       return configureHost(step, run);
     case 'install-podman':
@@ -100,18 +100,14 @@ async function renewLease(run: HostRun, ended: AbortSignal): Promise<void> {
 
 /** Runs the target's undo scripts and revokes the invitation. Returns the fault with its updated effect. */
 async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
-  const invitation = run.invitation;
-  if (invitation !== null && run.sponsor !== null) await quietly(() => run.sponsor?.revoke(invitation.tokenId));
+  // A failed rollback must not hide the first fault.
+  if (run.invitation !== null) await run.sponsor?.revoke(run.invitation.tokenId).catch(ignoreFault);
   if (run.staging === null) return fault;
   const membersDisagree = run.joined !== null || fault.code === 'RN-PROV-025';
   const script = membersDisagree ? revertScript : rollbackScript;
   if (fault.code !== 'RN-PROV-008') {
-    const done = await quietly(() =>
-      run.target.run({
-        argv: ['sh', '-c', script, 'robonet-provision', run.staging ?? ''],
-        timeoutMs: rollbackTimeoutMs,
-      }),
-    );
+    const argv = ['sh', '-c', script, 'robonet-provision', run.staging];
+    const done = await run.target.run({ argv, timeoutMs: rollbackTimeoutMs }).catch(ignoreFault);
     if (done?.exitCode === 0) {
       run.staging = null;
       return fault;
@@ -123,16 +119,6 @@ async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
     next: fault.next,
     cause: fault,
   });
-}
-
-/** Best effort: a failed rollback must not hide the first fault. */
-async function quietly<Value>(act: () => Promise<Value> | undefined): Promise<Value | null> {
-  try {
-    return (await act()) ?? null;
-  } catch (error) {
-    if (isFault(error)) return null;
-    throw error;
-  }
 }
 
 function asFault(error: unknown, run: HostRun): Fault {

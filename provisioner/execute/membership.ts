@@ -21,15 +21,8 @@ export async function makeInvitation(step: StepOf<'make-invitation'>, run: HostR
 export async function joinMesh(step: StepOf<'join-mesh'>, run: HostRun): Promise<void> {
   const { invitation } = run;
   if (invitation === null) throw new Fault('RN-PROV-022', `there is no invitation for ${run.label}`);
-  const argv = [
-    'join',
-    '--token-file',
-    '-',
-    '--json',
-    '--wait',
-    String(joinWaitSeconds),
-    ...run.peers.flatMap((peer) => ['--peer', peer]),
-  ];
+  const peers = run.peers.flatMap((peer) => ['--peer', peer]);
+  const argv = ['join', '--token-file', '-', '--json', '--wait', String(joinWaitSeconds), ...peers];
   await enter(run, argv, step.manifest, `${invitation.token}\n`);
   run.invitation = null;
 }

@@ -11,8 +11,6 @@ import {
   rollbackScript,
 } from '#provisioner/execute/target-scripts.ts';
 import { stagingPrefix } from '#provisioner/target/paths.ts';
-import type { StepOf } from '#provisioner/plan/step.ts';
-import type { Session } from '#provisioner/ssh/session.ts';
 
 /** Creates the folder and starts its guard. The run has exclusive use of the host only from then on, so it checks the inspection again. */
 export async function openStaging(run: HostRun): Promise<void> {
@@ -37,22 +35,13 @@ export async function openStaging(run: HostRun): Promise<void> {
     throw new Fault('RN-PROV-037', `${run.label} has changed since it was inspected`, { retry: 'now' });
 }
 
-/** Waits until no other run is working on the host, whose state is reliable only afterwards. */
-export async function awaitOthers(
-  root: Session,
-  paths: readonly string[],
-  { label, signal, report }: Pick<HostRun, 'label' | 'signal' | 'report'>,
-): Promise<void> {
-  await clearLeftovers({ kind: 'clear-leftovers', paths }, { label, signal, report, target: root });
-}
-
 /** Waits for the guards of earlier runs, which exit once their run is silent, and rolls back folders whose guard died in a reboot. */
 export async function clearLeftovers(
-  step: StepOf<'clear-leftovers'>,
+  paths: readonly string[],
   run: Pick<HostRun, 'label' | 'signal' | 'report' | 'target'>,
 ): Promise<void> {
   const deadline = performance.now() + leftoverWaitMs;
-  for (const path of step.paths) {
+  for (const path of paths) {
     for (;;) {
       const state = await runScript(run, clearLeftoverScript, [path]);
       if (state.exitCode === 0) break;

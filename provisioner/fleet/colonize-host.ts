@@ -5,7 +5,7 @@ import type { AgentImages } from '#provisioner/agents/agent-images.ts';
 import type { EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { execute } from '#provisioner/execute/execute.ts';
 import { collisionPauseMs, collisionPauseMsMax } from '#provisioner/execute/limits.ts';
-import { awaitOthers } from '#provisioner/execute/staging.ts';
+import { clearLeftovers } from '#provisioner/execute/staging.ts';
 import { type HostRun, type Progress, warn } from '#provisioner/execute/run.ts';
 import type { Facts } from '#provisioner/inspect/facts.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
@@ -82,7 +82,8 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
     let facts = await inspect(root, options.signal);
     const occupied = facts.leftovers.filter(({ guarded }) => guarded).map(({ path }) => path);
     if (occupied.length > 0 && !options.dryRun) {
-      await awaitOthers(root, occupied, {
+      await clearLeftovers(occupied, {
+        target: root,
         label: host.label,
         signal: options.signal,
         report: (progress) => options.report(host, progress),

@@ -1,6 +1,7 @@
 /** What is known of a target after the inspection, parsed strictly from the script's answer. Pure. */
 import * as z from 'zod';
 import { parseManifest, type Manifest } from '#provisioner/target/manifest.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 import { factsBegin, factsEnd } from './script.ts';
 
 /** The status that the target's agent reports. */
@@ -123,8 +124,7 @@ function agentFacts(
   ledger: boolean,
 ): AgentFacts | null {
   if (exit === null && !ledger) return null;
-  const parsed = statusSchema.safeParse(parseJson(status));
-  const known = parsed.success ? parsed.data : null;
+  const known = statusSchema.safeParse(jsonOf(status ?? '')).data ?? null;
   return {
     running: known !== null,
     sha256,
@@ -135,13 +135,4 @@ function agentFacts(
     meshName: known?.mesh?.name ?? null,
     ledger,
   };
-}
-
-function parseJson(text: string | null): unknown {
-  try {
-    return text === null ? null : JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
 }

@@ -4,14 +4,15 @@
  */
 import * as z from 'zod';
 import type { CommandResult } from '#provisioner/ssh/session.ts';
+import { jsonOf } from '#core/bytes/json.ts';
 
 const errorSchema = z.object({
   type: z.literal('error'),
   error: z.object({
     code: z.string(),
     message: z.string(),
-    next: z.string().nullish(),
-    retry: z.enum(['never', 'later', 'now']).nullish(),
+    next: z.string().nullable().default(null),
+    retry: z.enum(['never', 'later', 'now']).nullable().default(null),
   }),
 });
 
@@ -59,16 +60,9 @@ export type Reply<Value> =
 
 /** Judge the outcome of one `robonet … --json`. An exit code alone is not an error: `status` exits 1 for a member with problems. */
 export function readReply<Value>(result: CommandResult, schema: z.ZodType<Value>): Reply<Value> {
-  const document = lastDocument(result.stdout);
+  const document = jsonOf(result.stdout) ?? jsonOf(result.stdout.trim().split('\n').at(-1));
   const error = errorSchema.safeParse(document);
-  if (error.success)
-    return {
-      kind: 'refused',
-      code: error.data.error.code,
-      message: error.data.error.message,
-      next: error.data.error.next ?? null,
-      retry: error.data.error.retry ?? null,
-    };
+  if (error.success) return { kind: 'refused', ...error.data.error };
   const parsed = schema.safeParse(document);
   if (parsed.success) return { kind: 'reply', value: parsed.data };
   const said = (result.stderr.trim() || result.stdout.trim()).split('\n').slice(0, 3).join(' / ').slice(0, 400);
@@ -79,17 +73,4 @@ export function readReply<Value>(result: CommandResult, schema: z.ZodType<Value>
     next: null,
     retry: null,
   };
-}
-
-function lastDocument(stdout: string): unknown {
-  const line = stdout.trim().split('\n').at(-1) ?? '';
-  for (const text of [stdout, line]) {
-    try {
-      const value: unknown = JSON.parse(text);
-      return value;
-    } catch (error) {
-      if (!(error instanceof SyntaxError)) throw error;
-    }
-  }
-  return null;
 }

@@ -92,17 +92,8 @@ export class Sponsor {
   }
 
   async invite(label: string, signal?: AbortSignal, lifeMs: Millis = invitationMsDefault): Promise<AgentInvitation> {
-    const argv = [
-      'invite',
-      '--role',
-      'member',
-      '--uses',
-      '1',
-      '--expires',
-      `${String(Math.ceil(lifeMs / SECOND))}s`,
-      '--label',
-      label,
-    ];
+    const expires = `${String(Math.ceil(lifeMs / SECOND))}s`;
+    const argv = ['invite', '--role', 'member', '--uses', '1', '--expires', expires, '--label', label];
     if (this.#isUnattended && (this.status.mesh?.version ?? 1) >= 2) argv.push('--unattended');
     const reply = await this.#ask(argv, invitationSchema, signal);
     if (reply.kind === 'refused')
@@ -115,21 +106,13 @@ export class Sponsor {
   }
 
   /** Best effort, because an unused invitation expires within the hour. */
-  async revoke(tokenId: string): Promise<boolean> {
-    const result = await this.#session.run({
-      argv: [this.#program, 'invite', 'revoke', tokenId, '--json'],
-      timeoutMs: 20_000,
-    });
-    return result.exitCode === 0;
+  revoke(tokenId: string): Promise<boolean> {
+    return this.#succeeds('invite', 'revoke', tokenId);
   }
 
   /** Reports a card that could not be made. Returns false if that failed. */
-  async cardFailed(reason: string): Promise<boolean> {
-    const result = await this.#session.run({
-      argv: [this.#program, 'invite', 'failed', reason, '--json'],
-      timeoutMs: 20_000,
-    });
-    return result.exitCode === 0;
+  cardFailed(reason: string): Promise<boolean> {
+    return this.#succeeds('invite', 'failed', reason);
   }
 
   async nodes(): Promise<z.infer<typeof nodesSchema>['nodes']> {
@@ -223,15 +206,6 @@ export class Sponsor {
     return reply.kind === 'reply' ? reply.value.failures : [reply.message];
   }
 
-  /** Remove a member whose host is gone or was refused at the last moment. */
-  async forget(name: string): Promise<boolean> {
-    const result = await this.#session.run({
-      argv: [this.#program, 'node', 'forget', name, '--json'],
-      timeoutMs: 20_000,
-    });
-    return result.exitCode === 0;
-  }
-
   /** One command at a time; hosts that ask meanwhile share the next one. */
   #listNodes(): Promise<NodesReply> {
     this.#nextListing ??= this.#listing.then(() => {
@@ -240,6 +214,10 @@ export class Sponsor {
     });
     this.#listing = this.#nextListing.catch(() => undefined);
     return this.#nextListing;
+  }
+
+  async #succeeds(...words: readonly string[]): Promise<boolean> {
+    return (await this.#session.run({ argv: [this.#program, ...words, '--json'], timeoutMs: 20_000 })).exitCode === 0;
   }
 
   async #ask<Value>(

@@ -52,29 +52,9 @@ function throughSudo(command: Command, access: Exclude<RootAccess, { kind: 'is-r
   const program = onPath(command.argv);
   if (access.kind === 'sudo-free') return { ...command, argv: ['env', 'LC_ALL=C', 'sudo', '-n', '--', ...program] };
   const head = `\n${access.password}\n${opening}\n`;
-  return {
-    ...command,
-    argv: [
-      'sh',
-      '-c',
-      porch,
-      'sh',
-      'env',
-      'LC_ALL=C',
-      'sudo',
-      '-S',
-      '-p',
-      '',
-      '--',
-      'sh',
-      '-c',
-      gate,
-      'sh',
-      opening,
-      ...program,
-    ],
-    stdin: withHead(head, command.stdin),
-  };
+  const sudo = ['env', 'LC_ALL=C', 'sudo', '-S', '-p', '', '--'];
+  const gated = ['sh', '-c', gate, 'sh', opening, ...program];
+  return { ...command, argv: ['sh', '-c', porch, 'sh', ...sudo, ...gated], stdin: withHead(head, command.stdin) };
 }
 
 /** `env` and a fixed PATH: sudo's secure_path may be missing, and the PATH of a log-in without a shell often lacks our folders. */

@@ -7,6 +7,7 @@ import { NodeSSH } from 'node-ssh';
 import type { Client, ClientChannel } from 'ssh2';
 import type { Duplex } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { dial } from './dial.ts';
 import {
   checkHostKey,
@@ -283,7 +284,7 @@ async function openHop(
 }
 
 function loginFault(route: Route, error: unknown, keySeen: boolean, record: LoginRecord): Fault {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = messageOf(error);
   const level = error instanceof Error && 'level' in error ? error.level : null;
   if (keySeen && /too many authentication failures/i.test(text)) return new TooManyAttempts(route);
   if (level === 'client-authentication') {

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import SSHConfig from 'ssh-config';
 import { Fault } from '#core/errors/fault.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { nameProblem, type HostTarget } from './host-name.ts';
 import { matchesHosts } from './known-hosts.ts';
 import { includeDepthMax, jumpCountMax, secretFileBytesMax } from './limits.ts';
@@ -129,11 +130,7 @@ function readConfig(file: string): string {
     text = readFileSync(file, 'utf8');
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return '';
-    throw new Fault(
-      'RN-PROV-034',
-      `${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
-      { cause: error },
-    );
+    throw new Fault('RN-PROV-034', `${file} cannot be read: ${messageOf(error)}`, { cause: error });
   }
   if (text.length > secretFileBytesMax * 16)
     throw new Fault('RN-PROV-034', `${file} is larger than the limit of ${secretFileBytesMax * 16} bytes`);
@@ -204,11 +201,9 @@ function compute(lines: readonly string[], host: string): Readonly<Record<string
   try {
     return SSHConfig.parse(text).compute(host, { ignoreCase: true, matchExec: false });
   } catch (error) {
-    throw new Fault(
-      'RN-PROV-034',
-      `the SSH configuration of ${host} is invalid: ${error instanceof Error ? error.message : String(error)}`,
-      { cause: error },
-    );
+    throw new Fault('RN-PROV-034', `the SSH configuration of ${host} is invalid: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
 }
 

@@ -3,9 +3,11 @@
  * shown and accepted according to the mode, changed and revoked ones are a hard stop. There is no option that skips
  * this. Accepted keys are appended to the user's known_hosts; nothing is ever removed from it.
  */
-import { appendFile, mkdir, open, readFile, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { appendFile, mkdir, readFile, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import {
   judgeHostKey,
   keyFingerprint,
@@ -54,11 +56,7 @@ export async function readKnownHosts(files: readonly string[]): Promise<readonly
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') continue;
       if (error instanceof Fault) throw error;
-      throw new Fault(
-        'RN-PROV-004',
-        `${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
-        { cause: error },
-      );
+      throw new Fault('RN-PROV-004', `${file} cannot be read: ${messageOf(error)}`, { cause: error });
     }
   }
   return all;
@@ -149,32 +147,11 @@ export async function approveNewKey(policy: Omit<HostKeyPolicy, 'files'>, shown:
 async function record(file: string, line: string): Promise<void> {
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-    await appendFile(file, (await endsOpen(file)) ? `\n${line}` : line, { mode: 0o600 });
+    // A last line without its newline would swallow what is appended.
+    const endsOpen = existsSync(file) && /[^\n]$/.test(await readFile(file, 'utf8'));
+    await appendFile(file, endsOpen ? `\n${line}` : line, { mode: 0o600 });
   } catch (error) {
-    throw new Fault(
-      'RN-PROV-004',
-      `${file} cannot be written: ${error instanceof Error ? error.message : String(error)}`,
-      { cause: error },
-    );
-  }
-}
-
-/** A file whose last line lacks its newline would swallow what is appended. */
-async function endsOpen(file: string): Promise<boolean> {
-  try {
-    const handle = await open(file, 'r');
-    try {
-      const { size } = await handle.stat();
-      if (size === 0) return false;
-      const last = Buffer.alloc(1);
-      await handle.read(last, 0, 1, size - 1);
-      return last[0] !== 0x0a;
-    } finally {
-      await handle.close();
-    }
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return false;
-    throw error;
+    throw new Fault('RN-PROV-004', `${file} cannot be written: ${messageOf(error)}`, { cause: error });
   }
 }
 
@@ -184,11 +161,7 @@ function recorded(entry: KnownHost): string {
 
 /** Host-key algorithms to ask for, those already recorded first, so that a known host is recognised whatever it prefers. */
 export function preferredKeyTypes(entries: readonly KnownHost[], names: readonly string[]): readonly string[] {
-  const recordedTypes = new Set(
-    entries
-      .filter((entry) => entry.marker === 'none' && names.some((name) => matchesHosts(entry.hosts, name)))
-      .map((entry) => entry.keyType),
-  );
+  const recordedTypes = new Set(names.flatMap((name) => keysOf(entries, name)).map((entry) => entry.keyType));
   const algorithms = [
     'ssh-ed25519',
     'ecdsa-sha2-nistp256',

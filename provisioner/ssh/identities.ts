@@ -1,6 +1,7 @@
 /** Key files and agent keys for the built-in client. */
 import { readFile, stat } from 'node:fs/promises';
 import ssh2, { type BaseAgent, type ParsedKey } from 'ssh2';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { connectTimeoutMs, secretFileBytesMax } from './limits.ts';
 
 export type Identity =
@@ -20,7 +21,7 @@ export async function readIdentity(file: string): Promise<Identity> {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return { kind: 'missing' };
     return {
       kind: 'invalid',
-      why: `the key ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
+      why: `the key ${file} cannot be read: ${messageOf(error)}`,
     };
   }
   const key = ssh2.utils.parseKey(text);

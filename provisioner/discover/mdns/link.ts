@@ -22,6 +22,7 @@ import {
   recordsOf,
 } from '#provisioner/discover/mdns/records.ts';
 import { type MdnsResponse, Responder } from '#provisioner/discover/mdns/responder.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 
 const MDNS_PORT = 5_353;
 
@@ -82,7 +83,7 @@ export class MdnsLink {
     this.#mdns.removeAllListeners('query'); // answered below, within limits
     for (const complaint of ['error', 'warning']) {
       this.#mdns.on(complaint, (error) => {
-        events.onProblem(error instanceof Error ? error.message : String(error));
+        events.onProblem(messageOf(error));
       });
     }
     this.#mdns.on('response', (packet, from) => {
