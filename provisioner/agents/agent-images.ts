@@ -17,7 +17,6 @@ import { archiveOf, type AgentImage } from '#provisioner/plan/step.ts';
 import { packageFolder } from '#core/node/npm-package.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 
-/** A source of agent executables. */
 export interface AgentImages {
   /** For messages: `inside this program`, `/opt/agents`. */
   readonly where: string;

@@ -21,17 +21,28 @@ interface Finding {
   readonly text: string;
 }
 
+const finding = (subject: string, state: Finding['state'], text: string): Finding => ({ subject, state, text });
+
+function faultAs(subject: string, state: Finding['state'], advice = ''): (error: unknown) => Finding {
+  return (error) => {
+    if (!isFault(error)) throw error;
+    return finding(subject, state, error.message + advice);
+  };
+}
+
 /** Prints all findings, and exits 1 if one would prevent provisioning. */
 export async function doctor(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const home = homeFolder(context.env);
   const findings = [
-    ...(await network()),
-    ...(await agents(invocation.text('agents') ?? null)),
-    ...(await sshAgent()),
-    ...(await knownHosts(join(home, '.ssh', 'known_hosts'))),
-    ...(await clientConfig(context.env)),
-    ...(await sponsor()),
-  ];
+    await network(),
+    await agents(invocation.text('agents') ?? null).catch(faultAs('agents', 'problem')),
+    await sshAgent(),
+    await knownHosts(join(home, '.ssh', 'known_hosts')).catch(faultAs('known hosts', 'problem')),
+    await clientConfig(context.env).catch(faultAs('ssh configuration', 'problem')),
+    await sponsor().catch(
+      faultAs('sponsor', 'note', '; run `sudo robonet init NAME`, or use --via HOST or --found NAME'),
+    ),
+  ].flat();
   const paint = context.output.palette;
   const mark = { ok: paint.good('ok     '), note: paint.dim('note   '), problem: paint.bad('problem') };
   context.output.line(
@@ -40,110 +51,48 @@ export async function doctor(invocation: Invocation, context: VerbContext): Prom
     ),
   );
   context.output.document('doctor', { findings });
-  return findings.some((finding) => finding.state === 'problem') ? EXIT.failed : EXIT.ok;
+  return findings.some(({ state }) => state === 'problem') ? EXIT.failed : EXIT.ok;
 }
 
 async function network(): Promise<readonly Finding[]> {
   const verdicts = await localInterfaces();
-  const rows = verdicts.map((verdict): Finding => ({
-    subject: `interface ${verdict.name}`,
-    state: verdict.used ? 'ok' : 'note',
-    text: verdict.text,
-  }));
-  return verdicts.some((verdict) => verdict.used)
-    ? rows
-    : [...rows, { subject: 'network', state: 'problem', text: 'no interface is on a LAN; connect this machine first' }];
+  const rows = verdicts.map(({ name, used, text }) => finding(`interface ${name}`, used ? 'ok' : 'note', text));
+  if (verdicts.some(({ used }) => used)) return rows;
+  return [...rows, finding('network', 'problem', 'no interface is on a LAN; connect this machine first')];
 }
 
 async function agents(folder: string | null): Promise<readonly Finding[]> {
-  try {
-    const images = findAgentImages(folder);
-    if (images.available.length === 0)
-      return [
-        {
-          subject: 'agents',
-          state: 'problem',
-          text: `none found (${images.where}); name their folder with --agents FOLDER`,
-        },
-      ];
-    return await Promise.all(
-      images.available.map(async (arch): Promise<Finding> => {
-        const image = await images.describe(arch);
-        return {
-          subject: `agent for ${arch}`,
-          state: 'ok',
-          text: `${formatBytes(image.gzipBytes)} compressed, ${formatBytes(image.bytes)}, SHA-256 ${image.sha256.slice(0, 16)}…, ${images.where}`,
-        };
-      }),
-    );
-  } catch (error) {
-    if (!isFault(error)) throw error;
-    return [{ subject: 'agents', state: 'problem', text: error.message }];
-  }
+  const images = findAgentImages(folder);
+  if (images.available.length === 0)
+    return [finding('agents', 'problem', `none found (${images.where}); name their folder with --agents FOLDER`)];
+  return Array.fromAsync(images.available, async (arch) => {
+    const { gzipBytes, bytes, sha256 } = await images.describe(arch);
+    const sizes = `${formatBytes(gzipBytes)} compressed, ${formatBytes(bytes)}`;
+    return finding(`agent for ${arch}`, 'ok', `${sizes}, SHA-256 ${sha256.slice(0, 16)}…, ${images.where}`);
+  });
 }
 
-async function sshAgent(): Promise<readonly Finding[]> {
+async function sshAgent(): Promise<Finding> {
   const socket = process.env['SSH_AUTH_SOCK'] ?? localSystem.defaultSshAgent;
   if (socket === null)
-    return [
-      {
-        subject: 'ssh agent',
-        state: 'note',
-        text: 'none (SSH_AUTH_SOCK is not set); key files and passwords are used',
-      },
-    ];
+    return finding('ssh agent', 'note', 'none (SSH_AUTH_SOCK is not set); key files and passwords are used');
   const count = await countAgentKeys(socket);
-  if (count === null) return [{ subject: 'ssh agent', state: 'note', text: `none answers at ${socket}` }];
-  return [
-    {
-      subject: 'ssh agent',
-      state: count > 0 ? 'ok' : 'note',
-      text: count > 0 ? `answers with ${count} key${count === 1 ? '' : 's'}` : 'has no keys (add one with ssh-add)',
-    },
-  ];
+  if (count === null) return finding('ssh agent', 'note', `none answers at ${socket}`);
+  if (count === 0) return finding('ssh agent', 'note', 'has no keys (add one with ssh-add)');
+  return finding('ssh agent', 'ok', `answers with ${count} key${count === 1 ? '' : 's'}`);
 }
 
-async function knownHosts(file: string): Promise<readonly Finding[]> {
-  try {
-    return [
-      { subject: 'known hosts', state: 'ok', text: `${file} with ${(await readKnownHosts([file])).length} keys` },
-    ];
-  } catch (error) {
-    if (!isFault(error)) throw error;
-    return [{ subject: 'known hosts', state: 'problem', text: error.message }];
-  }
+async function knownHosts(file: string): Promise<Finding> {
+  return finding('known hosts', 'ok', `${file} with ${(await readKnownHosts([file])).length} keys`);
 }
 
-async function clientConfig(env: NodeJS.ProcessEnv): Promise<readonly Finding[]> {
-  try {
-    const { openSsh } = await new RouteResolver(env).resolve({ host: 'localhost', user: null, port: null });
-    if (openSsh !== undefined)
-      return [{ subject: 'ssh configuration', state: 'ok', text: 'read by the installed OpenSSH' }];
-    return [
-      {
-        subject: 'ssh configuration',
-        state: 'note',
-        text: 'OpenSSH is not installed: ProxyCommand, certificates and security keys are unavailable',
-      },
-    ];
-  } catch (error) {
-    if (!isFault(error)) throw error;
-    return [{ subject: 'ssh configuration', state: 'problem', text: error.message }];
-  }
+async function clientConfig(env: NodeJS.ProcessEnv): Promise<Finding> {
+  const { openSsh } = await new RouteResolver(env).resolve({ host: 'localhost', user: null, port: null });
+  if (openSsh !== undefined) return finding('ssh configuration', 'ok', 'read by the installed OpenSSH');
+  const text = 'OpenSSH is not installed: ProxyCommand, certificates and security keys are unavailable';
+  return finding('ssh configuration', 'note', text);
 }
 
-async function sponsor(): Promise<readonly Finding[]> {
-  try {
-    const found = await Sponsor.at(sessionHere());
-    return [{ subject: 'sponsor', state: 'ok', text: `the agent here is a member of ${found.meshName}` }];
-  } catch (error) {
-    if (!isFault(error)) throw error;
-    return [
-      {
-        subject: 'sponsor',
-        state: 'note',
-        text: `${error.message}; run \`sudo robonet init NAME\`, or use --via HOST or --found NAME`,
-      },
-    ];
-  }
+async function sponsor(): Promise<Finding> {
+  return finding('sponsor', 'ok', `the agent here is a member of ${(await Sponsor.at(sessionHere())).meshName}`);
 }

@@ -37,7 +37,6 @@ export interface ReachOptions {
   readonly transport: Transport;
 }
 
-/** Read the options that concern logging in. */
 export function reachOptions(invocation: Invocation, personPresent: boolean): ReachOptions {
   const mode = invocation.flag('acceptNew') ? 'accept-new' : invocation.text('hostKeys');
   const port = invocation.value('port');

@@ -164,12 +164,7 @@ function aboutScan(result: ScanResult): readonly string[] {
 }
 
 function scanDocument(result: ScanResult): object {
-  return {
-    hosts: result.rows,
-    interfaces: result.interfaces.map(({ name, used, reason, text }) => ({ name, used, reason, text })),
-    swept: result.swept,
-    skipped: result.skipped,
-    problems: result.problems,
-    milliseconds: result.milliseconds,
-  };
+  const { rows: hosts, swept, skipped, problems, milliseconds } = result;
+  const interfaces = result.interfaces.map(({ name, used, reason, text }) => ({ name, used, reason, text }));
+  return { hosts, interfaces, swept, skipped, problems, milliseconds };
 }

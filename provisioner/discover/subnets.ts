@@ -46,7 +46,6 @@ export function isPrivate(address: number): boolean {
   return inside('10.0.0.0', 8) || inside('172.16.0.0', 12) || inside('192.168.0.0', 16) || inside('169.254.0.0', 16);
 }
 
-/** The name for a reverse lookup. */
 export function reverseName(address: string): string {
   return `${address.split('.').reverse().join('.')}.in-addr.arpa`;
 }

@@ -8,7 +8,6 @@ import { type EscrowStore, escrowPlace } from './escrow-store.ts';
 
 const agentTimeoutMs = 30_000;
 
-/** A collected key and its file. */
 export interface Collected {
   readonly path: string;
   readonly name: string;

@@ -36,15 +36,8 @@ export async function installExecutable(run: HostRun): Promise<void> {
 
 /** The agent installs and starts its own service. */
 export async function installService(step: StepOf<'install-service'>, run: HostRun): Promise<void> {
-  await mustRun(
-    run,
-    'installing the service',
-    serviceScript,
-    [stagingOf(run), executablePath, step.purge ? 'purge' : 'keep', ...step.created],
-    {
-      timeoutMs: serviceTimeoutMs,
-    },
-  );
+  const words = [stagingOf(run), executablePath, step.purge ? 'purge' : 'keep', ...step.created];
+  await mustRun(run, 'installing the service', serviceScript, words, { timeoutMs: serviceTimeoutMs });
 }
 
 export async function installPodman(run: HostRun): Promise<void> {

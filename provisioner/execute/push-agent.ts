@@ -19,12 +19,8 @@ export async function pushAgent(step: StepOf<'push-agent'>, run: HostRun): Promi
       const now = performance.now();
       if (now - reportedAt >= reportIntervalMs || bytes === archive.bytes) {
         reportedAt = now;
-        run.report({
-          kind: 'sent',
-          bytes,
-          bytesAll: archive.bytes,
-          bytesPerSecond: Math.round((bytes * 1000) / Math.max(1, now - began)),
-        });
+        const bytesPerSecond = Math.round((bytes * 1000) / Math.max(1, now - began));
+        run.report({ kind: 'sent', bytes, bytesAll: archive.bytes, bytesPerSecond });
       }
       done(null, chunk);
     },

@@ -4,7 +4,6 @@ import type { Facts } from './facts.ts';
 
 export type AgentArch = 'x64' | 'arm64';
 
-/** The run's requirements. */
 export interface Requirements {
   /** The mesh it shall belong to; null when the host shall found one. */
   readonly meshId: string | null;

@@ -57,6 +57,5 @@ const windows: LocalSystem = {
   socketPath: (folder, name) => `\\\\.\\pipe\\${basename(folder)}-${name}`,
 };
 
-/** The system this process runs on. */
 export const localSystem: LocalSystem =
   process.platform === 'win32' ? windows : process.platform === 'darwin' ? macos : linux;

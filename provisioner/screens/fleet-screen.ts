@@ -29,7 +29,6 @@ export class FleetScreen {
     for (const host of hosts) this.#lines.set(host.label, 'waiting');
   }
 
-  /** A fact about one host. */
   news(host: FleetHost, news: HostEvent): void {
     const text = newsText(news, this.#live.enabled || this.#output.verbose);
     if (news.kind === 'warning') this.#say(`${host.label}: note: ${text}`);
@@ -40,7 +39,6 @@ export class FleetScreen {
     this.#draw();
   }
 
-  /** The end of one host. */
   ended(outcome: HostOutcome): void {
     const paint = this.#output.notePalette;
     const text =

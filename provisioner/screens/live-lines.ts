@@ -60,7 +60,6 @@ export class LiveLines {
     }
   }
 
-  /** Removes the live lines. */
   clear(): void {
     this.show([]);
   }

@@ -4,7 +4,6 @@
  */
 import type { Readable } from 'node:stream';
 
-/** One program to run. */
 export interface Command {
   readonly argv: readonly string[];
   /** Given to the program in full, then its input is closed. Secrets go here, never into `argv`. */

@@ -1,6 +1,5 @@
 /** Encodes and decodes an agent's TXT properties. Decoding validates every field, so a neighbour cannot put control characters on a screen. */
 
-/** Type of our own service. */
 export const ROBONET_SERVICE = '_robonet._tcp';
 
 export type AdvertisedState = 'member' | 'lobby' | 'unjoined';
@@ -28,7 +27,6 @@ export interface AgentProperties {
   readonly pending: PendingProperties | null;
 }
 
-/** The version of this set of properties. */
 const TXT_VERSION = '1';
 /** One string of a TXT record has 255 bytes, the key and its sign among them. */
 const TEXT_BYTES_MAX = 240;
