@@ -23,12 +23,14 @@ const isHealthyOn = (count) => eventually(`robonet service list --check >list; g
 const instanceOn = (host) =>
   sh(`systemctl show --value -p InvocationID robonet-container-${APP}.logger | grep .`, host);
 
+const released = releasedProgram('robonet', 'a0c9b775');
+
 allowOlderDocuments();
 
 const lan = useLan(
   () => [
     ...['a', 'b', 'c', 'd'].map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })),
-    { name: 'old', kind: 'full', programs: { robonet: releasedProgram('robonet', 'a0c9b775') } },
+    { name: 'old', kind: 'full', programs: { robonet: released } },
   ],
   async () => {
     const [a, ...others] = ['a', 'b', 'c'].map(lan.host);

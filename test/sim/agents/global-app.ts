@@ -21,6 +21,8 @@ export class GlobalApp {
   readonly heads = new Map<SimMachine, { text: string; at: number }>();
   /** By bad release, the machines on which it has started. */
   readonly reached = new Map<number, Set<SimMachine>>();
+  /** They may get the data of another machine. */
+  readonly restoring = new Set<SimMachine>();
   readonly #world: World;
 
   constructor(world: World) {
@@ -89,7 +91,8 @@ x-robonet: {${this.settings}}
     if (head !== undefined && text !== head.text) {
       // A power cut loses what was not synced.
       const isExplained = head.text.startsWith(text) && faults.explains(head.at, machine);
-      if (!isExplained) history.fail('own-data', `sensor on ${machine.name} has "${text}" after "${head.text}"`);
+      if (!isExplained && !this.restoring.has(machine))
+        history.fail('own-data', `sensor on ${machine.name} has "${text}" after "${head.text}"`);
     } else if (now() - (head?.at ?? -Infinity) < WRITE_MS) return;
     volume.write(HEAD_FILE, `${text}${machine.name}${Math.round(now() / 1_000)} `);
     this.heads.set(machine, { text: this.dataOn(machine), at: now() });

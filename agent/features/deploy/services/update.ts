@@ -233,6 +233,8 @@ export class Update {
     if (passed === undefined || version === passed.assignment.version) return;
     this.#passed = undefined;
     const { failed } = this.#parts.records.placementOf(this.#name);
+    // A global app collects its data without clients, and may have failed only on another node.
+    if (isGlobal(passed.earlier)) return;
     if (version !== versionOf(passed.earlier) || !failed.includes(passed.assignment.version)) return;
     await this.#applyHold(holdOf(passed, 'all'));
     if (await this.#hold.isUnused(this.#name)) this.#passed = { ...passed, isUndone: true };

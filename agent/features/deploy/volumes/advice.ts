@@ -92,5 +92,5 @@ export function adviceForLostNodeSet({ platform }: Parts, set: string): Advice {
   const restore = isReplaced ? platform.restoreAdvice(set, 'lost') : undefined;
   return restore === undefined
     ? advise`A new node of that name can continue from a backup. To do without that data, run ${removal}.`
-    : advise`To go on, ${restore}, or start empty with ${removal}.`;
+    : advise`To go on, ${restore}. If this report stays, or to do without that data, run ${removal}.`;
 }

@@ -14,6 +14,7 @@ import { ignoreLostQuorum, type LocalVolumes } from './local-volumes.ts';
 import { isAbsent, nameOf, servicePlanOf } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { type PendingImport, type VolumeKind, type VolumeSet, volumesOfKind, withoutTrial } from './records.ts';
+import { serviceOfSet, isNodeSet } from './public/node-sets.ts';
 
 export interface Archive {
   readonly name: string;
@@ -26,13 +27,15 @@ export interface Archive {
 /** For each archive, the snapshot or the folder with the earlier contents. */
 type Earlier = (string | null)[];
 
-/** With `mayTakeOver`, this node replaces a holder that is absent. */
+/** With `mayTakeOver`, this node replaces a holder that is absent, or fills its own set of a global service. */
 export async function importVolumes(
   local: LocalVolumes,
-  service: string,
+  name: string,
   archives: readonly Archive[],
   mayTakeOver: boolean,
 ): Promise<Earlier> {
+  const own = local.all().find(({ set, holder }) => holder && set.service.startsWith(`${serviceOfSet(name)}@`));
+  const service = mayTakeOver && isNodeSet(name) ? (own?.set.service ?? name) : name;
   await local.create(service);
   const { set } = local.get(service);
   await awaitFormerLease(set);

@@ -33,6 +33,7 @@ export function newHolderOf(parts: Parts, set: string, chosen: string | undefine
   const node = chosen ?? (isNodeSet(set) ? namesake : members.self())?.aid;
   if (node === undefined)
     throw refused(`the node of ${set} is no online member`, 'Add it, or choose another with --on.');
-  requireOnlySet(parts, set, node);
+  // A replacement may have begun a set of its own before it got the name of the lost node.
+  if (node !== namesake?.aid || parts.sets.local.get(set) === undefined) requireOnlySet(parts, set, node);
   return node;
 }

@@ -142,7 +142,7 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => world.serves(manual)));
   },
 
-  async 'the data of each node returns from a backup, also in a new mesh'(world) {
+  async 'the data of each node returns from a backup, also on a new node and in a new mesh'(world) {
     const { owner, app } = await deployed(world, 2);
     const [a, b] = world.machines;
     const saved = app.dataOn(a);
@@ -166,6 +166,16 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('node forget b --yes');
     await sleep(10_000);
     assert.match(await status(world), /volume remove sensor@b/);
+    await fails(world.robonet(`backup restore sensor@b --on a --from ${BACKUP} --yes`), /already has the volumes/);
+    const spare = await world.addMachine();
+    assert(await owner.join(spare));
+    await reaches(world, app, '1,1');
+    await world.must('node rename c b');
+    await sleep(5_000);
+    app.restoring.add(spare);
+    await world.must(`backup restore sensor@b --from ${BACKUP} --yes`);
+    await reaches(world, app, '1,1');
+    assert.match(app.dataOn(spare), /^b/);
 
     const machine = await replaceMesh(world, owner);
     await fails(world.robonet(RESTORE_ALL), /sensor@b/);
