@@ -7,7 +7,7 @@ import type { ServiceSpec } from './public/spec.ts';
 import { isPrivileged, versionOf, withdraws, isGlobal } from './public/versions.ts';
 import { isSelected } from './nodes.ts';
 import type { Draft } from './deployment-draft.ts';
-import { selects } from './node-selectors.ts';
+import { selects, canariesOf } from './node-selectors.ts';
 
 export interface PlannedChange {
   readonly spec: ServiceSpec;
@@ -26,7 +26,7 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...fallback(draft, change),
     ...outsideFiles(change),
     ...shellVariables(change),
-    ...unmatchedVariables(draft, change),
+    ...unmatchedSelectors(draft, change),
     ...grants(draft, change),
   ];
 }
@@ -61,15 +61,10 @@ async function whyAllRestart({ name, restore, parts }: Draft, node: string): Pro
   return isAdopted || report.specFormat === undefined ? 'release 0.2 started them' : undefined;
 }
 
-function unmatchedVariables({ parts }: Draft, { spec }: PlannedChange): readonly Effect[] {
-  return Object.keys(spec.nodeEnv ?? {})
+function unmatchedSelectors({ parts }: Draft, { spec }: PlannedChange): readonly Effect[] {
+  return [...Object.keys(spec.nodeEnv ?? {}), ...canariesOf(spec)]
     .filter((selector) => !parts.platform.members.list().some((node) => selects(selector, node)))
-    .map((subject) => ({
-      kind: 'source',
-      level: 'notice',
-      subject,
-      text: `No node gets the variables for ${subject}.`,
-    }));
+    .map((subject) => ({ kind: 'source', level: 'notice', subject, text: `No node matches ${subject} yet.` }));
 }
 
 function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {

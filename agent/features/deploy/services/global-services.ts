@@ -16,9 +16,8 @@ const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERV
 export function checkMode({ platform, volumes }: Parts, name: string, spec: ServiceSpec, before?: ServiceSpec): void {
   const hosts = platform.members.list().filter((node) => matches(node, spec));
   const unknown = canariesOf(spec).find((selector) => !hosts.some((node) => selects(selector, node)));
-  // A restored service may name a node that is gone.
-  const isUpdate = before !== undefined && (before.canary !== spec.canary || versionOf(before) !== versionOf(spec));
-  if (unknown !== undefined && isUpdate)
+  // A canary that is gone must not block a restore or a rollback. The plan names it.
+  if (unknown !== undefined && before !== undefined && before.canary !== spec.canary)
     throw refused(`the canary ${unknown} is no node of ${name}`, 'Name a node or a label from `robonet nodes`.');
   if (volumes.setsOf(name).some((set) => isNodeSet(set) !== isGlobal(spec)))
     throw refused(

@@ -101,8 +101,10 @@ class Step {
     });
   }
 
+  /** A version that is meant for fewer nodes stops the others only once it is proven. */
   removeUnmatched(): void {
-    this.#replicas = this.#replicas.filter(({ node }) => this.#situation.matches(node, this.#target));
+    const versions = [this.#target, ...this.#proven.slice(0, 1)];
+    this.#replicas = this.#replicas.filter(({ node }) => versions.some((each) => this.#situation.matches(node, each)));
   }
 
   /** Only a version that may replace a good one goes out in stages. */
@@ -139,7 +141,8 @@ class Step {
     const [good] = this.#proven;
     if (this.#situation.count === 0) return;
     this.#add(good ?? this.#target);
-    if (!this.#replicas.some(isUp) && this.#awaited.length === 0) this.#add(this.#target, true);
+    const canProve = this.#replicas.some((each) => isUp(each) && this.#situation.matches(each.node, this.#target));
+    if (!canProve && this.#awaited.length === 0) this.#add(this.#target, true);
   }
 
   result(): GlobalPlan {

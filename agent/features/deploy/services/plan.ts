@@ -91,7 +91,11 @@ export function nextStage<Replica extends ObservedReplica>(
   if (!updated.every((replica) => isHealthyFor(replica, updateMonitorMs + updateDelayMs))) return [];
   const canaries = replicas.filter(({ isCanary }) => isCanary);
   const size = updateParallelism === 0 ? Infinity : updateParallelism;
-  const stages = stagesOf([...new Set([...canaries, ...updated, ...replicas])], canaries.length || size, size);
+  const stages = stagesOf(
+    [...new Set([...canaries, ...updated, ...replicas])],
+    policy.canary === undefined ? size : Math.max(1, canaries.length),
+    size,
+  );
   return (
     stages.map((stage) => stage.filter((replica) => !updated.includes(replica))).find(({ length }) => length > 0) ?? []
   );

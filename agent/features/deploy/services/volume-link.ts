@@ -75,7 +75,10 @@ export class VolumeLink {
   async keepUndoPoint(name: string, spec: ServiceSpec, by: Principal): Promise<void> {
     if (!hasVolumes(spec)) return;
     const volumes = await this.#use();
-    for (const set of this.setsOf(name)) await volumes.keepUndoPoint(set, by);
+    // An offline node of a global service takes its snapshot when it catches up.
+    const isUp = (set: string): boolean =>
+      this.#platform.members.get(volumes.holderOf(set)?.node ?? '')?.liveness === 'up';
+    for (const set of isGlobal(spec) ? this.setsOf(name).filter(isUp) : [name]) await volumes.keepUndoPoint(set, by);
   }
 
   async planUndo(span: Span, caller: ApiContext): Promise<VolumeUndo> {
