@@ -53,3 +53,9 @@ export function editDistance(a: string, b: string): number {
   }
   return previous[b.length] ?? 0;
 }
+
+/** Ends a message about an unknown word. Empty if no candidate is near. */
+export function didYouMean(...input: Parameters<typeof nearest>): string {
+  const near = nearest(...input);
+  return near === undefined ? '' : ` (did you mean ${near}?)`;
+}

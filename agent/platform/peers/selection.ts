@@ -1,6 +1,6 @@
 /** Selects nodes by name or by capability. */
 import { Fault } from '#core/errors/fault.ts';
-import { nearest } from '#core/terminal/suggest.ts';
+import { nearest, didYouMean } from '#core/terminal/suggest.ts';
 import { type Choice, choose, missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms, RESOURCES, type Term } from '#mesh/routing/terms.ts';
@@ -21,14 +21,11 @@ export function findMember(members: readonly NodeView[], typed: string): NodeVie
     [aid, name.toLowerCase(), fingerprint.toLowerCase()].includes(wanted),
   );
   if (found !== undefined) return found;
-  const near = nearest(
+  const hint = didYouMean(
     typed,
     members.map(({ name }) => name),
   );
-  throw new Fault(
-    'RN-AGENT-019',
-    `no node is called '${typed}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
-  );
+  throw new Fault('RN-AGENT-019', `no node is called '${typed}'${hint}`);
 }
 
 const asIfWell = (node: NodeView): NodeFacts => ({ ...factsOf(node), online: true, trusted: true, troubles: [] });

@@ -205,3 +205,8 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     }
   }
 }
+
+/** For background work. A lost quorum is already in the list of problems. */
+export function ignoreLostQuorum(error: unknown): void {
+  if (!isFault(error, STORE_ERRORS.unavailable) && !isFault(error, STORE_ERRORS.unknownOutcome)) throw error;
+}

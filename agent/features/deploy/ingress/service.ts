@@ -5,9 +5,9 @@ import { describePrincipal, type Principal } from '#agent/platform/contract/prin
 import { protectedServices, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
-import { STORE_ERRORS, type Write } from '#mesh/store/types.ts';
+import { type Write } from '#mesh/store/types.ts';
 import { checkPublication, probeHere } from './conflicts.ts';
 import { Directory, HTTPS_KEYS, subjectOf } from './directory.ts';
 import { errors } from './errors.ts';
@@ -20,6 +20,7 @@ import { certificateSecret, hostsOf, publicationOf } from './public/publication.
 import { DNS_SECRET } from './public/https.ts';
 import type { Renewal } from './renewal.ts';
 import { listNames, listObligations, listProblems } from './views.ts';
+import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 
 export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const { members, health, store, config, authority, rpc } = platform;
@@ -208,10 +209,4 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       return gateway.close();
     },
   };
-}
-
-/** A lost quorum is already in the list of problems. */
-function ignoreLostQuorum(error: unknown): void {
-  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome))
-    throw error;
 }

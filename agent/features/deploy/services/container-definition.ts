@@ -11,7 +11,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { effectiveContainers, imagesOf, secretValuesOf } from './public/containers.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import { devicesOf, isTiedToNode } from './devices.ts';
 import { isUsbId } from '#agent/lib/facts/device-names.ts';
 import type { Parts } from './parts.ts';
@@ -27,9 +27,10 @@ export function completeContainers(
   pendingSecret: string | undefined,
 ): ServiceSpec {
   if (spec.containers === undefined && devicesOf(spec).some(isUsbId))
-    throw new Fault(errors['RN-SERVICE-002'], 'only a container can name a device by its USB identity', {
-      next: 'Use another of its paths from `robonet node NAME`.',
-    });
+    throw refused(
+      'only a container can name a device by its USB identity',
+      'Use another of its paths from `robonet node NAME`.',
+    );
   if (spec.containers === undefined) return spec;
   check(spec);
   const containers: Record<string, ContainerSpec> = {};
@@ -79,9 +80,10 @@ export async function checkPushers(
     if (pusher === undefined) continue;
     const text = `${pusher} pushed the image ${image} without an admin's key`;
     if (!platform.authority.actsAsAdmin(by)) return true;
-    throw new Fault(errors['RN-SERVICE-002'], `${name} is protected, and ${text}`, {
-      next: `Push it yourself, or fetch it with \`robonet image pull ${image}\`. To trust that image, name it as ${image}@${pin?.digest ?? ''}.`,
-    });
+    throw refused(
+      `${name} is protected, and ${text}`,
+      `Push it yourself, or fetch it with \`robonet image pull ${image}\`. To trust that image, name it as ${image}@${pin?.digest ?? ''}.`,
+    );
   }
   return false;
 }
@@ -101,7 +103,6 @@ function chooseNodes(parts: Parts, name: string, spec: ServiceSpec): readonly st
 }
 
 function check(spec: ServiceSpec): void {
-  const refused = (text: string): Fault => new Fault(errors['RN-SERVICE-002'], text);
   if (spec.command.length > 0) throw refused('a service has either a command or containers');
   const unknown = secretValuesOf(spec).find(({ secret }) => !Object.hasOwn(spec.secrets, secret));
   if (unknown !== undefined)

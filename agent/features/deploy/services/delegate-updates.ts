@@ -1,11 +1,10 @@
 /** Sets up the standing approval of unattended updates, and has a witness confirm each of them. */
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { isPrivileged } from './public/versions.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
-import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { catalogUpdateOf, followingFile } from './catalog-updates.ts';
 import type { Delegation } from './delegations.ts';
@@ -14,8 +13,6 @@ import { refuseOlder } from './older-agents.ts';
 import type { Parts } from './parts.ts';
 
 type Method = Api['services.delegate-updates'];
-
-const refused = (text: string): Fault => new Fault(errors['RN-SERVICE-002'], text);
 
 export async function delegateUpdates(
   parts: Parts,
@@ -81,12 +78,9 @@ export async function confirmUpdate(parts: Parts, name: string, spec: ServiceSpe
       refusals.push(`${nodes.nameOf(node)}: ${messageOf(error)}`);
     }
   }
-  throw new Fault(
-    errors['RN-SERVICE-002'],
+  throw refused(
     `no other voter confirms the new images of ${name} (${refusals.join('; ')})`,
-    {
-      next: `Give another voter access to the registry, or run \`robonet auto-update app ${name}\` again.`,
-    },
+    `Give another voter access to the registry, or run \`robonet auto-update app ${name}\` again.`,
   );
 }
 

@@ -5,7 +5,6 @@ import { publishOf } from '#agent/features/deploy/ingress/public/publish-options
 import { confirmAndApply, planDeployment, remarksOf } from './public/deploy.ts';
 import type { Target } from './public/deployment.ts';
 import { readFields, SERVICE_FIELDS, type ServiceField, shellWords } from './public/fields.ts';
-import { canonical } from './public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { OptionName, Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -14,9 +13,10 @@ import { printable } from '#core/terminal/table.ts';
 import { MAIN_CONTAINER } from './public/containers.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { readEnvFiles } from './public/env-file.ts';
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import { viewOf } from './public/rollout-progress.ts';
 import { parseVolume, withVolumes } from './public/volume-options.ts';
+import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 
 const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['needs', { needs: '' }],
@@ -53,7 +53,7 @@ export async function updateService(invocation: Invocation, context: VerbContext
     .texts('unset')
     .reduce<ServiceSpec>(without, { ...base, ...(invocation.flag('restart') && { generation: revision }) });
   const spec = withOptions(kept, invocation);
-  const isPlainRollback = invocation.flag('rollback') && canonical(spec) === canonical(base);
+  const isPlainRollback = invocation.flag('rollback') && canonicalJson(spec) === canonicalJson(base);
   return deploy(invocation, context, isPlainRollback ? rollback.target : { kind: 'spec', spec }, revision);
 }
 
@@ -62,9 +62,7 @@ export async function restoreService(invocation: Invocation, context: VerbContex
   const history = await clientFor(invocation).call('services.history', { name }, { signal: context.signal });
   const last = history.findLast(({ spec }) => spec !== null)?.spec;
   if (last == null || history.at(-1)?.spec !== null)
-    throw new Fault(errors['RN-SERVICE-002'], `${name} is not stopped`, {
-      next: `To undo an update, run \`robonet service update ${name} --rollback\`.`,
-    });
+    throw refused(`${name} is not stopped`, `To undo an update, run \`robonet service update ${name} --rollback\`.`);
   return deploy(invocation, context, { kind: 'spec', spec: withOptions(last, invocation) }, 0);
 }
 

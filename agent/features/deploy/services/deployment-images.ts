@@ -1,5 +1,5 @@
 /** Pins images to digests for a plan, and fetches them when it is applied. */
-import { errors } from './public/errors.ts';
+import { errors, refused } from './public/errors.ts';
 import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Draft, Step } from './deployment-draft.ts';
@@ -55,6 +55,4 @@ function pull({ acting }: Draft, query: { image: string; refresh: boolean }, pla
 }
 
 export const movedTag = (image: string): Fault =>
-  new Fault(errors['RN-SERVICE-002'], `${image} now stands for another image than the planned one`, {
-    next: 'Try again.',
-  });
+  refused(`${image} now stands for another image than the planned one`, 'Try again.');

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { failureOf } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { DeploymentView } from './public/deployment.ts';
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -41,12 +41,9 @@ export class Jobs {
     const { name, version } = planned.plan;
     const missing = planned.draft.imports.find(({ isRequired }) => isRequired);
     if (missing !== undefined)
-      throw new Fault(
-        errors['RN-SERVICE-002'],
+      throw refused(
         `the source cannot fill the volume ${missing.volume} from ${missing.path}`,
-        {
-          next: `Run \`robonet volume import ${name}/${missing.volume} ${missing.path}\` first.`,
-        },
+        `Run \`robonet volume import ${name}/${missing.volume} ${missing.path}\` first.`,
       );
     this.#makeRoom();
     const id = `${randomBytes(6).toString('hex')}@${members.self().aid}`;
@@ -88,12 +85,9 @@ export class Jobs {
     if (this.#jobs.size < LIMITS.deploymentsMax) return;
     const ended = [...this.#jobs.values()].find(({ view }) => !isUncommitted(view));
     if (ended === undefined)
-      throw new Fault(
-        errors['RN-SERVICE-002'],
+      throw refused(
         `this node already prepares ${String(LIMITS.deploymentsMax)} deployments`,
-        {
-          next: 'Wait for them, or answer their requests in `robonet requests`.',
-        },
+        'Wait for them, or answer their requests in `robonet requests`.',
       );
     this.#jobs.delete(ended.view.id);
   }

@@ -6,13 +6,13 @@ import type { App } from './public/compose/translation/app.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Reader } from '#agent/lib/secrets/schemas.ts';
 import type { AppSource, SourceFile } from './public/source.ts';
-import { canonical } from './public/versions.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { saveSource, sealLabel, type StoredSource } from './stored-source.ts';
 import type { Draft } from './deployment-draft.ts';
 import { keysOf, possibleReaders } from './deployment-private-values.ts';
 import { slowHash } from './slow-hash.ts';
+import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 
 export interface Translation {
   readonly source: AppSource;
@@ -45,7 +45,7 @@ export async function planSource(
     return isFolder(file) || project.composeFiles.includes(absolute) ? 'open' : 'closed';
   });
   const hasPrivatePart = closed.length + Object.keys(variables).length > 0;
-  const privateText = canonical({ files: Object.fromEntries(closed), variables });
+  const privateText = canonicalJson({ files: Object.fromEntries(closed), variables });
   const keys = hasPrivatePart ? await trustedKeys(draft, hosts) : [];
   const plain = {
     source: { ...source, files: Object.fromEntries(open) },
@@ -54,7 +54,7 @@ export async function planSource(
     bundles: Object.fromEntries(bundles),
     folders: Object.fromEntries([...app.seeds].map(([volume, { path }]) => [volume, tree.relative(path)])),
   };
-  const salt = hash('sha256', canonical([plain, keys.map(({ key }) => key).sort()]));
+  const salt = hash('sha256', canonicalJson([plain, keys.map(({ key }) => key).sort()]));
   const fingerprint = hasPrivatePart ? await slowHash(privateText, salt) : salt.slice(0, 12);
 
   draft.source = parts.records.deploymentsOf(name).sources.find((each) => each.fingerprint === fingerprint);

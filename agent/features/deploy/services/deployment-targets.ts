@@ -2,7 +2,7 @@
 import { editSource } from './public/compose/edit-source.ts';
 import { bundlesOf, imagesOf } from './public/containers.ts';
 import type { Target } from './public/deployment.ts';
-import { errors } from './public/errors.ts';
+import { errors, refused } from './public/errors.ts';
 import type { AppSource } from './public/source.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { rolledBack, versionOf } from './public/versions.ts';
@@ -13,8 +13,6 @@ import { loadSource, wholeSource } from './stored-source.ts';
 import type { Draft } from './deployment-draft.ts';
 import { movedTag, planImages } from './deployment-images.ts';
 import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
-
-const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 
 export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceSpec> {
   const { name, parts } = draft;

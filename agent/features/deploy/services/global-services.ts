@@ -1,17 +1,14 @@
 /** What a global service may be defined as, and why it lacks on a node. */
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
-import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { canariesOf, selects } from './node-selectors.ts';
 import { matches, refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { isGlobal, versionOf } from './public/versions.ts';
 import { deviceObstacles } from './devices.ts';
-
-const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 
 export function checkMode({ platform, volumes }: Parts, name: string, spec: ServiceSpec, before?: ServiceSpec): void {
   const hosts = platform.members.list().filter((node) => matches(node, spec));

@@ -1,9 +1,8 @@
 /** A service's folder stays on its node. This names the data that a move leaves, or has left, behind. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
-import { Fault } from '#core/errors/fault.ts';
 import type { DataFolder } from './contract.ts';
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import type { Parts } from './parts.ts';
 
 /** `isExcluded`: --on rules the node out, as after the owner has moved the service back from it. */
@@ -88,9 +87,7 @@ export async function dismiss(
       path === undefined ||
       stored.value.replicas.some((replica) => replica.node === node.aid)
     )
-      throw new Fault(errors['RN-SERVICE-002'], `${name} has left no data on ${node.name}`, {
-        next: `See \`robonet service list ${name}\`.`,
-      });
+      throw refused(`${name} has left no data on ${node.name}`, `See \`robonet service list ${name}\`.`);
     const value = { ...stored.value, dismissed: [...new Set([...stored.value.dismissed, node.aid])] };
     const checks = [{ kind: 'revision', key: name, equals: stored.revision }] as const;
     const writes = [{ kind: 'put', key: name, value }] as const;

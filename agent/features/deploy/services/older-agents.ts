@@ -1,9 +1,8 @@
 /** Refuses what a reachable agent of an earlier release would get wrong. */
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { packSpec } from './public/stored-spec.ts';
 import type { ExecOptions } from '#agent/platform/workloads/containers.ts';
-import { Fault } from '#core/errors/fault.ts';
 import { HOUR } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isSelected } from './nodes.ts';
@@ -46,9 +45,10 @@ export async function refuseOlder(
   });
   if (older.length === 0) return;
   const names = older.map((node) => node.name).join(', ');
-  throw new Fault(errors['RN-SERVICE-002'], `${need}, for which the agent on ${names} is too old`, {
-    next: 'Finish the upgrade with `provision --upgrade HOST` or `robonet update --everywhere`, and try again.',
-  });
+  throw refused(
+    `${need}, for which the agent on ${names} is too old`,
+    'Finish the upgrade with `provision --upgrade HOST` or `robonet update --everywhere`, and try again.',
+  );
 }
 
 function laterOptionOf(spec: ServiceSpec): string | undefined {

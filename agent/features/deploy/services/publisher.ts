@@ -19,7 +19,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeReport, ReplicaStatus } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import {
   addressSettingsOf,
@@ -73,9 +73,7 @@ export class Publisher {
     if (spec.publish === undefined) return;
     const wanted = publicationFor(name, spec);
     if (!usesHostNetwork(spec) && !wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
-      throw new Fault(errors['RN-SERVICE-002'], `${name} has no port to publish`, {
-        next: 'Add --port with the port that it listens on.',
-      });
+      throw refused(`${name} has no port to publish`, 'Add --port with the port that it listens on.');
     for (const other of this.#records.all()) {
       const port = wanted.ports.find(
         (each) =>
@@ -83,10 +81,7 @@ export class Publisher {
           !isWebPort(each) &&
           occupiedBy(other.key, other.value.spec).some((theirs) => isSamePort(theirs, each)),
       )?.port;
-      if (port !== undefined)
-        throw new Fault(errors['RN-SERVICE-002'], `port ${String(port)} is taken by service ${other.key}`, {
-          next: 'Choose another.',
-        });
+      if (port !== undefined) throw refused(`port ${String(port)} is taken by service ${other.key}`, 'Choose another.');
     }
     await (await this.#load()).check(wanted);
   }

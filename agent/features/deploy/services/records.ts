@@ -6,7 +6,7 @@ import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { digestSchema, containerValue } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { nearest } from '#core/terminal/suggest.ts';
+import { didYouMean } from '#core/terminal/suggest.ts';
 import type { Entry, Write } from '#mesh/store/types.ts';
 import { changeAction, dataFolder, type DataFolder } from './contract.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
@@ -182,14 +182,11 @@ export class Records {
       throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'; it was stopped`, {
         next: `Run \`robonet service restore ${name}\`.`,
       });
-    const near = nearest(
+    const hint = didYouMean(
       name,
       this.all().map(({ key }) => key),
     );
-    throw new Fault(
-      errors['RN-SERVICE-001'],
-      `there is no service '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
-    );
+    throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${hint}`);
   }
 
   /** A version that is being tried again does not count as failed. */

@@ -16,7 +16,7 @@ import { checkPushers, completeContainers } from './container-definition.ts';
 import { describePrivileges, describeProgram, stopPeriodOf, describeNodes } from './public/containers.ts';
 import type { Applied, ChangeAction } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { errors } from './public/errors.ts';
+import { errors, refused } from './public/errors.ts';
 import { type Change, withChange } from './history.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { checkAgents } from './older-agents.ts';
@@ -67,7 +67,6 @@ const putDefinition = (name: string, definition: Definition): Write<unknown> => 
   value: { ...definition, spec: packSpec(definition.spec), previous: packSpec(definition.previous) },
 });
 
-const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 export const conflict = (name: string): Fault =>
   refused(`${name} was changed by another command`, 'Check `robonet service list` and try again.');
 

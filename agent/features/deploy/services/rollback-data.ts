@@ -1,16 +1,13 @@
 /** Plans what a rollback does with the volumes. */
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { versionOf, isGlobal } from './public/versions.ts';
-import { Fault } from '#core/errors/fault.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { snapshotOf, snapshotsOf } from './version-history.ts';
 import { hasVolumes } from './volume-link.ts';
 import type { Draft } from './deployment-draft.ts';
 import { listServices } from './views.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-
-const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 
 /** The version that last started on newer data: in a rollback that was undone, or after an update that failed late. */
 export async function versionWithoutItsData({ parts, name }: Draft): Promise<string | undefined> {

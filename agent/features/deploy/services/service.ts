@@ -2,8 +2,7 @@
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { checkReservation, onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
-import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { listCatalogUpdates } from './catalog-updates.ts';
 import { Changes } from './changes.ts';
 import type { DataFolder, NodeReport } from './contract.ts';
@@ -51,6 +50,7 @@ import { Preloader } from './preloader.ts';
 import { DiskGuard } from './disk-guard.ts';
 import { forecastProblems } from './disk-problems.ts';
 import { DiskStops } from './disk-stops.ts';
+import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -290,12 +290,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       await local.close();
     },
   };
-}
-
-/** A lost quorum is already in the list of problems. */
-function ignoreLostQuorum(error: unknown): void {
-  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome))
-    throw error;
 }
 
 function samples({ replicas }: NodeReport): readonly Sample[] {

@@ -4,7 +4,7 @@ import { json } from 'node:stream/consumers';
 import * as z from 'zod';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
-import { errors } from './public/errors.ts';
+import { refused } from './public/errors.ts';
 import { appSource, sourceView, type SourceView } from './public/source.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -86,9 +86,10 @@ function checkReader(platform: Platform, name: string, by: Principal): void {
 }
 
 const unreadable = (name: string): Fault =>
-  new Fault(errors['RN-SERVICE-002'], `no reachable node can decrypt the private files of ${name}`, {
-    next: 'Start a node that could run the app when it was deployed, or run `robonet app up` in its folder.',
-  });
+  refused(
+    `no reachable node can decrypt the private files of ${name}`,
+    'Start a node that could run the app when it was deployed, or run `robonet app up` in its folder.',
+  );
 
 /** The private part as JSON. */
 export async function* sendPrivatePart(

@@ -10,11 +10,12 @@ import type { Holder } from './holder.ts';
 import { handedOver, takenOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { ignoreLostQuorum, type LocalVolumes } from './local-volumes.ts';
+import { type LocalVolumes } from './local-volumes.ts';
 import { isAbsent, nameOf, servicePlanOf } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { type PendingImport, type VolumeKind, type VolumeSet, volumesOfKind, withoutTrial } from './records.ts';
 import { serviceOfSet, isNodeSet } from './public/node-sets.ts';
+import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 
 export interface Archive {
   readonly name: string;

@@ -66,6 +66,7 @@ export class LocalSet {
   succession: Succession | undefined;
   /** The last snapshot that was added to the copy, and a time on this node's wall clock by which it was complete. */
   #lastSnapshot: { readonly id: string | undefined; readonly by: number } | undefined;
+  #fence: { readonly workload: string; readonly calls: ServiceFence } | undefined;
   #isFenceAdopted = false;
   readonly #checks = new Semaphore(1);
   #isRevoking = false;
@@ -109,7 +110,10 @@ export class LocalSet {
   }
 
   get fence(): ServiceFence {
-    return fenceOf(this.parts.platform.machine, this.workload);
+    const { workload, parts } = this;
+    if (this.#fence?.workload !== workload)
+      this.#fence = { workload, calls: fenceOf(parts.platform.machine, workload) };
+    return this.#fence.calls;
   }
 
   get hasSystemd(): boolean {

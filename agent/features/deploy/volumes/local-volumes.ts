@@ -3,8 +3,6 @@ import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { isFault } from '#core/errors/fault.ts';
-import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { Report, VolumeState } from './contract.ts';
 import { Copy } from './copy.ts';
 import { describeDamage } from './describe.ts';
@@ -18,6 +16,7 @@ import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
 import { Standby } from './standby.ts';
 import { isRecent } from './choices.ts';
 import { requireOnlySet } from './node-set-holders.ts';
+import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 
 interface Sides {
   readonly set: LocalSet;
@@ -215,10 +214,4 @@ function activitiesOf(service: string): Readonly<Record<'copy' | 'lease' | 'move
     copy: `replicating ${volumes}`,
     move: `moving ${volumes}`,
   };
-}
-
-/** A lost quorum is already in the list of problems. */
-export function ignoreLostQuorum(error: unknown): void {
-  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome))
-    throw error;
 }

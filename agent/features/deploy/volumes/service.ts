@@ -13,7 +13,7 @@ import { importVolumes } from './imports.ts';
 import { Integrity } from './integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { retentionOf } from './local-set.ts';
-import { ignoreLostQuorum, LocalVolumes } from './local-volumes.ts';
+import { LocalVolumes } from './local-volumes.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { sealLastChanges } from './last-changes.ts';
 import { NodeLeases, renewAll } from './node-leases.ts';
@@ -39,6 +39,7 @@ import { nearLimit } from './space-problems.ts';
 import { deleteFile, spaceMethods } from './space-requests.ts';
 import { ownSetOf } from './node-set-holders.ts';
 import { parseSnapshot } from './snapshots.ts';
+import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;

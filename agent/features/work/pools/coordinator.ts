@@ -7,7 +7,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { nearest } from '#core/terminal/suggest.ts';
+import { didYouMean } from '#core/terminal/suggest.ts';
 import type { PoolView } from './contract.ts';
 import { errors, reusedIdFault } from './errors.ts';
 import { bytesOf, hasOtherInput, inputDigestOf, type Job, jobKey, splitKey } from './job.ts';
@@ -231,11 +231,7 @@ export class Coordinator {
   #find(name: string): Pool {
     const pool = this.#pools.get(name);
     if (pool !== undefined) return pool;
-    const near = nearest(name, this.#pools.keys());
-    throw new Fault(
-      errors['RN-POOL-001'],
-      `no pool is called '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
-    );
+    throw new Fault(errors['RN-POOL-001'], `no pool is called '${name}'${didYouMean(name, this.#pools.keys())}`);
   }
 
   #open(name: string): Pool {

@@ -13,7 +13,7 @@ import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { nearest } from '#core/terminal/suggest.ts';
+import { didYouMean } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
 
 const SLACK_MS = QUESTION_LIMITS.slackMs;
@@ -41,8 +41,7 @@ async function installedQuestion(name: string, client: AgentClient, signal: Abor
   const found = installed.find((question) => question.name === name);
   if (found !== undefined) return found;
   const names = [...QUESTIONS, ...installed].map((question) => question.name);
-  const near = nearest(name, names);
-  throw new Fault('RN-CLI-001', `unknown query '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
+  throw new Fault('RN-CLI-001', `unknown query '${name}'${didYouMean(name, names)}`, {
     next: `Choose from ${names.join(', ')}.`,
   });
 }

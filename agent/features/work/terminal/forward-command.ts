@@ -11,7 +11,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { nearest } from '#core/terminal/suggest.ts';
+import { didYouMean } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { errors } from './contract.ts';
@@ -80,13 +80,11 @@ function findTarget(members: readonly NodeView[], services: readonly ServiceView
   try {
     return findMember(members, target);
   } catch (error) {
-    const near = nearest(
+    const hint = didYouMean(
       target.replace(/^service\//, ''),
       [...members, ...services].map(({ name }) => name),
     );
-    const text = printable(
-      `no node or service is called '${target}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
-    );
+    const text = printable(`no node or service is called '${target}'${hint}`);
     throw new Fault('RN-AGENT-019', text, { next: 'Run `robonet nodes` or `robonet service list`.', cause: error });
   }
 }

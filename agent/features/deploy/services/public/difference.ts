@@ -3,7 +3,7 @@ import type { ContainerMount, ContainerSpec, ContainerValue } from '#agent/platf
 import type { FieldDiff } from './deployment.ts';
 import { SERVICE_FIELDS, type ServiceField, VALUE_KINDS } from './fields.ts';
 import { serviceSpec, type ServiceSpec } from './spec.ts';
-import { canonical } from './versions.ts';
+import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 
 type Port = NonNullable<ContainerSpec['ports']>[number];
 
@@ -14,7 +14,7 @@ const valueText = (value: ContainerValue): string => (typeof value === 'string' 
 
 type Fact = Pick<FieldDiff, 'field' | 'key'> & { readonly text: string };
 
-const show = (value: unknown): string => canonical(value ?? '').replace(/^(?:""|\[\]|\{\})$/, NONE);
+const show = (value: unknown): string => canonicalJson(value ?? '').replace(/^(?:""|\[\]|\{\})$/, NONE);
 const optionOf = (field: string): ServiceField | undefined => SERVICE_FIELDS.find((each) => each.field === field);
 
 export function fieldDiffs(before: Partial<ServiceSpec> | undefined, after: Partial<ServiceSpec>): FieldDiff[] {
@@ -52,7 +52,7 @@ function serviceFacts({ containers: _containers, env = {}, ...rest }: Partial<Se
   const facts = Object.entries(rest).map(([field, value]) => {
     const { format } = VALUE_KINDS[optionOf(field)?.kind ?? 'number'];
     // An empty `publish` stands for the defaults.
-    if (field === 'publish' && canonical(value) === '{}') return { field, text: 'yes' };
+    if (field === 'publish' && canonicalJson(value) === '{}') return { field, text: 'yes' };
     return { field, text: typeof value === 'number' && format !== undefined ? format(value) : show(value) };
   });
   const variables = Object.entries(env).map(([key, value]) => ({ field: 'env', key, text: valueText(value) }));
@@ -70,7 +70,9 @@ function containerFacts(container: ContainerSpec | undefined): Fact[] {
     ...(ports.length === 0 ? [] : [{ field: 'ports', text: ports.map(portText).join(', ') }]),
     ...Object.entries(environment).map(([key, value]) => ({ field: 'environment', key, text: valueText(value) })),
     ...mounts.map((mount) => ({ field: 'mounts', key: mount.target, text: mountText(mount) })),
-    ...Object.entries(rest).flatMap(([field, value]) => (value === undefined ? [] : { field, text: canonical(value) })),
+    ...Object.entries(rest).flatMap(([field, value]) =>
+      value === undefined ? [] : { field, text: canonicalJson(value) },
+    ),
   ];
 }
 

@@ -1,8 +1,7 @@
 /** Environment files, in the dotenv format that Docker Compose reads. */
-import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
-import { errors } from './errors.ts';
+import { refused } from './errors.ts';
 
 const FILE_BYTES_MAX = 64 * 1024;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '"': '"', '\\': '\\', $: '$' };
@@ -53,9 +52,7 @@ export function readEnvFiles(paths: readonly string[]): Record<string, string> {
     const file = readTextFile(path, FILE_BYTES_MAX);
     const variables = file.kind === 'problem' ? problem(file.why) : parseEnvFile(file.text);
     if (variables.kind === 'value') return Object.entries(variables.value);
-    throw new Fault(errors['RN-SERVICE-002'], `cannot use the environment file ${path}: ${variables.problem}`, {
-      next: 'Correct the file or its path.',
-    });
+    throw refused(`cannot use the environment file ${path}: ${variables.problem}`, 'Correct the file or its path.');
   });
   return Object.fromEntries(entries);
 }

@@ -1,6 +1,6 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
-import { defineErrors } from '#core/errors/fault.ts';
+import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-SERVICE-001': {
@@ -37,3 +37,6 @@ export const errors = defineErrors({
     exit: EXIT.notPermitted,
   },
 });
+
+export const refused = (text: string, next?: string): Fault =>
+  new Fault(errors['RN-SERVICE-002'], text, next === undefined ? {} : { next });

@@ -81,15 +81,6 @@ export function versionOf(spec: ServiceSpec): string {
   return version;
 }
 
-/** JSON with sorted keys. */
-export function canonical(value: unknown): string {
-  return JSON.stringify(value, (_key, part: unknown) =>
-    typeof part === 'object' && part !== null && !Array.isArray(part)
-      ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : part,
-  );
-}
-
 /** Whether it has a grant, or a secret other than its own private values. */
 export function reachesBeyondItself(name: string, spec: ServiceSpec): boolean {
   const usesOtherSecrets = Object.values(spec.secrets).some((secret) => !secret.startsWith(`app.${name}.`));

@@ -6,7 +6,7 @@ import { UNDO_KEPT_MS } from '#agent/platform/definitions/undo-points.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { nearest } from '#core/terminal/suggest.ts';
+import { didYouMean } from '#core/terminal/suggest.ts';
 import type { Entry, Write } from '#mesh/store/types.ts';
 import { type Author, author, type Grant, grant, release } from '../model/schemas.ts';
 import { errors } from '../model/errors.ts';
@@ -59,14 +59,11 @@ export class Records {
   find(name: string): Entry<Installation> {
     const found = this.installations.local.get(name);
     if (found !== undefined) return found;
-    const near = nearest(
+    const hint = didYouMean(
       name,
       this.all().map(({ key }) => key),
     );
-    throw new Fault(
-      errors['RN-PLUGIN-001'],
-      `there is no plugin '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
-    );
+    throw new Fault(errors['RN-PLUGIN-001'], `there is no plugin '${name}'${hint}`);
   }
 
   /** The installations and packages that `sentinel undo` may bring back. Their data and grants stay. */
