@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
+import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 import { CONTAINERS_SKILL, localImage } from '#agent/platform/workloads/containers.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -16,6 +16,8 @@ import { errors } from './errors.ts';
 import type { Library } from './library.ts';
 import { saveContext } from './local-builder.ts';
 import { type Descriptor, OCI, variantsOf } from './manifests.ts';
+
+const isVerified = ({ access }: NodeView): boolean => access?.admission === 'verified';
 
 /**
  * By architecture of the app's nodes; undefined if no node can build it now. A builder decides what the app runs, so it
@@ -28,7 +30,6 @@ export function chooseBuilders(
   const able = members.filter(
     ({ liveness, capabilities }) => liveness !== 'left' && capabilities?.skills.includes(CONTAINERS_SKILL),
   );
-  const isVerified = ({ access }: NodeView): boolean => access?.admission === 'verified';
   const gibibytesOf = ({ capabilities }: NodeView): number => Math.round((capabilities?.memoryBytes ?? 0) / 2 ** 30);
   const architectureOf = ({ capabilities }: NodeView): string => capabilities?.arch ?? '';
   // Agents that announce no devices are too old to build.
@@ -79,21 +80,17 @@ export class Builds {
   #buildersFor({ on, needs }: BuildRequest): readonly (readonly [architecture: string, NodeView])[] {
     const { members } = this.#platform;
     const named = on.length > 0 ? on.map((node) => members.find(node)) : members.list();
-    const terms = termsOf(needs, members.list().map(factsOf));
-    const matching = named.filter((node) => terms.every((term) => term.miss(factsOf(node)) === null));
-    const isHost = ({ aid, liveness, capabilities }: NodeView): boolean =>
-      matching.some((node) => node.aid === aid) && (liveness === 'up' || capabilities?.sleeps !== true);
-    const builders = chooseBuilders(members.list(), isHost);
-    const next =
-      'See `robonet nodes`. Run `robonet image setup --on NODE`, or change the nodes of the app with `on` or `needs`.';
-    if (builders.size === 0) throw new Fault('RN-TASK-001', 'no node with Podman may run the app', { next });
+    const awake = named.filter(({ liveness, capabilities }) => liveness === 'up' || capabilities?.sleeps !== true);
+    const matching = awake.filter((node) => meetsNeeds(node, needs));
+    // `robonet apply` sets the labels later.
+    const hosts = matching.length > 0 ? matching : awake.filter(isVerified);
+    const builders = chooseBuilders(members.list(), ({ aid }) => hosts.some((node) => node.aid === aid));
+    if (builders.size === 0)
+      throw new Fault('RN-TASK-001', 'no node of the app has Podman', { next: 'Run `robonet image setup --on NODE`.' });
     return Array.from(builders, ([architecture, node]) => {
       if (node !== undefined) return [architecture, node];
-      throw new Fault(
-        'RN-TASK-001',
-        `no node can build for ${architecture}: each is offline, drained, unwell or not upgraded`,
-        { next },
-      );
+      const next = 'Switch one on, end its drain or upgrade it. Or leave those nodes out with `on` or `needs`.';
+      throw new Fault('RN-TASK-001', `no ${architecture} node can build the image now`, { next });
     });
   }
 

@@ -3,6 +3,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import type { DataFolder } from './contract.ts';
 import { refused } from './public/errors.ts';
+import { followedDevicesOf, lackedDevices } from './devices.ts';
 import type { Parts } from './parts.ts';
 
 /** `isExcluded`: --on rules the node out, as after the owner has moved the service back from it. */
@@ -33,8 +34,16 @@ export function leftBehind(
 export function holdingsOn(parts: Parts, node: string, folders: readonly DataFolder[]): readonly Holding[] {
   const { platform, records, nodes, volumes } = parts;
   const nodeName = nodes.nameOf(node);
+  const others = platform.members.online().filter(({ aid }) => aid !== node);
   const immovable = nodes.assignedTo(node).flatMap(({ name, spec }): Holding[] => {
-    if (spec.on.length === 1 || spec.mode === 'global' || volumes.holderOf(name, spec)?.canMove === false)
+    const hasOnlyDevice =
+      followedDevicesOf(spec).length > 0 && !others.some((each) => lackedDevices(each, spec).length === 0);
+    if (
+      hasOnlyDevice ||
+      spec.on.length === 1 ||
+      spec.mode === 'global' ||
+      volumes.holderOf(name, spec)?.canMove === false
+    )
       return [
         {
           kind: 'service',
@@ -44,11 +53,7 @@ export function holdingsOn(parts: Parts, node: string, folders: readonly DataFol
         },
       ];
     const taken = records.placementOf(name).replicas.map((replica) => replica.node);
-    if (
-      platform.members
-        .online()
-        .some((other) => !taken.includes(other.aid) && nodes.obstacles(other, name, spec).length === 0)
-    )
+    if (others.some((other) => !taken.includes(other.aid) && nodes.obstacles(other, name, spec).length === 0))
       return [];
     const next = `Make another node suitable, or run \`robonet service update ${name} --replicas ${String(taken.length - 1)}\`.`;
     return [

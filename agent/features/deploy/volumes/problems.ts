@@ -456,7 +456,9 @@ function volumesOn(parts: Parts, node: string): readonly Holding[] {
   return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
     if (isEmpty(value)) return [];
     if (value.holder !== node) return lastStandbyCopy(parts, name, value, node);
-    if (canMove(value) && value.standbys.length > 0)
+    const { layout, awaitingDevice = [] } = parts.plans.get(name) ?? {};
+    const staysWithDevice = awaitingDevice.length > 0 && layout?.nextHolder === undefined;
+    if (canMove(value) && value.standbys.length > 0 && !staysWithDevice)
       return [
         {
           kind: 'volume',
@@ -466,7 +468,8 @@ function volumesOn(parts: Parts, node: string): readonly Holding[] {
           next: `Run \`robonet volume show ${name}\`.`,
         },
       ];
-    const text = `the volumes of ${name} stay on ${nameOf(parts, node)}: ${whyPinned(parts, name, value) ?? ''}`;
+    const why = staysWithDevice ? 'no other node has its device' : whyPinned(parts, name, value);
+    const text = `the volumes of ${name} stay on ${nameOf(parts, node)}: ${why ?? ''}`;
     return [
       {
         kind: 'volume',

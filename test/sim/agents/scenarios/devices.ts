@@ -44,6 +44,9 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal((await a.api('volumes.list'))[0].copies.length, 2);
     assert.match(await world.must('node b'), /ttyUSB0.*Zigbee Dongle[^]*\/dev\/usb-id\/10c4-ea60-mine/);
     assert.match((await world.robonet('volume move app1 --to c')).err, /c lacks a device of app1/);
+    await world.must('node drain b');
+    await world.must('node drain b --undo');
+    assert.equal(app.starts.length, 2);
 
     unplug();
     plug(b, 'third');

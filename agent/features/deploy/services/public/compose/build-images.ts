@@ -23,7 +23,11 @@ export function hasSource({ at, image, isNamed, context, file }: Build, { output
   return false;
 }
 
-export function packContext(folder: string, dockerfile: string): AsyncIterable<Uint8Array> {
+export function packContext(
+  folder: string,
+  dockerfile: string,
+  warn?: (text: string) => void,
+): AsyncIterable<Uint8Array> {
   const file = [`${dockerfile}.dockerignore`, join(folder, '.dockerignore')].find(existsSync);
   const patterns = file === undefined ? '' : readFileSync(file, 'utf8').replace(/^\uFEFF/, '');
   // The library takes these characters for those of a regular expression.
@@ -36,6 +40,8 @@ export function packContext(folder: string, dockerfile: string): AsyncIterable<U
     if (status.isSocket() || status.isFIFO()) return true;
     return rules.ignores(path) && !(status.isDirectory() && mayHoldException(path));
   };
+  if (existsSync(join(folder, '.env')) && !skips('.env'))
+    warn?.('.env is sent too, and every member can read what the build copies. List it in .dockerignore.');
   return packPath(folder, '.', { skips });
 }
 
@@ -52,7 +58,8 @@ export async function buildImages(
     output.note(printable(`Sending ${nativePath(folder)} to build ${image}.`));
     const dockerfile = options.dockerfile || readFileSync(nativePath(file), 'utf8');
     const request = { ...options, ...common, dockerfile, pull: common.pull || options.pull };
-    const body = withProgress(packContext(nativePath(folder), nativePath(file)), context, { bytes: 0 });
+    const archive = packContext(nativePath(folder), nativePath(file), (text) => output.complain(text));
+    const body = withProgress(archive, context, { bytes: 0 });
     let unfinished = '';
     for await (const { text, digest } of client.stream('images.build', request, { signal, body })) {
       const lines = (unfinished + text).split(/[\r\n]+/);
