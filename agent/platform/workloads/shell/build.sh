@@ -23,7 +23,13 @@ trap 'rm -rf "$TMPDIR"' EXIT
 for leftover in $(builder ps --all --external --quiet); do builder rm --force "$leftover" >/dev/null; done
 
 for base in $bases; do
-  builder image exists "$base" || podman --log-level=error save --quiet "$base" | builder load --quiet >/dev/null
+  if builder image exists "$base"; then continue; fi
+  podman --log-level=error save --quiet "$base" | builder load --quiet >/dev/null
+  # Podman's cache never matches above a history without dates. A first commit fills them in.
+  if builder image inspect --format='{{range .History}}{{.Created}}{{end}}' "$base" | grep -q '<nil>'; then
+    printf 'FROM %s\nLABEL robonet.base=dated\n' "$base" >"$TMPDIR/Dockerfile"
+    builder build --quiet --format=docker --pull=never --tag="$base" "$TMPDIR" >/dev/null
+  fi
 done
 tar -x --no-same-owner --warning=no-timestamp -f "$folder/context.tar" -C "$TMPDIR/context"
 # Podman would raise these limits, which fails on a node that is itself a container.
