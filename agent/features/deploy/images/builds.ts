@@ -124,10 +124,8 @@ export class Builds {
     const dockerfile = mapImages(request.dockerfile, args, (image) => localImage(bases.get(image) ?? ''));
     const order = { ...request, dockerfile, bases: [...bases.values()] };
     let built = '';
-    for await (const { text, digest } of streams.open(node.aid, 'images.build-here', order, {
-      signal,
-      upload: createReadStream(file),
-    })) {
+    const upload = createReadStream(file);
+    for await (const { text, digest } of streams.open(node.aid, 'images.build-here', order, { signal, upload })) {
       if (digest === undefined) yield { text };
       else built = digest;
     }

@@ -208,13 +208,8 @@ export class Library {
   }
 
   async putFiles(files: readonly BundledFile[], dryRun: boolean): Promise<string> {
-    const bytes = Buffer.from(
-      JSON.stringify(
-        files
-          .toSorted((a, b) => (a.path < b.path ? -1 : 1))
-          .map(({ path, mode, content }) => ({ path, mode, content })),
-      ),
-    );
+    const sorted = files.toSorted((a, b) => (a.path < b.path ? -1 : 1));
+    const bytes = Buffer.from(JSON.stringify(sorted.map(({ path, mode, content }) => ({ path, mode, content }))));
     if (dryRun) return digestOf(bytes);
     const digest = await this.putDocument(bytes);
     await this.#register(digest, { name: '', tags: [], architectures: [], bytes: bytes.length, isPushed: false });
@@ -283,18 +278,8 @@ export class Library {
     const pin = this.#pinOf(digest, variants);
     const bytes = layersOf(variants).reduce((sum, { size }) => sum + size, 0);
     const pushers = pusher === undefined ? {} : { [name]: pusher };
-    await this.#register(
-      digest,
-      {
-        name,
-        tags: target === digest ? [] : [name],
-        architectures: pin.architectures,
-        bytes,
-        isPushed,
-        pushers,
-      },
-      this.#by,
-    );
+    const tags = target === digest ? [] : [name];
+    await this.#register(digest, { name, tags, architectures: pin.architectures, bytes, isPushed, pushers }, this.#by);
     return pin;
   }
 

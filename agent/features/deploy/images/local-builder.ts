@@ -121,11 +121,8 @@ export class LocalBuilder {
 
   /** Podman writes every layer uncompressed, so an unchanged one keeps its digest. The mesh has those of the bases. */
   async #store(folder: string, bases: readonly Variant[], onOutput: BuildOrder['onOutput']): Promise<string> {
-    const { config, layers: written } = parseDocument(
-      manifest,
-      await readFile(join(folder, 'manifest.json')),
-      'the result',
-    );
+    const bytes = await readFile(join(folder, 'manifest.json'));
+    const { config, layers: written } = parseDocument(manifest, bytes, 'the result');
     const stored = new Map(bases.flatMap(({ diffIds, layers }) => diffIds.map((id, index) => [id, layers[index]])));
     const layers = written.map((layer) => stored.get(layer.digest) ?? { ...layer, mediaType: '' });
     const objects = await this.#library.objects();

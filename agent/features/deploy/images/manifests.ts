@@ -179,13 +179,7 @@ function settingsOf(config: z.infer<typeof configuration>['config']): Variant['s
 }
 
 /** An OCI manifest without annotations, which Podman would pass to the runtime, and without other addresses for the layers. */
-export function plainManifest({
-  config,
-  layers,
-}: {
-  readonly config: Descriptor;
-  readonly layers: readonly Descriptor[];
-}): Buffer {
+export function plainManifest({ config, layers }: z.infer<typeof manifest>): Buffer {
   const plain = ({ digest, size }: Descriptor, type: string): Descriptor => ({
     mediaType: `${OCI}.${type}`,
     digest,

@@ -153,7 +153,7 @@ async function begin(client: AgentClient, node: NodeView, context: VerbContext):
   while ((await client.call('drain-view', { node: node.aid }, { signal: context.signal })).stage === 'in-service') {
     if (systemClock.mono() > deadline)
       throw new Fault('RN-MESH-023', `${node.name} received the request but has not started draining`);
-    await pause();
+    await systemClock.sleep(POLL_MS);
   }
 }
 
@@ -202,7 +202,7 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
       printed = lines;
       printedAt = systemClock.mono();
     }
-    await pause();
+    await systemClock.sleep(POLL_MS);
   }
 }
 
@@ -251,8 +251,4 @@ function waitingFor({ approvals }: StatusAnswer, { aid, name, account }: DrainVi
   return account?.vote === 'only'
     ? ['  the vote moves once another node has proved reliable; to move it now, run `robonet voters add NODE`']
     : [];
-}
-
-async function pause(): Promise<void> {
-  await systemClock.sleep(POLL_MS);
 }

@@ -18,11 +18,7 @@ import type { TaskStorage } from './storage.ts';
 import type { TaskOrder } from './public/task.ts';
 
 /** The operator who submitted a task, and the commit index at that time. */
-export interface Submitter {
-  readonly name: string;
-  readonly key: string;
-  readonly index: number;
-}
+export type Submitter = NonNullable<z.infer<typeof keptTask>['operator']>;
 
 /** Everything needed to submit a task again. */
 export interface Asked {

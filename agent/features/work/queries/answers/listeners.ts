@@ -1,7 +1,7 @@
 /** Lists listening sockets as the kernel reports them. An intruder with root could hide from this list. */
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { listenersIn } from '#agent/platform/workloads/listening.ts';
 
-/** A listening socket. */
 export interface Listener {
   readonly kind: 'tcp' | 'udp';
   readonly port: number;
@@ -10,23 +10,14 @@ export interface Listener {
   readonly inode: string;
 }
 
-/** States of such sockets in `/proc/net`. */
-const LISTENS = { tcp: '0A', udp: '07' } as const;
-
 /** Sockets bound to loopback are left out. */
 export function listenersOf(facts: Pick<FactsRoot, 'text'>): readonly Listener[] {
   return (['tcp', 'udp'] as const).flatMap((kind) =>
     [`/proc/net/${kind}`, `/proc/net/${kind}6`]
-      .flatMap((file) => (facts.text(file) ?? '').split('\n').slice(1))
-      .flatMap((line): readonly Listener[] => {
-        const { 1: local = '', 3: state, 9: inode = '' } = line.trim().split(/\s+/);
-        const [hex = '', port = ''] = local.split(':');
-        if (state !== LISTENS[kind]) return [];
-        const address = addressOf(hex);
-        return address.startsWith('127.') || address === '::1'
-          ? []
-          : [{ kind, port: Number.parseInt(port, 16), address, inode }];
-      }),
+      .flatMap((file) => listenersIn(facts.text(file) ?? '', kind))
+      .flatMap(({ isLoopback, port, address, inode }) =>
+        isLoopback ? [] : { kind, port, address: addressOf(address), inode },
+      ),
   );
 }
 

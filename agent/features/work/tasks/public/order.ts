@@ -19,14 +19,19 @@ export const commandWords = z
 /** An order without its ID. */
 export const orderFields = {
   command: commandWords,
+  /** The first word names a registered skill instead of a program. */
   isSkill: z.boolean().optional(),
+  /** The container image in which it runs. */
   image: imageReference.optional(),
   environment: z
     .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), plainText.max(LIMITS.variableCharactersMax))
     .refine((variables) => Object.keys(variables).length <= LIMITS.variablesMax, { error: 'has too many variables' }),
   timeoutMs: z.int().min(1).max(LIMITS.timeoutMsMax),
+  /** Null uses the node's default. */
   memoryBytes: z.int().min(LIMITS.memoryBytesMin).nullable(),
+  /** Whether a client will write to standard input; otherwise it starts closed. */
   input: z.boolean(),
+  /** Their contents are sent first on standard input; the command reads what follows. */
   files: z
     .array(
       z.strictObject({
@@ -38,6 +43,7 @@ export const orderFields = {
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
+  /** Files and folders in the working directory to send back. */
   outputs: z
     .array(
       z.string().regex(/^(?!\/|(?:.*\/)?\.\.(?:\/|$))\P{Cc}{1,200}$/u, {
@@ -47,6 +53,7 @@ export const orderFields = {
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
+  /** Objects of the store that appear in the working directory. */
   fromStore: z
     .array(
       z.strictObject({
@@ -59,11 +66,14 @@ export const orderFields = {
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
+  /** A folder of the store, with a final slash. The outputs go there instead of back to the client. */
   toStore: z
     .string()
     .regex(/^\P{Cc}{1,800}\/$/u, { error: 'expected a folder of the store, such as results/' })
     .optional(),
+  /** Stores less of the output than usual, for a client that stays attached and keeps the rest itself. */
   storedBytesMax: z.int().min(LIMITS.storedBytesMin).max(LIMITS.outputBytesMax).optional(),
+  /** Claims a grant that was approved for this run. */
   grantToken: z.string().max(64).optional(),
 };
 

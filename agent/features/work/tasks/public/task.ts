@@ -1,45 +1,20 @@
 /** This node's record of a task anywhere in the mesh: its submitter, node, state and output. */
+import type * as z from 'zod';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Millis } from '#core/time/time.ts';
 import { TASK_LIMITS } from './limits.ts';
+import type { orderFields } from './order.ts';
 import { type Stream, Transcript } from './transcript.ts';
 
 /** A file that is placed in the working directory before the command starts. */
-export interface GivenFile {
-  readonly name: string;
-  readonly bytes: number;
-  readonly isExecutable: boolean;
-}
+export type GivenFile = NonNullable<TaskOrder['files']>[number];
 
 /** What is to be run. */
-export interface TaskOrder {
+export interface TaskOrder extends Readonly<z.infer<z.ZodObject<typeof orderFields>>> {
   /** 16 random hexadecimal digits. Anyone who knows them may read the result. */
   readonly id: string;
-  readonly command: readonly string[];
-  /** The first word names a registered skill instead of a program. */
-  readonly isSkill?: boolean | undefined;
-  /** The container image in which it runs. */
-  readonly image?: string | undefined;
-  readonly environment: Readonly<Record<string, string>>;
-  readonly timeoutMs: Millis;
-  /** Null uses the node's default. */
-  readonly memoryBytes: number | null;
-  /** Whether a client will write to standard input; otherwise it starts closed. */
-  readonly input: boolean;
-  /** Their contents are sent first on standard input; the command reads what follows. */
-  readonly files?: readonly GivenFile[] | undefined;
-  /** Files and folders in the working directory to send back. */
-  readonly outputs?: readonly string[] | undefined;
-  /** Objects of the store that appear in the working directory. */
-  readonly fromStore?: readonly { readonly name: string; readonly version?: string | undefined }[] | undefined;
-  /** A folder of the store, with a final slash. The outputs go there instead of back to the client. */
-  readonly toStore?: string | undefined;
-  /** Stores less of the output than usual, for a client that stays attached and keeps the rest itself. */
-  readonly storedBytesMax?: number | undefined;
   /** It runs for a federated mesh, which must not learn the machine's name. */
   readonly isGuest?: boolean | undefined;
-  /** Claims a grant that was approved for this run. */
-  readonly grantToken?: string | undefined;
   /** Shows the node that runs it which operator asked for it. It is not written to the queue file. */
   readonly proof?: string | undefined;
   /** Starts at 1, and increases each time a node is lost. */
@@ -170,12 +145,7 @@ export class Task {
   }
 
   /** Ends the task. Later calls are ignored. */
-  end(end: {
-    readonly state: TaskEnd;
-    readonly exitCode: number | null;
-    readonly reason: string | null;
-    readonly tookMs: Millis | null;
-  }): void {
+  end(end: Pick<TaskView, 'exitCode' | 'reason' | 'tookMs'> & { readonly state: TaskEnd }): void {
     if (this.isOver) return;
     this.#view = { ...this.#view, ...end, position: null };
     this.#wake();
