@@ -73,9 +73,17 @@ export function decodeAddresses(body: Uint8Array): readonly Address[] | undefine
   return list?.flatMap((value) => parseAddress(strOf(value, TEXT_MAX) ?? '', 0) ?? []);
 }
 
-/** Body of the topic MEMBERSHIP: this voter's join requests. Capabilities are omitted so that all fit one small frame. */
+/** Body of the topic MEMBERSHIP: this voter's join requests. Only the newest that fit one small frame have their hardware. */
 export function encodeRequests(requests: readonly AdmissionRequest[]): Uint8Array {
-  return encodeRmp(requests.map((request) => ({ ...request, capabilities: null })));
+  for (let omitted = 0; ; omitted += 1) {
+    const body = encodeRmp(
+      requests.map(({ capabilities, ...request }, index) => ({
+        ...request,
+        capabilities: capabilities === null || index < omitted ? null : capabilitiesInput(capabilities, [], []),
+      })),
+    );
+    if (body.length <= LIMITS.factsBytesMax || omitted >= requests.length) return body;
+  }
 }
 
 export function decodeRequests(body: Uint8Array): readonly AdmissionRequest[] | undefined {

@@ -25,7 +25,7 @@ beforeAll(async () => {
   mesh = await startAgents(['a'], { outsiders: ['card', 'guest', 'waiting', 'thief', 'owner'] });
   [a] = mesh.agents;
   [card, guest, waiting, thief, owner] = mesh.outsiders;
-  for (const name of ['kept', 'changed', 'unused']) await setSecret(name);
+  for (const name of ['kept', 'changed', 'unused', 'pinned']) await setSecret(name);
   const spec = { command: ['true'], replicas: 0, secrets: { A: 'kept', B: 'changed' } };
   await done(await a.client.call('services.apply', { name: 'web', spec }));
 });
@@ -34,13 +34,18 @@ afterAll(() => mesh.stop());
 test('only the machine of a confirmed invitation is verified, and gets only the values that were confirmed', async () => {
   await guest.node.join({ mode: 'token', token: (await a.client.call('invite', {})).token, peers: peers() });
   const { token, tokenId } = await a.client.call('invite', {});
+  const spec = { command: ['true'], replicas: 0, on: ['a'], secrets: { A: 'pinned' } };
+  await done(await a.client.call('services.apply', { name: 'vault', spec }));
+  const { store } = a.platform('services');
+  const { value } = await store.get('trusted/definitions/vault');
+  await store.put('trusted/definitions/vault', { ...value, spec: { ...value.spec, on: [] } });
   await confirm('--invitation', tokenId);
   await setSecret('changed');
   await card.node.join({ mode: 'token', token, peers: peers() });
   await eventually(async () => expect(await sharedWith('kept')).toEqual(['card']));
   expect(await (await card.platform('services').use('secrets')).read('kept', 'test')).toBe('hunter22');
   expect([card, guest].map((each) => viewOf(each).access.admission)).toEqual(['verified', 'invited']);
-  expect([await sharedWith('changed'), await sharedWith('unused')]).toEqual([[], []]);
+  for (const name of ['changed', 'unused', 'pinned']) expect.soft(await sharedWith(name), name).toEqual([]);
   expect((await a.robonet(['node', 'confirm', '--invitation', tokenId])).err).toContain('no open invitation');
 });
 
@@ -73,6 +78,8 @@ test('a machine whose invitation was used twice gets nothing, and a waiting one 
   await sleep(300);
   await confirm('thief');
   await waiting.node.join({ mode: 'request', mesh: null, expect: null, peers: peers() });
+  // Every member learns its hardware, to recognise a known board.
+  await eventually(() => expect(card.node.status().requests[0].capabilities.macs).toEqual(viewOf(a).capabilities.macs));
   await eventually(() => confirm(waiting.node.status().self.fingerprint));
   await eventually(async () => expect(await sharedWith('changed')).toEqual(['waiting']));
   expect(a.logged.join()).not.toContain('verifying confirmed nodes');

@@ -13,6 +13,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import type { Preparation } from './preparation.ts';
 
@@ -117,12 +118,25 @@ export class Confirmations {
     const self = this.#parts.platform.members.self().aid;
     const lacking = (appsOnly: boolean): string[] =>
       this.#preparation.needsOf(member, appsOnly).secrets.flatMap(({ name, from }) => (from === self ? [name] : []));
-    const secrets = lacking(false).filter(
-      (name) => confirmed.secrets[name] === this.#secrets.setAt(name) || lacking(true).includes(name),
-    );
+    const secrets = lacking(false).filter((name) => {
+      if (confirmed.secrets[name] === this.#secrets.setAt(name)) return this.#isApprovedOn(member, name);
+      return lacking(true).includes(name) && (!name.startsWith('app.') || this.#isApprovedOn(member, name));
+    });
     if (secrets.length === 0) return;
     const done = await this.#preparation.perform({ node: member.aid, name: member.name, packages: false, secrets });
     this.#parts.platform.node.record({ code: 'NODE_PREPARED', severity: 'info', text: `for ${member.name}: ${done}` });
+  }
+
+  /** Any verified member can write a definition that selects itself, so only approved versions count. */
+  #isApprovedOn(member: NodeView, secret: string): boolean {
+    const { records, permissions } = this.#parts;
+    return records
+      .all()
+      .some(({ key: name, value }) =>
+        [value.spec, ...Object.values(records.placementOf(name).versions)]
+          .filter((spec) => isSelected(member, spec) && Object.values(spec.secrets).includes(secret))
+          .some((spec) => permissions.refusal(name, spec, undefined, 0) === null),
+      );
   }
 
   #install(): void {

@@ -45,7 +45,10 @@ export async function setupApplication(
         c,
         200,
         'Confirm it in your mesh',
-        html`<p>On the page of your mesh, open Nodes, compare the fingerprint, and press Confirm.</p>`,
+        html`<p>
+          On the page of your mesh, open Nodes, compare the fingerprint, and press Confirm. If this card replaces one,
+          press “Restore its place” instead.
+        </p>`,
       );
     const obstacle = claims.obstacle(addressOf(c));
     const problem =
