@@ -1,24 +1,21 @@
 /** Each model of a popular app shows the same page under its name as on its port under Docker, after as many starts. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { engineTrees } from '../lab/base-tree.ts';
+import { dockerTree } from '../lab/base-tree.ts';
 import { waitFor } from '../lab/wait-for.ts';
 import { useLan } from '../stage/lan.ts';
 import { found } from '../stage/mesh.ts';
 import { robonetProgram } from '../stage/programs.ts';
 import { APPS, composeOf, modelImage } from './popular-apps.ts';
 
-const trees = await engineTrees();
+const base = await dockerTree();
 const sh = (host, script, stdin?) => lan.host(host).check(['sh', '-ec', script], { stdin, timeoutMs: 300_000 });
 
 const lan = useLan(
-  () =>
-    ['docker', 'podman5'].map((name) => ({
-      name,
-      kind: 'full',
-      base: trees[name],
-      programs: { robonet: robonetProgram() },
-    })),
+  () => [
+    { name: 'docker', kind: 'full', base },
+    { name: 'pi', kind: 'full', programs: { robonet: robonetProgram() } },
+  ],
   async () => {
     const image = await modelImage();
     // Docker would otherwise forward unknown names to public servers.
@@ -27,8 +24,8 @@ const lan = useLan(
       `echo nameserver ${lan.host('docker').address} >/etc/resolv.conf; systemctl start docker; docker load`,
       image,
     );
-    await found(lan.host('podman5'));
-    await sh('podman5', 'mkdir /srv/html; robonet image push -', image);
+    await found(lan.host('pi'));
+    await sh('pi', 'mkdir /srv/html; robonet image push -', image);
   },
 );
 
@@ -51,7 +48,7 @@ async function observe(name, app, { host, up, down, request }) {
 test.concurrent.each(Object.entries(APPS))(
   '%s',
   async (name, app) => {
-    const request = `-H 'Host: ${name}.local' ${lan.host('podman5').address}`;
+    const request = `-H 'Host: ${name}.local' ${lan.host('pi').address}`;
     const [docker, ours] = await Promise.all([
       observe(name, app, {
         host: 'docker',
@@ -60,7 +57,7 @@ test.concurrent.each(Object.entries(APPS))(
         request: app.url,
       }),
       observe(name, app, {
-        host: 'podman5',
+        host: 'pi',
         up: 'robonet app up --yes',
         down: `robonet app down ${name} --yes`,
         request,

@@ -1,4 +1,5 @@
 /** The images feature inside the running agent. */
+import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { hasRestic, missingSupport } from '#agent/features/deploy/volumes/public/support.ts';
 import { containerSkills } from '#agent/platform/workloads/containers.ts';
@@ -6,8 +7,6 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { assert } from '#core/errors/assert.ts';
-import { isFault } from '#core/errors/fault.ts';
-import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { Builds } from './builds.ts';
 import { LocalBuilder } from './local-builder.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
@@ -106,11 +105,6 @@ export function start(platform: Platform): Service<'images'> {
     },
     stop: unsubscribe,
   };
-}
-
-/** A lost quorum is already in the list of problems. */
-function ignoreLostQuorum(error: unknown): void {
-  if (!isFault(error, STORE_ERRORS.unavailable)) throw error;
 }
 
 async function setUp(platform: Platform): Promise<string> {

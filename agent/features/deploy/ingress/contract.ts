@@ -1,4 +1,3 @@
-/** What the ingress feature offers to clients and other features. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';

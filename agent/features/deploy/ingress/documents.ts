@@ -1,4 +1,3 @@
-/** What the name and https commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 import { nameView } from './contract.ts';

@@ -7,6 +7,8 @@ import { text } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { listen, published, startWebServer } from '#test/kit/web-server.ts';
+import { Networks } from './networks.ts';
+import { Pool } from './pool.ts';
 import { ResponseParser } from './response-parser.ts';
 
 const saying = (word) => listen(createServer((_, response) => response.end(word)));
@@ -45,6 +47,14 @@ test.each([
   const { ask } = await start([published('web', await saying('web'), spec)], ['web.local'], options);
   expect(await ask('http://web.local//a', { headers: { accept } })).toBe(redirects ? 'https://web.local//a' : 'web');
   expect(await ask('http://web.internal/')).toBe('web');
+});
+
+test("a page in the host's network gets no request from loopback", () => {
+  const networks = new Networks({ list: () => [{ aid: 'n', self: true }] }, () => []);
+  networks.refresh();
+  networks.lans = [{ address: '192.0.2.1' }];
+  const backends = [{ node: 'n', state: 'healthy', avoidsLoopback: true }];
+  expect(new Pool({ allow: [], backends }, networks).pick().host).toBe('192.0.2.1');
 });
 
 test('clients refuse a public name from the local authority', async () => {

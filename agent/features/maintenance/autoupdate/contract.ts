@@ -1,4 +1,3 @@
-/** What the autoupdate feature offers to clients. */
 import * as z from 'zod';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';

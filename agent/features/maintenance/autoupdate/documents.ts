@@ -1,4 +1,3 @@
-/** What the auto-update commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 import { overview, scheduled } from './contract.ts';

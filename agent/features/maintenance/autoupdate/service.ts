@@ -1,4 +1,3 @@
-/** The autoupdate feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { reportLateFailures, updateApp } from './app-update.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';

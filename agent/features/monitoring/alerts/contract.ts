@@ -1,4 +1,3 @@
-/** What the alerts feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';

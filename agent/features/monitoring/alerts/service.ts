@@ -1,4 +1,3 @@
-/** The alerts feature inside the running agent. */
 import { randomBytes } from 'node:crypto';
 import type { Api, ApiContext, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';

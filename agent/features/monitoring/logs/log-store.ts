@@ -82,16 +82,7 @@ export class LogStore {
     const select = database.prepare('SELECT * FROM lines WHERE id < ? AND at BETWEEN ? AND ? ORDER BY id DESC LIMIT ?');
     for (let before = Number.MAX_SAFE_INTEGER; ; await setImmediate()) {
       const rows = select.all(before, from, to, PAGE_ROWS) as unknown as (Line & { id: number })[];
-      yield rows.map(({ at, aid, node, run, sequence, level, code, text }) => ({
-        at,
-        aid,
-        node,
-        run,
-        sequence,
-        level,
-        code,
-        text,
-      }));
+      yield rows.map(({ id: _id, ...line }) => line);
       if (rows.length < PAGE_ROWS) return;
       before = rows.at(-1)?.id ?? 0;
     }

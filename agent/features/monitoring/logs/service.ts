@@ -1,4 +1,3 @@
-/** The logs feature inside the running agent. */
 import { randomBytes } from 'node:crypto';
 import { addAbortSignal, PassThrough } from 'node:stream';
 import type { Platform, Service } from '#agent/platform/feature.ts';

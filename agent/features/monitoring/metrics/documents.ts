@@ -1,4 +1,3 @@
-/** What the metrics commands print with `--json`. */
 import { documentOf } from '#agent/platform/documents/shared.ts';
 import { contract } from './contract.ts';
 

@@ -1,4 +1,3 @@
-/** The metrics feature inside the running agent. */
 import type { OverviewItem, Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import type { HttpEndpoint } from '#agent/platform/http/endpoint.ts';

@@ -1,4 +1,3 @@
-/** What the drills feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';

@@ -1,4 +1,3 @@
-/** What the failure drills print with `--json`. */
 import { documentOf } from '#agent/platform/documents/shared.ts';
 import { plan, report } from './contract.ts';
 

@@ -1,4 +1,3 @@
-/** What the actions feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';

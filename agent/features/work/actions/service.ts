@@ -1,4 +1,3 @@
-/** The actions feature inside the running agent. */
 import type { Platform, Service, WireHandler } from '#agent/platform/feature.ts';
 import { Actions } from './actions.ts';
 import { order } from './order.ts';

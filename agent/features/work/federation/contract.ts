@@ -1,4 +1,3 @@
-/** What the federation feature offers to clients and other features. */
 import * as z from 'zod';
 import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';

@@ -1,4 +1,3 @@
-/** The files feature inside the running agent. */
 import { join } from 'node:path';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { listPublic } from './listing.ts';

@@ -1,4 +1,3 @@
-/** What the plugins feature offers to clients and to other nodes. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';

@@ -1,4 +1,3 @@
-/** What the plugin commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 import { author, nodeLogLine, pluginView } from './model/schemas.ts';

@@ -1,4 +1,3 @@
-/** The plugins feature inside the running agent. */
 import type { Question } from '#agent/features/work/queries/public/question.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';

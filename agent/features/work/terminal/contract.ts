@@ -1,4 +1,3 @@
-/** What the terminal feature offers to clients. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';

@@ -1,4 +1,3 @@
-/** The terminal feature inside the running agent. */
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';

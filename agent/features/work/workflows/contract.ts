@@ -1,4 +1,3 @@
-/** What the workflows feature offers to clients and other features. */
 import * as z from 'zod';
 import { scheduledGraph } from './public/plans/graph-schema.ts';
 import { SCHEDULE_LIMITS } from './public/plans/limits.ts';

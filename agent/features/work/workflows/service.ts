@@ -1,4 +1,3 @@
-/** The workflows feature inside the running agent. */
 import { Readable } from 'node:stream';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';

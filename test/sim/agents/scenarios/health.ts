@@ -119,8 +119,8 @@ export const scenarios: Record<string, Scenario> = {
     await Owner.setUp(world, 1, 0);
     await up(world);
     const data = () => programOf(world).context.volumes.get('/data');
-    for (const RELEASE of ['unused', 'visited', 'rolled back']) {
-      assert.equal((await up(world, { environment: { RELEASE } })).code, 0);
+    for (const RELEASE of ['unused', 'visited', 'rolled back', 'with devices']) {
+      assert.equal((await up(world, { environment: { RELEASE }, privileged: RELEASE === 'with devices' })).code, 0);
       data().write('schema', RELEASE);
       await sleep(10_000);
       if (RELEASE === 'visited') assert.equal(await visit('films'), null);
