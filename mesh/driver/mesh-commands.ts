@@ -1,4 +1,4 @@
-/** The methods of `MeshNode` that only submit one command. mesh-node.ts documents them. */
+/** The methods of `MeshNode` that only submit one command. */
 import type { OperationName } from '#mesh/approvals/catalogue.ts';
 import type { PushedRelease } from '#mesh/ledger/push-args.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
@@ -14,8 +14,17 @@ import type {
   Ordered,
 } from '#mesh/node/state/views.ts';
 import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
-import type { NamedIdentity, TrustExplanation } from './mesh-node.ts';
+import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
 
+export interface NamedIdentity {
+  readonly aid: string;
+  readonly name: string;
+  readonly fingerprint: string;
+}
+
+export type TrustExplanation = { readonly peer: NodeView } & TrustAccount;
+
+/** Methods that need approval resolve when their request is in the log; `highRiskRequest` shows its progress. */
 export abstract class MeshCommands {
   protected abstract command<Value>(command: Command): Promise<Value>;
 
@@ -23,6 +32,7 @@ export abstract class MeshCommands {
     return this.command<Invitation>({ kind: 'invite', options });
   }
 
+  /** Open and used invitations without their secrets. */
   async invitations(): Promise<readonly InvitationShown[]> {
     return this.command({ kind: 'invitations' });
   }
@@ -31,6 +41,7 @@ export abstract class MeshCommands {
     await this.command({ kind: 'revoke-invitation', tokenId });
   }
 
+  /** `fingerprint` must be complete (16 characters, separators optional). */
   async approve(fingerprint: string, replaces?: string): Promise<AdmissionRequest> {
     return this.command<AdmissionRequest>({
       kind: 'approve',
@@ -43,30 +54,37 @@ export abstract class MeshCommands {
     return this.command<AdmissionRequest>({ kind: 'deny', fingerprint, reason });
   }
 
+  /** Remove a member that will not come back. */
   async forget(aidOrName: string): Promise<Ordered<NodeView>> {
     return this.command({ kind: 'forget', who: aidOrName });
   }
 
+  /** Close an identity whose keys are gone; `replacedBy` names the member that has taken its place. */
   async closeIdentity(aidOrName: string, replacedBy: string | null): Promise<Ordered<ClosedView>> {
     return this.command({ kind: 'close', who: aidOrName, replacedBy });
   }
 
+  /** Bans an identity, and its machine too if the hardware holds a secret. */
   async bar(aidOrName: string, reason: string): Promise<Ordered<NamedIdentity>> {
     return this.command({ kind: 'bar', who: aidOrName, reason });
   }
 
+  /** Lifts a ban. A conviction remains. */
   async unbar(aidOrName: string): Promise<Ordered<NamedIdentity>> {
     return this.command({ kind: 'unbar', who: aidOrName });
   }
 
+  /** Adds a voter once it has caught up with the log, or removes one. The last cannot be removed. A `witness` leads only if no other voter can. */
   async addVoter(aidOrName: string, witness: boolean): Promise<Ordered<NamedIdentity>> {
     return this.command({ kind: 'add-voter', who: aidOrName, witness });
   }
 
+  /** Plans a repair that makes this node the only voter after a lost quorum. With the plan's id, performs it. */
   async repairQuorum(reason: string, plan: string | null): Promise<RepairPlan> {
     return this.command({ kind: 'repair-quorum', reason, plan });
   }
 
+  /** Plans, or with the plan's id performs, the adoption of another member's log. */
   async follow(aidOrName: string, plan: string | null): Promise<FollowPlan> {
     return this.command({ kind: 'follow', who: aidOrName, plan });
   }
@@ -75,22 +93,27 @@ export abstract class MeshCommands {
     return this.command({ kind: 'remove-voter', who: aidOrName });
   }
 
+  /** Resolves an identity conflict. `copy` is the copy's boot id, address or MAC; null if there is only one machine. */
   async settle(aidOrName: string, copy: string | null): Promise<Ordered<unknown>> {
     return this.command({ kind: 'settle', who: aidOrName, copy });
   }
 
+  /** Runs a rollout that changes nothing, to test the approval process. */
   async drill(targets: readonly string[], reason: string): Promise<Ordered<null>> {
     return this.command({ kind: 'drill', targets, reason });
   }
 
+  /** Drains members one at a time, or with `isOver` returns them to service. */
   async drain(targets: readonly string[], isOver: boolean): Promise<Ordered<null>> {
     return this.command({ kind: isOver ? 'undrain' : 'drain', targets, reason: '' });
   }
 
+  /** Installs a release on members one at a time. Each reports after the new agent has passed its health check. */
   async pushAgent(targets: readonly string[], release: PushedRelease): Promise<Ordered<null>> {
     return this.command({ kind: 'push-agent', targets, release });
   }
 
+  /** Runs an operation on members one at a time. `words` are its arguments. */
   async act(
     operation: OperationName,
     words: readonly string[],
@@ -101,14 +124,17 @@ export abstract class MeshCommands {
     return this.command({ kind: 'act', operation, words, targets, reason, unattended });
   }
 
+  /** Raises the mesh version to the one the members support, which ends the rollback window. */
   async finalizeUpgrade(dryRun: boolean): Promise<{ readonly from: number; readonly to: number }> {
     return this.command({ kind: 'finalize-upgrade', dryRun });
   }
 
+  /** Record that the owner vouches for a member. Only a verified member or a voter may ask. */
   async verify(who: string): Promise<NamedIdentity> {
     return this.command({ kind: 'verify', who });
   }
 
+  /** Replace the list of sensitive data that a member may receive whatever its trust. */
   async grant(who: string, grants: readonly Grant[]): Promise<Ordered<null>> {
     return this.command({ kind: 'grant', who, grants });
   }
@@ -121,14 +147,17 @@ export abstract class MeshCommands {
     return this.command({ kind: 'set-admission', admission });
   }
 
+  /** Sets the approval quorum of a command or class; null restores the default. */
   async setQuorum(command: string, quorum: number | null): Promise<Ordered<null>> {
     return this.command({ kind: 'set-quorum', command, quorum });
   }
 
+  /** The history from which a peer's trust follows, and its offline-checkable export. */
   async explainTrust(aidOrName: string): Promise<TrustExplanation> {
     return this.command<TrustExplanation>({ kind: 'explain-trust', who: aidOrName });
   }
 
+  /** Round trip through the authenticated link; used by `doctor` and the benchmarks. */
   async ping(aidOrName: string): Promise<{ rttMs: number }> {
     return this.command<{ rttMs: number }>({ kind: 'ping', who: aidOrName });
   }

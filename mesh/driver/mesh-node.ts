@@ -1,35 +1,23 @@
 /** The interface of a running node, on which the agent depends. The driver implements it around the pure swarm with a real clock, TCP and disk. */
 import type { Millis } from '#core/time/time.ts';
-import type { OperationName } from '#mesh/approvals/catalogue.ts';
 import type { IdentityDocument, ReadIdentity } from '#mesh/hcth/identity-document.ts';
 import type { NextKeyPlace } from '#mesh/hcth/identity-file.ts';
 import type { NextKey } from '#mesh/hcth/next-key.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import type { PushedRelease } from '#mesh/ledger/push-args.ts';
 import type { PolicyView } from '#mesh/ledger/policy-view.ts';
 import type {
-  AdmissionMode,
-  AdmissionRequest,
   Capabilities,
-  ClosedView,
   Condition,
   EventRecord,
   FoundOptions,
-  Invitation,
-  InvitationShown,
-  InviteOptions,
   JoinOptions,
   NodeView,
-  Ordered,
   OwnStatusView,
   StatusView,
 } from '#mesh/node/state/views.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
-import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
-import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Access } from '#mesh/trust/rights.ts';
-import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
 import type { PeerMonitor } from '#mesh/node/links/peer-monitor.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
 
@@ -37,6 +25,7 @@ import type { Approvals } from './approvals.ts';
 import type { Credentials } from './credentials.ts';
 import type { Federation } from './federation.ts';
 import type { NextKeyWhere } from './identity-keeper.ts';
+import type { MeshCommands } from './mesh-commands.ts';
 import type { OperatorHandler } from './operator/gateway.ts';
 import type { PortAnswer } from './port-probe.ts';
 import type { Streams } from './streams/streams.ts';
@@ -64,9 +53,7 @@ export interface RotationOrder {
   readonly dryRun: boolean;
 }
 
-export interface MeshNode {
-  /** Raises the mesh version to the one the members support, which ends the rollback window. */
-  finalizeUpgrade(dryRun: boolean): Promise<{ readonly from: number; readonly to: number }>;
+export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
   /** Load state, advance the incarnation durably, listen. Throws a Fault when state cannot be trusted or written. */
   start(): Promise<void>;
   /** Say BYE on every link, flush, close. */
@@ -96,15 +83,6 @@ export interface MeshNode {
    * Leaves the mesh: commits the departure if the log is reachable, then deletes the local mesh state. `votersLost` allows it without a quorum, and only then.
    */
   leave(votersLost?: boolean): Promise<void>;
-  invite(options: InviteOptions): Promise<Invitation>;
-  /** Open and used invitations without their secrets. */
-  invitations(): Promise<readonly InvitationShown[]>;
-  revokeInvitation(tokenId: string): Promise<void>;
-  /** `fingerprint` must be complete (16 characters, separators optional). */
-  approve(fingerprint: string, replaces?: string): Promise<AdmissionRequest>;
-  deny(fingerprint: string, reason: string): Promise<AdmissionRequest>;
-  /** Record that the owner vouches for a member. Only a verified member or a voter may ask. */
-  verify(aidOrName: string): Promise<NamedIdentity>;
 
   /** The replicated key-value store. */
   readonly store: Store & Pick<NodeStore, 'used' | 'recentChanges'>;
@@ -125,13 +103,6 @@ export interface MeshNode {
   /** Other meshes. */
   readonly federation: Federation;
 
-  // Methods that need approval resolve when their request is in the log; `highRiskRequest` shows its progress.
-
-  /** Remove a member that will not come back. */
-  forget(aidOrName: string): Promise<Ordered<NodeView>>;
-  /** Close an identity whose keys are gone; `replacedBy` names the member that has taken its place. */
-  closeIdentity(aidOrName: string, replacedBy: string | null): Promise<Ordered<ClosedView>>;
-
   /** Rotations of this node's key so far, and where the key of the next one is. */
   identity(): { readonly rotation: number; readonly nextKey: NextKeyWhere };
   /** The public identity document of a member, or of this node (null). */
@@ -143,42 +114,6 @@ export interface MeshNode {
   /** Rotate this node's key, or say whether it could be (`dryRun`). */
   rotate(order: RotationOrder): Promise<{ readonly rotation: number; readonly aid: string }>;
 
-  /** The history from which a peer's trust follows, and its offline-checkable export. */
-  explainTrust(aidOrName: string): Promise<TrustExplanation>;
-  /** Bans an identity, and its machine too if the hardware holds a secret. */
-  bar(aidOrName: string, reason: string): Promise<Ordered<NamedIdentity>>;
-  /** Lifts a ban. A conviction remains. */
-  unbar(aidOrName: string): Promise<Ordered<NamedIdentity>>;
-  /** Adds a voter once it has caught up with the log, or removes one. The last cannot be removed. */
-  /** A `witness` leads only if no other voter can. */
-  addVoter(aidOrName: string, witness: boolean): Promise<Ordered<NamedIdentity>>;
-  removeVoter(aidOrName: string): Promise<Ordered<NamedIdentity>>;
-  /** Plans a repair that makes this node the only voter after a lost quorum. With the plan's id, performs it. */
-  repairQuorum(reason: string, plan: string | null): Promise<RepairPlan>;
-  /** Plans, or with the plan's id performs, the adoption of another member's log. */
-  follow(aidOrName: string, plan: string | null): Promise<FollowPlan>;
-  /** Resolves an identity conflict. `copy` is the copy's boot id, address or MAC; null if there is only one machine. */
-  settle(aidOrName: string, copy: string | null): Promise<Ordered<unknown>>;
-  /** Runs a rollout that changes nothing, to test the approval process. */
-  drill(targets: readonly string[], reason: string): Promise<Ordered<null>>;
-  /** Drains members one at a time, or with `isOver` returns them to service. */
-  drain(targets: readonly string[], isOver: boolean): Promise<Ordered<null>>;
-  /** Installs a release on members one at a time. Each reports after the new agent has passed its health check. */
-  pushAgent(targets: readonly string[], release: PushedRelease): Promise<Ordered<null>>;
-  /** Runs an operation on members one at a time. `words` are its arguments. */
-  act(
-    operation: OperationName,
-    words: readonly string[],
-    targets: readonly string[],
-    reason: string,
-    unattended?: boolean,
-  ): Promise<Ordered<null>>;
-  /** Replace the list of sensitive data that a member may receive whatever its trust. */
-  grant(aidOrName: string, grants: readonly Grant[]): Promise<Ordered<null>>;
-  setRightsPolicy(policy: RightsPolicy): Promise<Ordered<null>>;
-  setAdmission(admission: AdmissionMode): Promise<Ordered<null>>;
-  /** Sets the approval quorum of a command or class; null restores the default. */
-  setQuorum(command: string, quorum: number | null): Promise<Ordered<null>>;
   /** Approves or denies a request on this voter, by id prefix. */
   answerRequest(request: string, approves: boolean, reason: string): Promise<CommandView>;
   /** Finds a pending or finished request by id prefix. */
@@ -209,8 +144,6 @@ export interface MeshNode {
   canDial(aid: string, port: number): Promise<boolean>;
   /** What answers at an offline member's `HOST:PORT`. */
   probePort(address: string): Promise<PortAnswer>;
-  /** Round trip through the authenticated link; used by `doctor` and the benchmarks. */
-  ping(aidOrName: string): Promise<{ rttMs: number }>;
   /**
    * Calls a method on a peer. The request is encoded before this returns. Byte strings in the response are views into the receive buffer: copy those that are
    * kept.
@@ -238,11 +171,3 @@ export interface MeshNode {
     access?: Access,
   ): void;
 }
-
-export interface NamedIdentity {
-  readonly aid: string;
-  readonly name: string;
-  readonly fingerprint: string;
-}
-
-export type TrustExplanation = { readonly peer: NodeView } & TrustAccount;

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import type { NextKeyWhere } from '#mesh/driver/identity-keeper.ts';
-import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
+import type { NamedIdentity } from '#mesh/driver/mesh-commands.ts';
 import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument } from '#mesh/hcth/identity-document.ts';
 import { NEXT_KEY_CHARACTERS_MAX } from '#mesh/hcth/next-key.ts';
 import type { ClosedView, Ordered } from '#mesh/node/state/views.ts';

@@ -9,7 +9,7 @@ import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { HOUR } from '#core/time/time.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
-import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
+import type { TrustExplanation } from '#mesh/driver/mesh-commands.ts';
 import type {
   AdmissionRequest,
   ClosedView,

@@ -28,7 +28,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { Palette } from '#core/terminal/palette.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
-import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
+import type { TrustExplanation } from '#mesh/driver/mesh-commands.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
 import { closeForGood } from './public/close-node.ts';

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
-import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
+import type { NamedIdentity } from '#mesh/driver/mesh-commands.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
+import type { NamedIdentity } from '#mesh/driver/mesh-commands.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
 
