@@ -125,9 +125,3 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
     },
   };
 }
-
-export async function reserveAction(api: ApiCaller, name: string): Promise<Action> {
-  const isOff = (await api.call('ui.status', {})).reserved?.includes(name) === true;
-  const confirm = isOff ? `Let managers change ${name} again?` : `Let only admins change, stop and restore ${name}?`;
-  return { label: isOff ? 'End the reservation' : 'Reserve', method: 'ui.reserve', input: { name, isOff }, confirm };
-}

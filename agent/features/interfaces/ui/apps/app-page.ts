@@ -10,12 +10,11 @@ import {
 import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { noticeOf } from '../panels/problems.ts';
 import { type Blocks, failureBlock, type Snapshot, nodeLink } from '../panels/shared.ts';
-import { removeAction, restartAction, updateAction } from './changes.ts';
+import { removeAction, reserveAction, restartAction, updateAction } from './changes.ts';
 import { editActions } from './edits.ts';
 import { confirmedState, readFacts, troubleOf } from './facts.ts';
 import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
 import { versionWord } from '#agent/features/deploy/services/public/state-words.ts';
-import { reserveAction } from '../device-actions.ts';
 
 export async function appPage(request: PanelRequest & Snapshot, name: string): Promise<Blocks> {
   const { api } = request;
