@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { limits } from './limits.ts';
 import { BackgroundReport } from './background-report.ts';
 import { type Filesystem, Filesystems, type Measure, measureMachine } from './filesystems.ts';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 /** Size and free space of a file system. */
 export interface Space {
@@ -49,13 +50,8 @@ const decoder = new TextDecoder();
 const scratch = Buffer.alloc(limits.factFileBytesMax);
 
 function readLimited(path: string): Buffer | null {
-  let descriptor: number;
-  try {
-    descriptor = openSync(path, 'r');
-  } catch (error) {
-    if (error instanceof Error) return null; // missing or not readable
-    throw error;
-  }
+  const descriptor = trySystemCall(() => openSync(path, 'r'));
+  if (descriptor === undefined) return null;
   try {
     let length = 0;
     while (length < scratch.length) {
@@ -90,14 +86,7 @@ function filesUnder(prefix: string): Pick<FactsRoot, 'text' | 'bytes' | 'list' |
       const bytes = readLimited(at(path));
       return bytes === null ? null : new Uint8Array(bytes);
     },
-    list(path) {
-      try {
-        return readdirSync(at(path)).sort().slice(0, limits.directoryEntriesMax);
-      } catch (error) {
-        if (error instanceof Error) return [];
-        throw error;
-      }
-    },
+    list: (path) => trySystemCall(() => readdirSync(at(path)).sort().slice(0, limits.directoryEntriesMax)) ?? [],
     exists(path) {
       return existsSync(at(path));
     },
@@ -163,13 +152,10 @@ function machineFacts(statePath: string): FactsRoot {
     ...files,
     filesystems: () => filesystems.read(),
     space(path) {
-      try {
-        const answer = statfsSync(path);
-        return { bytes: answer.blocks * answer.bsize, freeBytes: answer.bavail * answer.bsize };
-      } catch (error) {
-        if (error instanceof Error) return null;
-        throw error;
-      }
+      const answer = trySystemCall(() => statfsSync(path));
+      return answer === undefined
+        ? null
+        : { bytes: answer.blocks * answer.bsize, freeBytes: answer.bavail * answer.bsize };
     },
     throttledReport() {
       return firmware.current();

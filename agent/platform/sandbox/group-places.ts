@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdtempSync, readFileSync, rmdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 const CONTROLLERS = ['memory', 'pids', 'cpu'];
 
@@ -58,11 +59,7 @@ function isWritable(folder: string): boolean {
 
 /** Empty where the kernel has no such file, or does not show it. */
 function textOf(folder: string, file: string): string {
-  let text = '';
-  refusalOf(() => {
-    text = readFileSync(join(folder, file), 'utf8').trim();
-  });
-  return text;
+  return trySystemCall(() => readFileSync(join(folder, file), 'utf8').trim()) ?? '';
 }
 
 /** The kernel's error code, such as `EROFS` or `EBUSY`, if it refuses. */

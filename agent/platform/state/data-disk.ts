@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import type { FeatureState } from './state.ts';
 import type { StateFile } from './state-file.ts';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 /** A node with a data disk announces this, followed by the start of its UUID, or by `mounted` if the owner mounts it. */
 export const DATA_DISK_SKILL = 'data-disk=';
@@ -197,13 +198,9 @@ function matches(marker: Pick<ChosenDisk, 'id'>, { id }: ChosenDisk): boolean {
 }
 
 function readMarker(root: string): Pick<ChosenDisk, 'id'> | undefined {
-  try {
-    const names = readdirSync(root);
-    const id = names.find((name) => name.startsWith(ID_PREFIX))?.slice(ID_PREFIX.length);
-    return id !== undefined || names.includes(MARKER) ? { id } : undefined;
-  } catch {
-    return undefined;
-  }
+  const names = trySystemCall(() => readdirSync(root)) ?? [];
+  const id = names.find((name) => name.startsWith(ID_PREFIX))?.slice(ID_PREFIX.length);
+  return id !== undefined || names.includes(MARKER) ? { id } : undefined;
 }
 
 function parseChoice(json: unknown): Choice {

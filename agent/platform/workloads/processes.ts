@@ -1,17 +1,13 @@
 /** Reads processes from /proc. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { refusalOf } from '../sandbox/group-places.ts';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 /** USER_HZ, which is the same on every supported architecture. */
 const TICKS_PER_SECOND = 100;
 
 /** Empty if the process or group is gone. */
 export function readProc(file: string): string {
-  let text = '';
-  refusalOf(() => {
-    text = readFileSync(file, 'latin1');
-  });
-  return text;
+  return trySystemCall(() => readFileSync(file, 'latin1')) ?? '';
 }
 
 /** The fields of /proc/PID/stat from the third on. */

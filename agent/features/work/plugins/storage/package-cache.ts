@@ -2,13 +2,13 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
-import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import { MANIFEST_FILE } from '../model/manifest.ts';
 import { digestOf, type Package, packageOf, readFiles, receivePackage } from '../package/package.ts';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 
 export class PackageCache {
   readonly #platform: Platform;
@@ -32,11 +32,7 @@ export class PackageCache {
 
   /** Cheap enough to call every few seconds. */
   hasManifest(digest: string, expected: Uint8Array): boolean {
-    let isSame = false;
-    refusalOf(() => {
-      isSame = readFileSync(join(this.#folder, digest, MANIFEST_FILE)).equals(expected);
-    });
-    return isSame;
+    return trySystemCall(() => readFileSync(join(this.#folder, digest, MANIFEST_FILE)).equals(expected)) ?? false;
   }
 
   save({ digest, files }: Package): void {
