@@ -81,6 +81,7 @@ test.each(apps)('%s keeps its data through a version update', async (name, app) 
 
 test('they are backed up, and their node loses power', async () => {
   await sh('mkdir usb; mount -t tmpfs usb usb; robonet backup run /srv/usb/backup --on a --every 1d --yes');
+  await eventually(`robonet backup list --json | grep '"lastGood": *{'`);
   await eventually('robonet app list --check');
   await lan.host('c').powerCut();
 });
