@@ -14,7 +14,7 @@ import { addOperator, growVoters } from '#test/kit/operators.ts';
 import { DEVICE_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';
 
 const PROBE = { probe: true };
-const STEPS_PER_RUN = 50;
+const STEPS_PER_RUN = 150;
 const ROLES = ['viewer', 'user', 'admin', 'local'];
 
 const declared = await Promise.all(
