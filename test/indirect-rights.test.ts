@@ -187,6 +187,7 @@ const WITHOUT_ROUTE = {
   'backups.record-restore': 'backups/state.test.ts covers it',
   'backups.restore-bucket': 'no app depends on a bucket',
   'backups.set-up': "it calls backups.schedule and secrets.set with its caller's rights",
+  'images.build': 'only images.tag names the result',
   'images.put-files': 'a bundle is named by its content',
   'ingress.remove': 'it removes no name of a service',
   'services.cancel': 'deployment.test.ts covers it',
