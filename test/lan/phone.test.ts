@@ -447,7 +447,7 @@ describe.each([
     await confirmPlan('Revoke');
     await reports('ada is revoked');
     await useDevice(manager, 'backups');
-    await click(/^Back up now/);
+    await click(/^Back up now ./);
     await click('Back up now', dialog());
     await reports('has finished');
   });
@@ -483,7 +483,7 @@ describe.each([
     await lan.host(nodes[0]).powerOn();
     await serves('hello');
     await useDevice(manager, 'backups');
-    await click(/^Back up now/);
+    await click(/^Back up now ./);
     await click('Back up now', dialog());
     await reports('has finished');
   });

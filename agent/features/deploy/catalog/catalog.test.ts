@@ -11,6 +11,7 @@ import { systemName } from '#agent/features/storage/objects/public/store-types.t
 import { DAY } from '#core/time/time.ts';
 import { startAgents } from '#test/kit/agents.ts';
 import { readEntry } from './casaos.ts';
+import { iconAt } from './icons.ts';
 import { Library } from './library.ts';
 import { Template } from './template.ts';
 
@@ -171,4 +172,19 @@ test('a stored catalogue that was changed is refused', async () => {
   const objects = await (await platform.use('objects')).open();
   await objects.put(systemName(`catalogs/store/${digest}`), [Buffer.from('[]')]);
   await expect(new Library(platform).entries()).rejects.toThrow('its stored copy was changed');
+});
+
+test('an icon is downloaded once, and only a small image is passed on', async () => {
+  const serve = vi.fn(({ url }, response) =>
+    response
+      .setHeader('content-type', url === '/page' ? 'text/html' : 'image/png')
+      .end(url === '/large' ? Buffer.alloc(2 ** 20) : 'abc'),
+  );
+  const server = createServer(serve).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  const icon = (path) => iconAt(attic.platform('catalog'), `http://127.0.0.1:${server.address().port}/${path}`);
+  expect([await icon('a'), await icon('a')]).toEqual(Array(2).fill('data:image/png;base64,YWJj'));
+  expect([await icon('page'), await icon('large')]).toEqual([null, null]);
+  expect(serve).toHaveBeenCalledTimes(3);
 });

@@ -7,6 +7,8 @@ import { planLines } from './restore-output.ts';
 import { errors } from './storage/errors.ts';
 import { targetFields, targetOf } from './target-form.ts';
 
+const FOLDED = /^Restore (?:operator|paired device|secret|image|alert) |stays as it is/;
+
 export function restoreMeshAction(page: PanelRequest): Action {
   const { api } = page;
   return {
@@ -46,13 +48,16 @@ export function resumeAction(page: PanelRequest, { node, id, request }: RestoreO
 }
 
 function previewOf({ formatDate }: PanelRequest, summary: RestoreSummary, app: string | undefined): Preview {
-  const { at, newer, notes, failed } = summary;
+  const { at, newer, notes, failed, operators } = summary;
+  const lines = [...planLines(summary), ...notes].map((line) => `${line.replace(/^restore/, 'Restore')}.`);
   return {
     steps: [
       `Use the backup of ${at === null ? 'an unknown date' : formatDate(at)}.`,
       ...(app === undefined ? ['Stored files return to the backup. Their present versions are kept.'] : []),
-      ...[...planLines(summary), ...notes].map((line) => `${line.replace(/^restore/, 'Restore')}.`),
+      ...lines.filter((line) => !FOLDED.test(line)),
+      ...operators.map(({ name, role }) => `Let ${name} in again, as ${role}.`),
     ],
+    details: lines.filter((line) => FOLDED.test(line)),
     warnings: [
       ...(newer === null ? [] : [`A newer backup is in ${newer.where}.`]),
       ...failed.map(({ name, error }) => `Cannot restore ${name}: ${error}`),

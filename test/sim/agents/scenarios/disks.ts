@@ -39,6 +39,24 @@ async function whileOff(world, machine, change) {
 }
 
 export const scenarios: Record<string, Scenario> = {
+  async 'a disk for backups is mounted after each boot, and no disk in use is erased for it'(world) {
+    const owner = await Owner.setUp(world, 1, 1);
+    const [machine] = world.members;
+    await owner.changeDisk(machine);
+    await assertSettled(world, machine);
+    machine.drives.plugIn();
+    const disks = async () => (await machine.api('disks.list'))?.disks ?? [];
+    const formats = [];
+    machine.callFaults.add((name) => void (name === 'disks.format' && formats.push(name)));
+    for (const { device: disk, id: erase } of await disks()) {
+      await machine.api('approvals.request', { name: 'disks.mount', input: { disk, erase }, nodes: [machine.name] });
+      await sleep(10_000);
+    }
+    assert.equal(formats.length, 1);
+    await whileOff(world, machine, () => delete machine.drives.contents.get('/dev/sdb').mountPoint);
+    assert(await world.until(async () => (await disks())[1]?.contents[0].mountedAt != null, 60_000, 2_000));
+  },
+
   async 'a move survives a power cut after each of its steps'(world) {
     const owner = await Owner.setUp(world, 1, 1);
     const [machine] = world.members;

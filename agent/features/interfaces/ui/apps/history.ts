@@ -94,7 +94,8 @@ function describeChange(history: readonly HistoryEntry[], at: number | null): st
     diffs.map((each) => (/^secrets?$/.test(each.field) ? 'Store new private values.' : fieldSentence(each))),
   );
   const more = all.size > CHANGES_SHOWN ? ` And ${all.size - CHANGES_SHOWN} more.` : '';
-  return [...all].slice(0, CHANGES_SHOWN).join(' ') + more || 'Restart it.';
+  const withoutLongValues = [...all].map((text) => text.replace(/ (?:from|to) .{160,}/, '.'));
+  return withoutLongValues.slice(0, CHANGES_SHOWN).join(' ') + more || 'Restart it.';
 }
 
 export async function snapshotsTable(

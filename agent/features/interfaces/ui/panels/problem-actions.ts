@@ -53,6 +53,12 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     confirm: `Delete ${path} from ${volume}? If snapshots hold its space, freeing that is offered next.`,
     danger: true,
   }),
+  'volumes.remove': ({ volume = '' }) => ({
+    label: 'Delete the volumes',
+    input: { volume },
+    confirm: `Delete the volumes of ${volume} with their snapshots? Only a backup can bring them back.`,
+    danger: true,
+  }),
   'volumes.prune': ({ volume = '' }, _, api) => ({
     label: 'Free the space',
     input: { volume },

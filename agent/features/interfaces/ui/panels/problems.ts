@@ -53,7 +53,9 @@ export function problemNotices(
 
 /** One problem by itself, for the page of its subject. */
 export function noticeOf(api: ApiCaller, { severity, text, next, remedies = [] }: ListedProblem): Notice {
-  let advice = next.replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.').replace(/ \(`[^`]*--help`\)/, '');
+  let advice = next
+    .replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.')
+    .replace(/ \(`[^`]*--help`\)| In a terminal, that takes an admin\./g, '');
   const actions = remedies.flatMap((remedy) => {
     const buttons = actionsFor(api, remedy);
     const command = `\`${remedy.command}\`${remedy.node === null ? '' : ` on ${remedy.node}`}`;

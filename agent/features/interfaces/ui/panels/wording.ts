@@ -45,7 +45,7 @@ export function forPage(response: unknown, methods: ReadonlySet<string>): unknow
     }
     if (typeof value !== 'string') return value;
     if (/^(?:next|empty)$/.test(key)) return withoutMethods(adviceForPage(value));
-    const isStatement = /^(?:message|progress|note|text|summary|steps|warnings|cells|entries)$/.test(key);
+    const isStatement = /^(?:message|progress|note|text|summary|steps|details|warnings|cells|entries)$/.test(key);
     return isStatement && value.includes(' ') ? withoutMethods(statementForPage(value)) : value;
   };
   return reword(response, '');
