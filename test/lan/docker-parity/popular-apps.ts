@@ -1,9 +1,10 @@
 /** How eleven popular apps start and check their health (docs/reference/popular-apps.md), acted by nginx with shorter times. */
-import { constrainedAuthority } from '#agent/platform/http/certificate.ts';
+import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
 import { tinyImage } from '../stage/container-image.ts';
 
 const IMAGE = 'localhost/model:1';
-const TLS = constrainedAuthority(['local']);
+const AUTHORITY = constrainedAuthority(['local']);
+const TLS = issueCertificate(AUTHORITY.cert + AUTHORITY.key, ['frigate.local'], Date.now());
 const NGINX = `
 serve() {
   echo root:x:0:0::/: >/etc/passwd; echo root:x:0: >/etc/group
