@@ -25,7 +25,7 @@ beforeAll(async () => {
   mesh = await startAgents(['a'], { outsiders: ['card', 'guest', 'waiting', 'thief', 'owner'] });
   [a] = mesh.agents;
   [card, guest, waiting, thief, owner] = mesh.outsiders;
-  for (const name of ['kept', 'changed', 'unused', 'pinned']) await setSecret(name);
+  for (const name of ['kept', 'changed', 'unused', 'pinned', 'https.local']) await setSecret(name);
   const spec = { command: ['true'], replicas: 0, secrets: { A: 'kept', B: 'changed' } };
   await done(await a.client.call('services.apply', { name: 'web', spec }));
 });
@@ -44,6 +44,7 @@ test('only the machine of a confirmed invitation is verified, and gets only the 
   await card.node.join({ mode: 'token', token, peers: peers() });
   await eventually(async () => expect(await sharedWith('kept')).toEqual(['card']));
   expect(await (await card.platform('services').use('secrets')).read('kept', 'test')).toBe('hunter22');
+  expect(await sharedWith('https.local')).toEqual(['card']);
   expect([card, guest].map((each) => viewOf(each).access.admission)).toEqual(['verified', 'invited']);
   for (const name of ['changed', 'unused', 'pinned']) expect.soft(await sharedWith(name), name).toEqual([]);
   expect((await a.robonet(['node', 'confirm', '--invitation', tokenId])).err).toContain('no open invitation');

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { isConfirmedByRole } from '#agent/features/cluster/onboarding/contract.ts';
+import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -119,6 +120,7 @@ export class Confirmations {
     const lacking = (appsOnly: boolean): string[] =>
       this.#preparation.needsOf(member, appsOnly).secrets.flatMap(({ name, from }) => (from === self ? [name] : []));
     const secrets = lacking(false).filter((name) => {
+      if (name === AUTHORITY_SECRET) return true;
       if (confirmed.secrets[name] === this.#secrets.setAt(name)) return this.#isApprovedOn(member, name);
       return lacking(true).includes(name) && (!name.startsWith('app.') || this.#isApprovedOn(member, name));
     });

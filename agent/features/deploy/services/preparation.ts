@@ -1,6 +1,7 @@
 /** What a node lacks to take over the existing services, and the approved operation that supplies it. */
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts';
 import { certificateSecret } from '#agent/features/deploy/ingress/public/publication.ts';
 import { PRIVATE_VALUES } from './public/containers.ts';
 import { NO_RESTIC_SKILL, REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
@@ -35,6 +36,8 @@ export class Preparation {
     // The loop below adds the private values that are still in use.
     for (const name of replaces === undefined ? [] : this.#secrets.readableBy(replaces))
       if (appOfSecret(name) === undefined) wanted.add(name);
+    // Every proxy gets this key, but a backup needs a reader of the secret.
+    if (!appsOnly) wanted.add(AUTHORITY_SECRET);
     let packages = !appsOnly && skills.includes(NO_RESTIC_SKILL);
     for (const {
       key: name,
@@ -53,6 +56,7 @@ export class Preparation {
     const secrets = [...wanted].flatMap((name) => {
       const readers = this.#secrets.readers(name);
       const from = readers.find((aid) => nodes.isOnline(aid) && nodes.find(aid)?.access?.rights.work !== false) ?? null;
+      if (name === AUTHORITY_SECRET && from === null) return [];
       return readers.length === 0 || readers.includes(node.aid) ? [] : [{ name, from }];
     });
     return { node: node.aid, name: node.name, packages, secrets };

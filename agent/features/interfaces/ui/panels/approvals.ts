@@ -51,7 +51,7 @@ export async function waitingMachines(api: ApiCaller, requests: readonly Admissi
     title: 'Waiting machines',
     columns: ['Name', 'Fingerprint', 'Address', 'Hardware', 'Asked'],
     rows: requests.map((each) => machineRow(each, known.includes(each.aid) ? [restoreAction(api, each.aid)] : [])),
-    empty: 'No machine is waiting. Run `robonet join` on one to add it.',
+    empty: 'No machine is waiting. Start a new card, and open http://robonet.local to add it.',
   };
 }
 
