@@ -2,11 +2,12 @@
 import type { ClientOptions } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
-import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Api, ApiCaller, OutputOf } from '#agent/platform/contract/contract.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { RepairPlan } from '#mesh/node/state/repair-views.ts';
-import type { Takeover } from '../contract.ts';
 import { refused } from './errors.ts';
+
+type Takeover = OutputOf<Api['volumes.take-over-from']>;
 
 interface Plan extends Takeover {
   readonly name: string;
