@@ -16,7 +16,7 @@ x-robonet: {start_period: 10m}
 `;
 /** It opens its devices once, and does not notice when they go. */
 const DOCKERFILE = `FROM tiny:1
-RUN echo limits $(cat /sys/fs/cgroup/cpu.weight /sys/fs/cgroup/pids.max /sys/fs/cgroup/memory.max)
+RUN echo limits $(cd /sys/fs/cgroup$(grep -o '/.*' /proc/self/cgroup); cat cpu.weight pids.max memory.max)
 CMD exec 3>/dev/first 4>/dev/second; while sleep 5; do echo by-path >&3; echo by-identity >&4; done
 `;
 
@@ -34,7 +34,7 @@ describe("kind hotplug: QEMU's USB serial adapter on Debian 13's kernel and udev
     mesh = await AppMesh.powerOn(lan.lab);
     await mesh.eventually(onAttic('true'));
     // The machine must be the only one that can build.
-    await mesh.sh(`rm /usr/bin/podman; provision --found home ${ATTIC} --accept-new --yes`);
+    await mesh.eventually(`rm -f /usr/bin/podman; provision --found home ${ATTIC} --accept-new --yes`);
     stick = await mesh.machine.plugSerial('mine');
     const listed = await mesh.eventually('robonet node attic | grep -C 1 by-id');
     for (const text of ['/dev/ttyUSB0 (serial) QEMU USB SERIAL', BY_ID, USB_ID]) expect(listed).toContain(text);
