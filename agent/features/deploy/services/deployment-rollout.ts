@@ -58,8 +58,9 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   if (!canUndo && stalled != null)
     return { ...failed(unhealthy(`${name} is stalled: ${stalled}`)), failedOn: culprit?.node };
   const isLeftRunning = failing?.isLeftRunning === true;
+  const link = failing?.isServing === true ? view.links?.[0] : undefined;
   const effect = isLeftRunning
-    ? 'It keeps running, because stopping it during a migration could damage its data.'
+    ? `It keeps running${link === undefined ? '' : ` at ${link}`}, because stopping it during a migration could damage its data.`
     : undefined;
   if (failing !== undefined && ((!canUndo && failing.isMonitored !== true) || isLeftRunning))
     return {

@@ -106,7 +106,7 @@ export class Problems {
         failing(replica, this.#restoreOf(replica))[0] ??
         this.#afterCrashLoop(replica)[0];
       if (problem === undefined) return [];
-      const isDown = state === 'failing' || problem.severity === 'critical';
+      const isDown = state === 'failing' || replica.isServing === true || problem.severity === 'critical';
       const links = isDown && {
         explains: [fact('serving', name)],
         dependsOn: [fact('storing', this.#parts.volumes.setOf(name))],
@@ -322,11 +322,13 @@ function failing(
     isLeftRunning = false,
     isServing = false,
     closedPort,
+    containers = [],
   }: NodeReport['replicas'][number],
   restore: Advice | string,
 ): readonly Problem[] {
   const isLooping = failures >= LIMITS.crashLoopFailures;
-  if (state !== 'failing' && !isLooping) {
+  const isPartlyDown = isServing && containers.some((each) => each.state === 'unhealthy');
+  if (state !== 'failing' && !isLooping && !isPartlyDown) {
     if (closedPort !== undefined) {
       const advice = advise`Read ${logsOf(name)}. Correct the port, or remove it if it is unused.`;
       return [
@@ -347,7 +349,7 @@ function failing(
       },
     ];
   }
-  const text = `service ${name} is failing: ${detail ?? `it has restarted ${String(failures)} times in a row`}`;
+  const text = `service ${name} is failing${isServing ? ' in part' : ''}: ${detail ?? `it has restarted ${String(failures)} times in a row`}`;
   return [
     {
       code: 'SERVICE_FAILING',

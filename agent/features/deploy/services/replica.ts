@@ -381,7 +381,9 @@ export class Replica {
     const failsAsWhole = hasBrokenDns || (ofChecks !== null && unready === undefined);
     const hasUnhealthy = containers.some(({ state }) => state === 'unhealthy');
     const isImpaired = health.status.state === 'failing' || hasUnhealthy || awaitedPort !== undefined;
-    this.#isServing = containers.length > 1 && isImpaired && !failsAsWhole && frontendsWork(spec, running, http);
+    const servesEarly = health.status.state === 'starting' && (update.pages.page?.status ?? 500) < 500;
+    this.#isServing =
+      containers.length > 1 && (isImpaired || servesEarly) && !failsAsWhole && frontendsWork(spec, running, http);
     this.#hasListened ||= failure === null && containers.length > 0 && frontendsWork(spec, running, http);
     if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);

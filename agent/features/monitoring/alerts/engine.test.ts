@@ -134,3 +134,18 @@ test('a sleeping laptop and a drained node are not down', () => {
     ['b', 'b', 'b'],
   ]);
 });
+
+test('a service that has recovered leaves the summary of its alert, which is not sent again', () => {
+  const failing = (...subjects) => ({
+    now: 0,
+    settings: NO_SETTINGS,
+    silences: [],
+    observe: ({ name }) =>
+      name === 'failed-service'
+        ? [{ aid: 'a', name: 'a', detail: subjects.join(), subjects, forMs: HOUR, ageMs: 0 }]
+        : [],
+    newId: () => 'id',
+  });
+  const alerts = evaluate(evaluate([], failing('films', 'photos')), failing('photos'));
+  expect(alerts).toMatchObject([{ summary: 'Failed service: a (photos)', sequence: 1 }]);
+});

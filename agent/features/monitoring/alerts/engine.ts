@@ -178,7 +178,10 @@ function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
   if (nodes.length === 0) return resolved(alert, situation);
 
   const summary = summaryOf(rule, nodes, observed);
-  let next = added.length > 0 || kept.length < alert.nodes.length ? { ...alert, nodes, summary } : alert;
+  // Other summaries hold figures, whose every change would be written to the store.
+  const hasOtherServices = rule.name === 'failed-service' && observed.size > 0 && summary !== alert.summary;
+  let next =
+    hasOtherServices || added.length > 0 || kept.length < alert.nodes.length ? { ...alert, nodes, summary } : alert;
   if (added.length > 0 && (alert.queuedAt === null || !isSilenced({ rule: rule.name, nodes: added }, silences, now)))
     next = { ...next, hasNews: true, acknowledgedBy: null };
   const isRepeatDue =

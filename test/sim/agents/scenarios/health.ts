@@ -75,6 +75,18 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(web.ending, 'stopped');
   },
 
+  async 'a side container that never gets healthy keeps neither the name nor the link from working'(world) {
+    await Owner.setUp(world, 1, 0);
+    const helper = { ...CONTAINER, healthcheck: { test: 'true', interval: '5s' }, environment: { BUSY: '1' } };
+    const deployment = up(world, {}, { helper });
+    await sleep(12_000);
+    assert.equal(await visit('films'), null);
+    await sleep(35_000);
+    assert.match(await statusOf(world), /^warning .*failing in part: container helper is unhealthy/m);
+    assert.match((await deployment).err, /It keeps running at http:..films.local/);
+    assert.doesNotMatch(await statusOf(world), /critical/);
+  },
+
   async 'a closed port is reported, and fails no deployment and restarts nothing'(world) {
     await Owner.setUp(world, 1, 0);
     for (const RELEASE of ['1', '2']) {
