@@ -39,7 +39,7 @@ async function askToJoin(board) {
   const setup = await owner.open('http://robonet.local');
   expect(await setup.innerText('main')).toContain((await statusOf(board)).self.fingerprint);
   await inspect(setup, 'join');
-  await press(setup, /^Join the mesh of/);
+  await press(setup, 'Join the mesh home');
   await setup.getByText('Confirm it in your mesh').waitFor();
   await setup.close();
 }

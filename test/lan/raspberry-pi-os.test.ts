@@ -197,7 +197,7 @@ test('a card with a set-up code starts a mesh, also after a reboot, and installs
     ).stdout;
   const form = await until(
     'the page offers the mesh that it has found',
-    async () => /Join the mesh of.*/s.exec(await curl())?.[0],
+    async () => /Join the mesh.*/s.exec(await curl())?.[0],
   );
   const hidden = [...form.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g)].flatMap(([, name, value]) => [
     '-d',

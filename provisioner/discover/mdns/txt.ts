@@ -17,6 +17,8 @@ export interface PendingProperties {
 export interface AgentProperties {
   /** 16 hexadecimal digits; null while unjoined. */
   readonly meshTag: string | null;
+  /** Absent while unjoined, and up to release 0.3. */
+  readonly meshName?: string | undefined;
   readonly state: AdvertisedState;
   readonly name: string;
   /** `XXXX-XXXX-XXXX-XXXX`; empty if the machine could not create an identity. */
@@ -40,6 +42,7 @@ export function encodeTxt(properties: AgentProperties): ReadonlyMap<string, stri
   return new Map([
     ['v', TXT_VERSION],
     ...(properties.meshTag === null ? [] : ([['mt', properties.meshTag]] as const)),
+    ...(properties.meshName === undefined ? [] : ([['mn', properties.meshName]] as const)),
     ['st', properties.state],
     ['n', properties.name],
     ['fp', properties.fingerprint],
@@ -83,6 +86,7 @@ export function decodeTxt(txt: ReadonlyMap<string, string>): AgentProperties | u
   if (agentVersion === undefined || !/^[0-9A-Za-z.+-]{1,32}$/.test(agentVersion)) return undefined;
   return {
     meshTag,
+    ...(/^[\w .-]{1,64}$/.test(txt.get('mn') ?? '') && { meshName: txt.get('mn') }),
     state,
     name,
     fingerprint,

@@ -94,6 +94,7 @@ export class Presence {
     this.discovery.advertise(
       {
         meshTag: mesh?.tag ?? null,
+        meshName: mesh?.name,
         state: advertisedState(state),
         name: settings.name,
         fingerprint: self.fingerprint,

@@ -96,10 +96,7 @@ function choices(meshes: readonly FoundMesh[], fingerprint: string, needsCode: b
     return html`<p>No mesh was found on this network. <a href="/">Look again</a></p>
       ${found}`;
   const buttons = meshes.map(
-    ({ tag, members }) =>
-      html`<button class="primary" name="join" value="${tag}">
-        Join the mesh of ${members.slice(0, 3).join(', ')}
-      </button>`,
+    ({ tag, title }) => html`<button class="primary" name="join" value="${tag}">Join the mesh ${title}</button>`,
   );
   return html`${form(buttons)}
     <details>

@@ -66,7 +66,7 @@ test.each([
   ['while another card does', { beginFounding: async () => false }, {}, 'has just started a mesh'],
   [
     'beside a mesh that was not offered',
-    { meshes: async () => [{ tag: 'f', members: ['x'] }] },
+    { meshes: async () => [{ tag: 'f', title: 'of x' }] },
     {},
     'Join the mesh of x',
   ],
@@ -95,7 +95,7 @@ test('a card without a code closes a quarter of an hour after power-on', async (
 test('a card that has asked to join cannot be claimed again, unless it is denied', async () => {
   const [{ node }] = mesh.agents;
   const { tag } = node.status().mesh;
-  const post = await browse({ on: second, meshes: async () => [{ tag, members: ['a'] }] });
+  const post = await browse({ on: second, meshes: async () => [{ tag, title: 'home' }] });
   expect(await post({ join: tag })).toContain('Confirm it in your mesh');
   expect(await post(UNUSABLE)).toContain('already claimed');
   await eventually(() => node.deny(second.node.status().self.fingerprint, 'not mine'));

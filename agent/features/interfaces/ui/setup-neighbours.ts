@@ -12,7 +12,8 @@ const FOUNDING_HOST = 'robonet-founding.local';
 /** From advertisements, which anyone can forge. */
 export interface FoundMesh {
   readonly tag: string;
-  readonly members: readonly string[];
+  /** Its name, or else "of NODE". */
+  readonly title: string;
 }
 
 export interface Neighbours {
@@ -40,7 +41,7 @@ export async function openNeighbours({ members, settings, use }: Platform): Prom
       await discovery.probe(SECOND);
       const agents = discovery.agents().map(({ properties }) => properties);
       return [...Map.groupBy(agents, ({ meshTag }) => meshTag)].flatMap(([tag, all]) =>
-        tag === null ? [] : [{ tag, members: [...new Set(all.map(({ name }) => name))].sort() }],
+        tag === null ? [] : [{ tag, title: all.find(({ meshName }) => meshName)?.meshName ?? `of ${all[0]?.name}` }],
       );
     },
     isTaken,
