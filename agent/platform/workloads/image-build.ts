@@ -20,7 +20,7 @@ export async function buildImage(
   await killLeftovers(UNIT);
   signal.throwIfAborted();
   const properties = [
-    ...['CPUWeight=10', 'Nice=19', 'IOWeight=10', 'IOSchedulingClass=best-effort', 'IOSchedulingPriority=7'],
+    ...['CPUWeight=10', 'Nice=10', 'IOWeight=10', 'IOSchedulingClass=best-effort', 'IOSchedulingPriority=7'],
     ...[`MemoryMax=${String(memoryOf({ memoryBytes: null }))}`, 'OOMScoreAdjust=1000', 'OOMPolicy=continue'],
     ...['TasksMax=2048', 'RuntimeMaxSec=4h', 'DevicePolicy=closed', 'PrivateMounts=yes', `RuntimeDirectory=${CACHE}`],
   ];
