@@ -37,7 +37,7 @@ const composeFile = (greeting) =>
   `services: {web: {image: "localhost/tiny:1", environment: {GREETING: ${greeting}, KEY: "\${KEY}"}}}\nx-robonet: {replicas: 0}\n`;
 const install = {
   kind: 'compose',
-  source: { on: ['a'], files: { 'compose.yaml': composeFile('hello'), '.env': 'KEY=Quince2031x' } },
+  source: { on: ['a'], files: { 'compose.yaml': composeFile('hello'), '.env': 'KEY=Quince2031x$Tail' } },
 };
 const edit = (greeting) => ({ kind: 'edit', files: { 'compose.yaml': composeFile(greeting) } });
 const viewOf = (request) => a.client.call('request', { request });
@@ -106,6 +106,7 @@ describe.each([1, 2, 3])('with %i voters', (voters) => {
   test('a manager installs and edits an app with a password, through a node that cannot read it', async () => {
     await deploy(phone.api, name, install);
     const plan = await phone.api.call('services.plan', { name, target: edit('welcome') });
+    expect((await phone.api.call('services.source', { name })).variables).toEqual(['KEY']);
     expect(plan.needsApproval).toBe(false);
     expect(JSON.stringify(plan)).not.toContain('Quince');
     await deploy(phone.api, name, edit('welcome'));
@@ -215,13 +216,16 @@ test("with a dead voter, a manager edits, and an admin's phone revokes a device 
 
   const action = revokeAction({ api: tablet.api, formatDate: String }, { name: 'lost', role: 'admin', key: lost.key });
   const values = { keep: 'yes' };
-  const { id, steps, details } = await action.preview(values);
+  const { id, steps, details, warnings } = await action.preview(values);
+  const versions = await a.client.call('services.versions', { name: 'granted' });
+  expect(warnings.at(-1)).toMatch(/keep their access: .*tablet/);
   expect(steps).toContain('You take over service granted.');
   expect(details.join()).toContain('lost asked to schedule a backup');
   await lost.api.call('services.apply', { name: 'late', spec: { command: ['true'], replicas: 0 } });
   const { message } = await perform(tablet.session, action, { values, plan: id }, tablet.browser);
   expect(message).toBe('lost is revoked. You must still change the authorship of late, which keeps running.');
   expect(await a.client.call('backups.list', {})).toMatchObject([{ schedule: { author: 'tablet', ended: null } }]);
+  expect(await a.client.call('services.versions', { name: 'granted' })).toEqual(versions);
   const { key } = tablet.principalOn(0);
   expect(await a.client.call('services.dependants', { key })).toMatchObject([{ what: 'service granted' }]);
 });

@@ -1,5 +1,5 @@
 /** A household that uses only phones, from the checklist to the restore of the lost mesh. */
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
@@ -16,6 +16,8 @@ import { UsbDisk } from './stage/usb-disk.ts';
 
 vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 });
 const MARKUP = '<img src=x onerror=alert(1)>';
+/** Playwright adds this style for a screenshot in Firefox, and the page's policy refuses it. */
+const SCREENSHOT_STYLE = hash('sha256', 'body {}', 'base64');
 const SITE = join(LAB_DIRECTORY, 'site');
 /** Serves the catalogue, and takes alerts. */
 const SERVER = `http.createServer((request, response) => {
@@ -61,8 +63,6 @@ async function inspect(name) {
   if (process.env.SCREENSHOTS)
     await page.screenshot({
       path: join(process.env.SCREENSHOTS, `${name}.png`),
-      // Hiding it needs a style that the page's policy refuses.
-      caret: 'initial',
       fullPage: (await dialog().count()) === 0,
     });
   const messages = await page.locator('.notice p, .empty, .preview, .note').allInnerTexts();
@@ -94,6 +94,8 @@ async function useDevice(device, route) {
   // An idle page would keep polling.
   await page?.goto('about:blank');
   page = device;
+  // In a window without the focus, Firefox presses no button by keyboard.
+  await page.bringToFront();
   await page.goto(`https://home.local/#/${route}`);
   await page.locator('.blocks').waitFor({ state: 'attached' });
 }
@@ -558,6 +560,6 @@ describe.each([
     await shows('succeeded');
     await visit('files');
     await shows('holiday.mp4');
-    expect(faults.flat()).toEqual([]);
+    expect(faults.flat().filter((text) => !text.includes(SCREENSHOT_STYLE))).toEqual([]);
   });
 });

@@ -21,7 +21,7 @@ useLan(
       programs: { robonet: robonetProgram(), restic: '/usr/bin/restic' },
     })),
   async (lan) => {
-    [a, b] = lan.lab.hosts;
+    [a, b] = ['a', 'b'].map(lan.host);
     for (const host of [a, b]) await sh(host, 'rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*');
     await found(a);
     await adopt(a, [b]);
@@ -32,7 +32,11 @@ useLan(
     );
     const env = { HOME: a.path('/root') };
     const socket = a.path(`/run/robonet/${SOCKET_NAME}`);
-    session = await CommandSession.open(new Invocation([], { socket }, env), { env, output: { note() {} } });
+    session = await CommandSession.open(new Invocation([], { socket }, env), {
+      env,
+      signal: new AbortController().signal,
+      output: { note() {} },
+    });
   },
 );
 

@@ -47,10 +47,19 @@ export async function planSource(
   const hasPrivatePart = closed.length + Object.keys(variables).length > 0;
   const privateText = canonicalJson({ files: Object.fromEntries(closed), variables });
   const keys = hasPrivatePart ? await trustedKeys(draft, hosts) : [];
+  // What follows a `$` in a password is looked up as a variable too, and its name must not become public.
+  const publicWords = new Set(
+    project.composeFiles.flatMap((path) => {
+      const file = tree.read(path);
+      return file.kind === 'text' ? file.text.split(/\W+/) : [];
+    }),
+  );
   const plain = {
     source: { ...source, files: Object.fromEntries(open) },
     withheld: [...closed.map(([path]) => path), ...Object.keys(variables).map((variable) => `$${variable}`)].sort(),
-    variables: [...project.variables].filter((variable) => !/^(?:COMPOSE_|PWD$)/.test(variable)).sort(),
+    variables: [...project.variables]
+      .filter((each) => publicWords.has(each) && !/^(?:COMPOSE_|PWD$)/.test(each))
+      .sort(),
     bundles: Object.fromEntries(bundles),
     folders: Object.fromEntries([...app.seeds].map(([volume, { path }]) => [volume, tree.relative(path)])),
   };

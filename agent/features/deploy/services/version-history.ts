@@ -1,4 +1,5 @@
 /** A service's versions, each with the snapshot of its data. */
+import { isDeepStrictEqual } from 'node:util';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
 import { versionOf } from './public/versions.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -28,10 +29,14 @@ export async function listVersions(parts: Parts, name: string): Promise<VersionV
   const snapshots = await snapshotsOf(parts, name);
   // The history of a large definition is short, and an older agent kept none.
   const undated = [...Object.values(versions), current.spec].map((spec) => ({ spec, at: 0, author: undefined }));
+  // Taking a service over changes only its author.
+  const changes = records
+    .historyOf(name)
+    .filter(({ spec }, index, all) => !isDeepStrictEqual(spec, all[index - 1]?.spec));
   const views = new Map<string, VersionView>();
   for (const { spec, at, author } of [
     ...undated,
-    ...records.historyOf(name).filter(({ action }) => action !== 'scaled' && action !== 'undone'),
+    ...changes.filter(({ action }) => action !== 'scaled' && action !== 'undone'),
   ]) {
     if (spec === null) continue;
     const version = versionOf(spec);

@@ -103,10 +103,16 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
       const kept = dependants.filter(({ adoption }) => keep === 'yes' && adoption !== undefined);
       const { lines } = await api.call('logs.timeline', { limit: TIMELINE_LINES });
       const calls = lines.filter(({ text }) => text.startsWith(`METHOD_CALLED: ${name} `)).toReversed();
+      // An admin may have let others in, who may have done the same.
+      const others = (await api.call('approvals.operators', {})).filter((each) => each.key !== key);
+      const check = `These keep their access: ${others.map((each) => each.name).join(', ')}. Revoke any that you do not know.`;
       return {
         id: kept.map(idOf).join(),
         steps: [`${name} loses its access to the mesh.`, ...kept.map(({ what }) => `You take over ${what}.`)],
-        warnings: dependants.filter((each) => !kept.includes(each)).map(warningOf),
+        warnings: [
+          ...dependants.filter((each) => !kept.includes(each)).map(warningOf),
+          ...(operator.role === 'admin' ? [check] : []),
+        ],
         details: [
           `Its actions among the last ${lines.length} events of the reachable nodes:`,
           ...calls.map(({ at, text }) => text.replace('METHOD_CALLED', formatDate(at))),

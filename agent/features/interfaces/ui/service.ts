@@ -83,7 +83,7 @@ export function start(platform: Platform): Service<'ui'> {
           .list()
           .filter(({ pairedBy }) => key !== undefined && pairedBy === key)
           .map(({ name }) => ({
-            what: `the access of ${name}, unless you know that device`,
+            what: `the pairing of ${name}: revoke it unless you know it`,
             ends: false,
             next: `robonet operator revoke ${name}`,
           })),

@@ -58,9 +58,10 @@ async function load({ api }: PanelRequest): Promise<readonly Block[]> {
 async function test({ api }: ActionContext): Promise<ActionResult> {
   const { receivers, pending } = await sendTest(api);
   const failures = pending.map(({ receiver, error }) => `${receiver}: ${error ?? 'no answer yet'}`);
+  const reached = `The test message reached ${receivers.length - pending.length} of ${receivers.length} receivers.`;
   if (receivers.length === 0)
     return { message: 'Nothing was sent: alerts are silenced or suspended.', tone: 'warning' };
   if (failures.length > 0)
-    return { message: `The test message did not reach ${failures.join('; ')}.`, tone: 'warning' };
+    return { message: `${reached} ${failures.join('; ')}. Correct or remove that under Edit.`, tone: 'warning' };
   return { message: 'The test message was delivered. Check that you have it.' };
 }

@@ -123,7 +123,7 @@ async function preview(api: ActionContext['api'], { request, summary, warnings =
     steps: plan.lines.length === 0 ? savingSentences(request) : [summary, ...fields, ...effects(false)],
     warnings: [
       ...effects(true),
-      ...(plan.needsApproval ? ["This may wait for an admin's approval."] : []),
+      ...(plan.needsApproval ? ["Unless you are an admin, this waits for an admin's approval."] : []),
       ...warnings,
       ...found.warnings.map(({ file, line, text }) => `${file}, line ${line}: ${text}`),
     ],

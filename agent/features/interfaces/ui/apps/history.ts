@@ -94,7 +94,7 @@ function describeChange(history: readonly HistoryEntry[], at: number | null): st
     diffs.map((each) => (/^secrets?$/.test(each.field) ? 'Store new private values.' : fieldSentence(each))),
   );
   const more = all.size > CHANGES_SHOWN ? ` And ${all.size - CHANGES_SHOWN} more.` : '';
-  const withoutLongValues = [...all].map((text) => text.replace(/ (?:from|to) .{160,}/, '.'));
+  const withoutLongValues = [...all].map((text) => text.replace(/ (?:from|to) (?:.{160,}|.*"rn1.*)/, '.'));
   return withoutLongValues.slice(0, CHANGES_SHOWN).join(' ') + more || 'Restart it.';
 }
 

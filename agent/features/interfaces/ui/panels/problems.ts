@@ -15,7 +15,7 @@ import { SEVERITY_TONES } from './shared.ts';
 /** By the problem's code. */
 const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:APPROVAL_WANTED|REQUESTS_WAITING|COMMAND_PENDING)$/, 'approvals', 'Approvals'],
-  [/^(?:BACKUP_MISSING|ALERT_RECEIVER_MISSING|DISK_UNUSED)$/, 'setup', 'Set-up'],
+  [/^(?:BACKUP_MISSING|ALERT_RECEIVER_MISSING|ALERT_UNDELIVERED|DISK_UNUSED)$/, 'setup', 'Set-up'],
   [/^(?:BACKUP|RESTORE)_/, 'backups', 'Backups'],
   [/^OBJECT_/, 'store', 'Storage'],
   [/^(?:WORKFLOW|SCHEDULE)_/, 'workflows', 'Workflows'],
