@@ -3,7 +3,7 @@ import type { ProcessState } from '#agent/platform/workloads/workloads.ts';
 import { mayHavePageOnHost } from './endpoints.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import type { ServiceSpec } from './public/spec.ts';
-import { isWorking } from './serving.ts';
+import { frontendsWork, isWorking } from './serving.ts';
 import { isPage, type Page, type PageFinder } from './web-page.ts';
 
 export interface Shortfall {
@@ -12,21 +12,37 @@ export interface Shortfall {
   readonly earlier: 'better' | 'same' | 'unknown';
 }
 
+const UNREADY = ['waiting', 'starting', 'unhealthy'];
+
 export class Baseline {
   readonly #pages: PageFinder;
   readonly #earlier: ServiceSpec;
   #running: ProcessState | undefined;
   #page: Page | undefined;
+  /** The containers that did not pass their checks while the app served without them. */
+  #impaired: readonly string[] = [];
 
   constructor(pages: PageFinder, earlier: ServiceSpec) {
     this.#pages = pages;
     this.#earlier = earlier;
   }
 
-  /** Call it while the earlier version runs. */
-  async measure(running: ProcessState): Promise<void> {
+  /** Call it before the update. What runs may be a later version than the one that could return. */
+  async measure(running: ProcessState, isEarlier: boolean): Promise<void> {
+    const containers = frontendsWork(this.#earlier, running, this.#pages.page?.port) ? (running.containers ?? []) : [];
+    this.#impaired = containers.flatMap(({ name, state }) => (UNREADY.includes(state) ? name : []));
+    if (!isEarlier) return;
     this.#running = running;
     this.#page = await this.#pages.find(this.#earlier, await this.#pages.targetsOf(this.#earlier));
+  }
+
+  /** The state without the containers that are as unhealthy as before. Undefined if there are none. */
+  withoutImpaired(running: ProcessState): ProcessState | undefined {
+    const { containers: all = [] } = running;
+    const containers = all.filter(({ name, state }) => state !== 'unhealthy' || !this.#impaired.includes(name));
+    if (containers.length === all.length || running.hasBrokenDns === true) return undefined;
+    const unready = containers.find(({ state }) => UNREADY.includes(state));
+    return { ...running, containers, unready: unready && `container ${unready.name} is ${unready.state}` };
   }
 
   async compare(spec: ServiceSpec, { notListening = [] }: ProcessState): Promise<readonly Shortfall[]> {

@@ -385,7 +385,8 @@ export class Replica {
     this.#isServing =
       containers.length > 1 && (isImpaired || servesEarly) && !failsAsWhole && frontendsWork(spec, running, http);
     this.#hasListened ||= failure === null && containers.length > 0 && frontendsWork(spec, running, http);
-    if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
+    if (this.#isServing && hasUnhealthy) await update.admitClients('failing');
+    else if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
     await supervisor.stopFailing(name, this.#isServing);
     return health.backoffMs;

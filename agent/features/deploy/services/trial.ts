@@ -66,10 +66,9 @@ export class Trial {
     if (isDown && exits >= exitsMax && !this.#mayAwaitOthers(running, now)) return { state: 'failed', detail: problem };
     // An image's check knows nothing of a long migration, and the owner's start period overrules any check.
     const hasOwnCheck = (name: string): boolean => this.#spec.containers?.[name]?.healthCheck?.command !== undefined;
-    const isUnhealthy =
-      this.#spec.startPeriodMs === undefined &&
-      containers.some(({ name, state }) => state === 'unhealthy' && hasOwnCheck(name));
-    if (isUnhealthy) return { state: 'failed', detail: `${problem}; ${MORE_TIME}` };
+    const unhealthy = containers.find(({ name, state }) => state === 'unhealthy' && hasOwnCheck(name));
+    if (unhealthy !== undefined && this.#spec.startPeriodMs === undefined)
+      return { state: 'failed', detail: `container ${unhealthy.name} is unhealthy; ${MORE_TIME}` };
     if (elapsedMs >= limitMs)
       return { state: 'failed', detail: `after ${formatLimit(limitMs)}, ${problem}; ${MORE_TIME}` };
     return { state: 'waiting', detail: problem };

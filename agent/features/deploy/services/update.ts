@@ -124,8 +124,7 @@ export class Update {
   /** Open connections may finish while the earlier version stops. */
   async begin(assignment: Assignment, running: ProcessState | undefined): Promise<void> {
     this.#attempt = this.#attemptOf(assignment);
-    if (running !== undefined && running.version === this.#lastHealthy())
-      await this.#attempt?.baseline.measure(running);
+    if (running !== undefined) await this.#attempt?.baseline.measure(running, running.version === this.#lastHealthy());
     if (!this.#hold.isActive(this.#name)) await this.holdClients('new');
   }
 
@@ -202,9 +201,11 @@ export class Update {
     assert(attempt?.trial !== undefined, 'only a trial is judged');
     await this.holdClients('all');
     attempt.error = undefined;
-    const isReady = running.pid !== 0 && failure === null;
+    const others = attempt.baseline.withoutImpaired(running);
+    const newFailure = others === undefined ? failure : (others.unready ?? null);
+    const isReady = running.pid !== 0 && newFailure === null;
     const shortfalls = isReady ? await attempt.baseline.compare(attempt.assignment.spec, running) : [];
-    const verdict = attempt.trial.observe(running, failure, this.#parts.platform.clock.mono(), shortfalls);
+    const verdict = attempt.trial.observe(others ?? running, newFailure, this.#parts.platform.clock.mono(), shortfalls);
     if (verdict.state === 'failed') this.reject({ detail: verdict.detail, isInterrupted: false });
     const isKept = verdict.state === 'passed' || verdict.state === 'overdue';
     const { onTrial, marks = [] } = this.#versions();
@@ -224,7 +225,7 @@ export class Update {
         this.#passed = undefined;
       });
     await this.#hold.release(this.#name);
-    return verdict;
+    return failure === null ? verdict : { state: 'overdue', detail: failure };
   }
 
   /** Call before another version stops. If that has failed after its trial but has received nothing, its data returns too. */

@@ -87,6 +87,24 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(await statusOf(world), /critical/);
   },
 
+  async 'a side container that was unhealthy before undoes no update, and holds no clients after an undo'(world) {
+    await Owner.setUp(world, 1, 0);
+    const update = (environment) => up(world, { environment }, { helper: CONTAINER });
+    await update({});
+    const timer = setInterval(() => Object.assign(programOf(world, 'helper') ?? {}, { isBusy: true }), 100);
+    await sleep(60_000);
+    const failed = update({ BEHAVIOUR: 'exits' });
+    await sleep(55_000);
+    assert.equal(await visit('films'), null);
+    await failed;
+    for (const RELEASE of ['2', '3']) {
+      assert.match((await update({ RELEASE })).err, /helper is unhealthy[^]*It keeps running/);
+      await sleep(30_000);
+      assert.deepEqual([programOf(world).context.environment.RELEASE, await visit('films')], [RELEASE, null]);
+    }
+    clearInterval(timer);
+  },
+
   async 'a closed port is reported, and fails no deployment and restarts nothing'(world) {
     await Owner.setUp(world, 1, 0);
     for (const RELEASE of ['1', '2']) {
