@@ -78,7 +78,7 @@ test('while a node is off, a bad version reaches only the canary, and a good one
 test('it starts after a power cut with no other node in reach', LONG, async () => {
   const d = lan.host('d');
   const lines = await sh(`sync; cat ${READINGS} | wc -l`, 'd');
-  await d.unplug();
+  const cuts = await Array.fromAsync(['a', 'b', 'c'], (other) => lan.lab.cut(d, lan.host(other)));
   await d.powerCut();
   await d.powerOn();
   await eventually(
@@ -86,7 +86,7 @@ test('it starts after a power cut with no other node in reach', LONG, async () =
     'd',
   );
   expect(await sh('robonet app list')).toMatch(/ d .*unreachable/);
-  await d.replug();
+  for (const cut of cuts) await cut.heal();
   await isHealthyOn(4);
 });
 
