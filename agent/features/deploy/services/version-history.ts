@@ -8,9 +8,18 @@ import type { Parts } from './parts.ts';
 import { hasVolumes } from './volume-link.ts';
 
 /** Oldest first. */
-export async function snapshotsOf({ platform, records }: Parts, name: string): Promise<readonly SnapshotView[]> {
+export async function snapshotsOf(
+  { platform, records, volumes }: Parts,
+  name: string,
+): Promise<readonly SnapshotView[]> {
   const specs = [records.find(name).value.spec, ...records.historyOf(name).flatMap(({ spec }) => spec ?? [])];
   if (!specs.some(hasVolumes)) return [];
+  if (records.isGlobal(name)) {
+    const lists = await Array.fromAsync(volumes.setsOf(name), (volume) =>
+      platform.api.call('volumes.snapshots', { volume }),
+    );
+    return lists.flat().sort((a, b) => a.at - b.at);
+  }
   return platform.api
     .call('volumes.snapshots', { volume: name })
     .catch((error: unknown) => (isFault(error, 'RN-VOLUME-001') ? [] : Promise.reject(error)));

@@ -202,6 +202,7 @@ const inventory = z.object({
       kind: volumeKind,
       isInUse: z.boolean(),
       lastImport: z.int().optional().describe('changes with each import'),
+      isOffline: z.boolean().optional().describe('its holder is not online'),
       isOrphaned: z.boolean().optional().describe('its holder has left the mesh'),
     }),
   ),

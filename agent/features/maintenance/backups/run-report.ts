@@ -15,6 +15,7 @@ import type { RunResult } from './run-backup.ts';
 import { type SavedItem, SERVICE } from './state/manifest.ts';
 import type { StateResult } from './state-backup.ts';
 import type { VolumeResult } from './volume-backup.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 export interface WholeRun {
   readonly place: Place;
@@ -39,6 +40,8 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
   const { output } = context;
   const { path } = folder;
   const omitted = [...(state?.omitted ?? ['apps, secrets and settings (run `robonet update`)'])];
+  const offline = volumes?.offline ?? [];
+  omitted.push(...offline.map((set) => `the latest data of ${set}, whose node was offline`));
   const { report, generation, ...rest } = result;
   const failure =
     failureOf(result, shellWord(place.path)) ??
@@ -51,7 +54,9 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
   const good = {
     mountPoint,
     apps: apps?.map(({ name }) => name),
-    partialApps: apps?.filter((app) => app.omitted.length > 0).map(({ name }) => name),
+    partialApps: apps
+      ?.filter((app) => app.omitted.length > 0 || offline.some((set) => namesSet(app.name, set)))
+      .map(({ name }) => name),
     omitted,
     lacksSecrets: state?.lacksSecrets,
     withoutRestic: volumes?.withoutRestic ?? state?.withoutRestic,

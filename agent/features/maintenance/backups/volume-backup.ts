@@ -15,11 +15,14 @@ import type { Failure } from './contract.ts';
 import { diskFault } from './disk.ts';
 import { isTargetFault } from './storage/errors.ts';
 import { type Entry, totalBytes } from './generations.ts';
+import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
 
 export interface VolumeResult extends SeriesResult {
+  /** The sets of global apps that were skipped. */
+  readonly offline: readonly string[];
   readonly names: readonly string[];
   readonly bytes: number;
   /** The backup keeps its earlier copy of each. */
@@ -71,7 +74,13 @@ export class VolumeBackup {
     const failed: VolumeResult['failed'][number][] = [];
     const inconsistent: string[] = [];
     const changed: string[] = [];
+    const offline: string[] = [];
     for (const [service, own] of Map.groupBy(volumes, (volume) => volume.service)) {
+      // One sensor that is off must not fail the backup of all apps. Its earlier archives stay.
+      if (isNodeSet(service) && own[0]?.isOffline === true) {
+        offline.push(service);
+        continue;
+      }
       try {
         // All of a service's volumes are from one run, or its database would not match its files.
         const { archives, isConsistent } = await this.#copyService(service, own, series);
@@ -107,7 +116,7 @@ export class VolumeBackup {
 
     const entries = [...next.values()].flat();
     const result = await series.finish(entries, failed.length > 0);
-    return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed, inconsistent, changed };
+    return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed, inconsistent, changed, offline };
   }
 
   /** Repeats an inconsistent copy only once, because a busy service never stops writing. */

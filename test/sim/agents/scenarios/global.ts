@@ -100,6 +100,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(app.releases(), '2,1');
     assert.match(await status(world), /sensor is stalled/);
     const later = app.dataOn(a);
+    assert.match(await world.must('app history sensor'), /replaced +\d+-\d+/);
     await app.rewind('app rollback sensor --with-data --yes', [a]);
     await reaches(world, app, '1,1');
     assert(!app.dataOn(a).startsWith(later));
@@ -163,6 +164,11 @@ export const scenarios: Record<string, Scenario> = {
     owner.discard(b);
     await sleep(5_000);
     await fails(world.robonet(`backup restore sensor@b --on a --from ${BACKUP} --yes`), /b is offline/);
+    assert.match(
+      await world.must(`backup run ${BACKUP} --system-disk`),
+      /not in the backup: the latest data of sensor@b/,
+    );
+    assert.match(await status(world), /partly backed up.*sensor@b, whose node was offline/s);
     await world.must('node forget b --yes');
     await sleep(10_000);
     assert.match(await status(world), /volume remove sensor@b/);
