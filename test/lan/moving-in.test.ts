@@ -97,7 +97,7 @@ test('after a reboot the log has its last lines, and Docker starts nothing', asy
   await lan.host('a').reboot();
   await eventually(lan.host('a'), 'sleep 2; robonet app list papers --check');
   expect(await root('journalctl -qa')).not.toContain('farewell');
-  expect(await pi('robonet app logs papers web | grep -c farewell')).toBe('1');
+  expect(await pi('robonet app logs papers web 2>&1 | grep -c farewell')).toBe('1');
   expect(await root('docker ps -q')).toBe('');
   await expectData();
 });

@@ -66,6 +66,10 @@ export async function showLogs(invocation: Invocation, context: VerbContext): Pr
     lines: invocation.number('lines'),
     follow: invocation.flag('follow'),
   };
+  const [only, second] = app.replicas;
+  const mayHaveMoved = only !== undefined && second === undefined && app.spec.on.length !== 1;
+  if (mayHaveMoved && query.node === undefined)
+    output.note(printable(`The log on ${only.node}. For a node on which it ran before, add --on NODE.`));
   let isComplete = true;
   for await (const line of client.stream('services.logs', query, { signal })) {
     output.document('app-log', line);

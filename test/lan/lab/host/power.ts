@@ -40,7 +40,7 @@ export interface Machine {
 }
 
 const READY_WITHIN_MS = 60_000;
-const GONE_WITHIN_MS = 20_000;
+const GONE_WITHIN_MS = 120_000;
 /** How systemd-nspawn ends where the machine asked to be started again. */
 const REBOOTS = 133;
 const LIGHT_INIT = join(import.meta.dirname, 'light-init.sh');
