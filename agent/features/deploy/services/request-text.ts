@@ -67,7 +67,7 @@ function explainFallback(name: string, { replicas, versions }: Placement, contex
   if (next === undefined || replicas.length > 0) return undefined;
   return Object.values(versions).flatMap((spec) =>
     ofDefinition(name, spec, [
-      access(`if that fails, run ${name} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
+      access(`if that fails, run ${name} with ${describePrivileges(spec, name)}; it runs ${describeProgram(spec)}`),
       ...fieldDiffs(next, spec).map((field) => detail(`if that fails, ${describeSetting(field)}`)),
     ]),
   );
@@ -120,7 +120,7 @@ function explainDefinition(
   });
   const danger = isPrivileged(spec) ? access : change;
   return ofDefinition(name, spec, [
-    danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`),
+    danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}; it runs ${describeProgram(spec)}`),
     ...doubts,
     ...(spec.replicas === 0 ? [loss(`stop the service ${name} and keep its definition`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
