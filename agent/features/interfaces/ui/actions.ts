@@ -2,7 +2,7 @@
 import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { failureWords } from '#agent/features/cluster/approvals/public/command-words.ts';
 import type { UnaryMethod } from '#agent/platform/contract/contract.ts';
-import type { Action, ActionContext, ActionResult, Values } from '#agent/platform/contract/panel.ts';
+import type { Action, ActionContext, ActionResult } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { isPending } from '#mesh/approvals/state.ts';
@@ -12,15 +12,10 @@ import type { Session } from './session.ts';
 
 const POLL_MS = 200;
 
-interface Submitted {
-  readonly values: Values;
-  readonly plan?: string | undefined;
-}
-
 export async function perform(
   session: Session,
   action: Action,
-  { values, plan }: Submitted,
+  { values, plan }: Pick<ActionContext, 'values'> & { readonly plan?: string | undefined },
   browser: Browser,
 ): Promise<ActionResult> {
   const { method, label, confirm } = action;

@@ -211,17 +211,8 @@ function partsWithActions(block: PageBlock<Action>): readonly HasActions[] {
 
 function buttonOf(action: Action): Button {
   const { label, confirm, submit, fields, danger, primary, form, preview } = action;
-  return {
-    id: idOf(action),
-    label,
-    confirm,
-    submit,
-    fields,
-    danger,
-    primary,
-    hasForm: form !== undefined,
-    hasPreview: preview !== undefined,
-  };
+  const look = { label, confirm, submit, fields, danger, primary };
+  return { ...look, id: idOf(action), hasForm: form !== undefined, hasPreview: preview !== undefined };
 }
 
 /** The start page shows the problems, also when its panel fails. Backups repeats its own, such as an overdue run. */
