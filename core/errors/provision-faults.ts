@@ -427,8 +427,8 @@ export const provisionFaults = {
     exit: EXIT.badInput,
   },
   'RN-PROV-090': {
-    title: "the host did not take over a member's name",
-    why: 'The member is online, or closing its identity was refused or not approved in time.',
+    title: "the host did not take over a member's place",
+    why: 'The member is online, closing its identity was refused or not approved in time, or a part was not restored.',
     effect: 'The host is a member, under its name with a suffix.',
     next: 'Check `robonet nodes` and `robonet requests`, then repeat the command with --replace.',
     retry: 'later',

@@ -13,6 +13,7 @@ async function run({
   refusal = null,
   onlyCopies = null,
   macs = [],
+  failures = [],
 }) {
   const own = { name, fingerprint: 'BBBB', aid: 'new', liveness: 'up', capabilities: { macs } };
   const nodes = [
@@ -27,7 +28,7 @@ async function run({
     sees: () => Promise.resolve({ ...own, name: 'attic' }),
     onlyCopiesOn: () => Promise.resolve(onlyCopies),
     planRestore: () => Promise.resolve(['close attic']),
-    restore: (aid) => Promise.resolve((restored.push(aid), [])),
+    restore: (aid) => Promise.resolve((restored.push(aid), failures)),
     close: (...both) => Promise.resolve(refusal ?? (closed.push(both.slice(0, 2)), null)),
   };
   const host = { label: 'pi', hostname, fingerprint: dryRun ? null : 'BBBB', note: (text) => notes.push(text) };
@@ -64,4 +65,8 @@ test.each([
 test('a replacement that was asked for and did not happen is an error', async () => {
   await expect(run({ flag: true, liveness: 'suspect' })).rejects.toThrow('attic, which is online');
   await expect(run({ agrees: true, refusal: 'no quorum' })).rejects.toThrow('was not confirmed: no quorum');
+});
+
+test.each([{}, SAME_BOARD])('a partial restore is an error', async (options) => {
+  await expect(run({ ...options, flag: true, failures: ['Not restored: notes'] })).rejects.toThrow('partly restored');
 });

@@ -52,7 +52,9 @@ export function createReplacer(
         (fingerprint === null || own?.name.toLowerCase().startsWith(`${name.toLowerCase()}-`) === true),
     );
     const restore = async (aid: string): Promise<void> => {
-      for (const failure of await inTurn(() => sponsor.restore(aid, signal))) note(printable(failure));
+      const failures = await inTurn(() => sponsor.restore(aid, signal));
+      const details = { effect: 'It is a member.', next: printable(failures.join(' ')) };
+      if (failures.length > 0) throw new Fault('RN-PROV-090', `${label} is only partly restored`, details);
     };
     const hasOfflineNamesake = old !== undefined && isOffline(old);
     const isKnownBoard = own?.capabilities?.macs?.some((mac) => offlineMemberWith(mac, nodes) !== undefined) === true;

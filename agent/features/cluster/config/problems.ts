@@ -1,4 +1,5 @@
 /** What `robonet status` says about the configuration. */
+import { fact } from '#agent/platform/health/obligation.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
@@ -76,6 +77,7 @@ function restoreOffers(platform: Platform, history: History): readonly Problem[]
       {
         code: 'BOARD_REFLASHED',
         subject: member.aid,
+        dependsOn: [fact('online', former.aid)],
         severity: 'notice',
         text,
         ...advise`If you re-flashed it, give it its place back with ${remedy('repairs', words, ['config.change', { restore: member.aid }], { role: 'admin-key' })}.`,

@@ -8,7 +8,7 @@ import { packHostPath, resolveHostPath } from './backup-host-paths.ts';
 import { planService } from './backup-restore.ts';
 import { blobId, parseBlobId, savedService, type SavedService } from './saved-service.ts';
 import { Records } from './records.ts';
-import { loadSource, wholeSource } from './stored-source.ts';
+import { isLost, loadSource, wholeSource } from './stored-source.ts';
 
 async function itemOf(
   platform: Platform,
@@ -30,7 +30,8 @@ async function itemOf(
   if (digest !== undefined) {
     // If it cannot be loaded, reading the blob fails with the cause.
     const stored = await loadSource(platform, digest).catch(() => undefined);
-    const isIncomplete = stored?.sealed === null && stored.withheld.length > 0;
+    const isIncomplete =
+      stored !== undefined && (stored.sealed === null ? stored.withheld.length > 0 : isLost(platform, stored));
     if (isIncomplete) omitted.push(`the source of ${name}, which the mesh has only in part`);
     else
       blobs.push({

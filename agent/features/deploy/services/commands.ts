@@ -184,7 +184,7 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'confirm',
         summary: 'admit, verify and prepare a machine of yours in one step',
-        description: "The machine gets the apps' data and passwords, and installs the packages that they need.",
+        description: "It gets the apps' data and passwords, also pinned apps' passwords, and installs their packages.",
         arguments: [{ form: '[node]', text: 'a member, or the fingerprint of a waiting machine' }],
         options: [
           { flags: '--invitation <id>', text: 'confirm the machine that will join with this invitation' },

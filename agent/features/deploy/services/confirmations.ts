@@ -8,6 +8,7 @@ import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { hasSystemd } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -17,6 +18,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import type { Preparation } from './preparation.ts';
+import type { ServiceSpec } from './public/spec.ts';
 
 /** Followed by a node's identity or an invitation's id. */
 export const CONFIRMATION_KEYS = 'approved/confirmed/';
@@ -34,6 +36,12 @@ const INSTALLATION = {
   startNow: true,
   next: 'Connect the node to the internet. It tries again by itself.',
 };
+
+/** Whether it keeps the private values of apps that are pinned to other nodes. The colonize role does not grant that. */
+export function isConfirmedByOwner({ store, node }: Platform, { aid, access }: NodeView): boolean {
+  const keys = [aid, node.credentials.invitationOf(aid) ?? aid];
+  return access?.suspended == null && keys.some((key) => store.local.get(CONFIRMATION_KEYS + key) !== undefined);
+}
 
 export class Confirmations {
   readonly #parts: Parts;
@@ -119,24 +127,37 @@ export class Confirmations {
     const self = this.#parts.platform.members.self().aid;
     const lacking = (appsOnly: boolean): string[] =>
       this.#preparation.needsOf(member, appsOnly).secrets.flatMap(({ name, from }) => (from === self ? [name] : []));
-    const secrets = lacking(false).filter((name) => {
+    const mayRun = (spec: ServiceSpec): boolean => isSelected(member, spec);
+    const needed = lacking(false).filter((name) => {
       if (name === AUTHORITY_SECRET) return true;
-      if (confirmed.secrets[name] === this.#secrets.setAt(name)) return this.#isApprovedOn(member, name);
-      return lacking(true).includes(name) && (!name.startsWith('app.') || this.#isApprovedOn(member, name));
+      if (confirmed.secrets[name] === this.#secrets.setAt(name)) return this.#isApproved(name, mayRun);
+      return lacking(true).includes(name) && (!name.startsWith('app.') || this.#isApproved(name, mayRun));
     });
+    const secrets = [...new Set([...needed, ...this.#pinnedValuesFor(member)])];
     if (secrets.length === 0) return;
     const done = await this.#preparation.perform({ node: member.aid, name: member.name, packages: false, secrets });
     this.#parts.platform.node.record({ code: 'NODE_PREPARED', severity: 'info', text: `for ${member.name}: ${done}` });
   }
 
+  #pinnedValuesFor(member: NodeView): readonly string[] {
+    const { platform, nodes } = this.#parts;
+    const self = platform.members.self().aid;
+    if (!isConfirmedByOwner(platform, member)) return [];
+    return this.#secrets.readableBy(self).filter((name) => {
+      const readers = this.#secrets.readers(name);
+      const isSender = !readers.includes(member.aid) && readers.find((aid) => nodes.isOnline(aid)) === self;
+      return isSender && appOfSecret(name) !== undefined && this.#isApproved(name, ({ on }) => on.length > 0);
+    });
+  }
+
   /** Any verified member can write a definition that selects itself, so only approved versions count. */
-  #isApprovedOn(member: NodeView, secret: string): boolean {
+  #isApproved(secret: string, counts: (spec: ServiceSpec) => boolean): boolean {
     const { records, permissions } = this.#parts;
     return records
       .all()
       .some(({ key: name, value }) =>
         [value.spec, ...Object.values(records.placementOf(name).versions)]
-          .filter((spec) => isSelected(member, spec) && Object.values(spec.secrets).includes(secret))
+          .filter((spec) => counts(spec) && Object.values(spec.secrets).includes(secret))
           .some((spec) => permissions.refusal(name, spec, undefined, 0) === null),
       );
   }

@@ -12,6 +12,7 @@ import type { ServiceSpec } from './public/spec.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { isConfirmedByOwner } from './confirmations.ts';
 import { withDockerVolumes } from './deployment-docker.ts';
 import type { Draft } from './deployment-draft.ts';
 import { type ExistingVolumes, planFolders, planReplacedFolders } from './deployment-folders.ts';
@@ -70,9 +71,11 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   draft.renamed = app.renamed;
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
-  // Unless the owner has named the nodes, private values must outlive the card of the one that a host path has chosen.
+  // Private values must outlive one card. If the owner has named the nodes, only confirmed ones keep them too.
   const isStrict = draft.acting.node.policy().rights === 'strict';
-  const keepers = hostsFor(draft, named).filter(({ access }) => !isStrict && access?.admission === 'verified');
+  const confirmed = draft.acting.members.list().filter((node) => isConfirmedByOwner(draft.parts.platform, node));
+  const candidates = [...hostsFor(draft, named), ...confirmed];
+  const keepers = candidates.filter(({ access }) => !isStrict && access?.admission === 'verified');
   const hosts = hostsFor(draft, on.length === 0 ? on : [...on, ...keepers.map(({ aid }) => aid)]);
 
   const pinned = await planImages(

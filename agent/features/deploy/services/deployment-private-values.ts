@@ -40,6 +40,10 @@ export async function planPrivateValues(draft: Draft, text: string, hosts: reado
   const isOwn = (other: string): boolean =>
     other.startsWith(prefix) && /^[\da-f]{12}$/.test(other.slice(prefix.length));
   note(`encrypt for ${nodes.join(', ')}`);
+  if (keys.length === 1 && acting.members.list().length > 1) {
+    const risk = `Only ${nodes.join()} can read the private values of ${name}. If its card dies, you need a backup and its recovery key, or must enter them again. To avoid that, confirm another node.`;
+    effects.push({ kind: 'source', level: 'notice', subject: name, text: risk });
+  }
   draft.pendingSecret = secret;
   draft.steps.push(async ({ awaitApproval }) => {
     const needed = [secret, ...secretsInUse(draft)];

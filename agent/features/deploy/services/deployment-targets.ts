@@ -9,7 +9,7 @@ import { rolledBack, versionOf } from './public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { CATALOG_FILE, catalogUpdateOf, withCatalogImages } from './catalog-updates.ts';
-import { loadSource, wholeSource } from './stored-source.ts';
+import { checkReader, isLost, loadSource, publicSource, type StoredSource, wholeSource } from './stored-source.ts';
 import type { Draft } from './deployment-draft.ts';
 import { movedTag, planImages } from './deployment-images.ts';
 import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
@@ -54,9 +54,11 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
   const reference = parts.records.sourceOf(name);
   if (reference === undefined)
     throw refused(`the mesh has no Compose file of ${name}`, 'Run `robonet app up` in its folder.');
+  const stored = await loadSource(parts.platform, reference.digest);
+  if (isLost(parts.platform, stored)) return retypedSource(draft, stored, target);
   const editedFiles = Object.keys(target.files ?? {});
   const { source } = await wholeSource(parts.platform, name, reference.digest, by);
-  const privateFiles = by.isManager === true ? (await loadSource(parts.platform, reference.digest)).withheld : [];
+  const privateFiles = by.isManager === true ? stored.withheld : [];
   if (privateFiles.length > 0)
     draft.restrictedEdit = {
       base: source,
@@ -65,6 +67,19 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
       editedVariables: Object.keys(target.variables ?? {}),
     };
   return editSource(source, target.files, target.variables);
+}
+
+/** Every variable must be given, so that no app starts with an empty password. */
+async function retypedSource(draft: Draft, stored: StoredSource, edit: Target & { kind: 'edit' }): Promise<AppSource> {
+  const { parts, name, by, effects } = draft;
+  checkReader(parts.platform, name, by);
+  const loss = `the private files of ${name} were lost with their node`;
+  if (stored.variables.length === 0 || stored.withheld.some((path) => path !== '.env' && !path.startsWith('$')))
+    throw refused(loss, 'Run `robonet app up` in its folder, or stop, remove and paste it again. Its volumes stay.');
+  if (stored.variables.some((variable) => edit.variables?.[variable] == null))
+    throw refused(loss, `Enter all of its variables again: ${stored.variables.join(', ')}.`);
+  effects.push({ kind: 'source', level: 'confirm', subject: name, text: `Its .env gets only these values: ${loss}.` });
+  return editSource((await publicSource(parts.platform, stored)).source, edit.files, edit.variables);
 }
 
 async function catalogVersion(draft: Draft, spec: ServiceSpec, isUnattended: boolean): Promise<ServiceSpec> {

@@ -9,7 +9,10 @@ function preparationOf(specs) {
     all: () => Object.entries(specs).map(([key, spec]) => ({ key, value: { spec: { containers: {}, ...spec } } })),
     placementOf: () => ({ versions: {} }),
   };
-  return new Preparation({ platform, records, nodes: { isOnline: vi.fn() } }, { readers: () => ['a'], share: vi.fn() });
+  return new Preparation(
+    { platform, records, nodes: { isOnline: vi.fn(), find: () => ({}) } },
+    { readers: () => ['a'], share: vi.fn() },
+  );
 }
 
 test('a new node gets unasked only the private values of the apps that may run there', () => {

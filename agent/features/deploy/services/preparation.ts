@@ -48,8 +48,9 @@ export class Preparation {
       if (!mayRun || (appsOnly && (lacksPodman || spec.containers === undefined))) continue;
       packages ||= !appsOnly && (lacksPodman || (hasVolumes(spec) && !skills.includes(REPLICATION_SKILL)));
       // A rollback needs the values of the earlier version.
-      const versions = [spec, ...Object.values(records.placementOf(name).versions)];
-      for (const secret of versions.flatMap(({ secrets }) => Object.values(secrets)))
+      const versions = Object.values(records.placementOf(name).versions);
+      const earlier = versions.flatMap(({ secrets }) => Object.values(secrets));
+      for (const secret of [...Object.values(spec.secrets), ...earlier.filter((each) => !this.#isLost(each))])
         if (!appsOnly || secret.startsWith(`app.${name}.`)) wanted.add(secret);
       if (spec.publish !== undefined) wanted.add(certificateSecret(spec.publish.name ?? name));
     }
@@ -60,6 +61,10 @@ export class Preparation {
       return readers.length === 0 || readers.includes(node.aid) ? [] : [{ name, from }];
     });
     return { node: node.aid, name: node.name, packages, secrets };
+  }
+
+  #isLost(secret: string): boolean {
+    return this.#secrets.readers(secret).every((aid) => this.#parts.nodes.find(aid) === undefined);
   }
 
   /** Runs on the new node, and on a reader of each secret. */
@@ -132,7 +137,11 @@ export class Preparation {
     const { aid, name } = platform.members.self();
     const isFormerSelf = (node: string): boolean =>
       nodes.find(node) === undefined && platform.node.credentials.findRemoved(node)?.name === name;
-    const apps = records.all().flatMap(({ key, value }) => (value.spec.on.some(isFormerSelf) ? [key] : []));
+    const apps = records.all().flatMap(({ key, value: { spec } }) => {
+      if (spec.on.some(isFormerSelf)) return key;
+      const secret = spec.secrets[PRIVATE_VALUES] ?? '';
+      return this.#isLost(secret) && this.#secrets.readers(secret).some(isFormerSelf) ? `the passwords of ${key}` : [];
+    });
     if (apps.length === 0) return [];
     const restore = remedy('repairs', `node restore ${name}`, ['config.change', { restore: aid }], {
       role: 'admin-key',

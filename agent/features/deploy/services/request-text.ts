@@ -135,6 +135,7 @@ export const rules: readonly WriteRule[] = [
       access(
         `verify ${who}, and give it the data, private values and certificates of all apps, and the backups' credentials`,
       ),
+      access('let it keep the private values of apps that are pinned to other nodes'),
       ...Object.keys(secrets).map((name) => access(`let it read the secret ${name}`)),
       change('install Podman, btrfs-progs and restic on it'),
     ];

@@ -35,6 +35,10 @@ export async function loadSource(platform: Platform, digest: string): Promise<St
   return validate(storedSource, JSON.parse(Buffer.from(file?.content ?? '', 'base64').toString()));
 }
 
+/** No member can decrypt its private part. */
+export const isLost = ({ members }: Platform, { sealed }: StoredSource): boolean =>
+  sealed?.readers.every(({ aid }) => members.get(aid) === undefined) === true;
+
 /** Returns its digest. */
 export async function saveSource({ api }: Platform, stored: StoredSource): Promise<string> {
   const files = [{ path: '', mode: 0o600, content: Buffer.from(JSON.stringify(stored)).toString('base64') }];
@@ -77,7 +81,7 @@ export async function unsealHere(
   return sealed === null ? undefined : (await platform.use('secrets')).open(sealLabel(name), sealed);
 }
 
-function checkReader(platform: Platform, name: string, by: Principal): void {
+export function checkReader(platform: Platform, name: string, by: Principal): void {
   if (by.kind === 'agent' || platform.authority.actsAsAdmin(by)) return;
   const next = isPairedManager(platform, by)
     ? "Do this on an admin device, or in `robonet ui` on an admin's computer."

@@ -1,4 +1,5 @@
 /** The next steps for volumes that their holder cannot serve: its own data first, then the newest copy, then a backup. */
+import { DATA_DISK_SKILL } from '#agent/platform/state/data-disk.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { isProtected } from '#agent/platform/definitions/protected-services.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
@@ -93,4 +94,14 @@ export function adviceForLostNodeSet({ platform }: Parts, set: string): Advice {
   return restore === undefined
     ? advise`A new node of that name can continue from a backup. To do without that data, run ${removal}.`
     : advise`To go on, ${restore}. If this report stays, or to do without that data, run ${removal}.`;
+}
+
+/** A node with a new system may still have, on its data disk, the changes that a failover lost. */
+export function oldCopy({ platform, sets }: Parts, service: string, on: string): Advice | string {
+  const holder = platform.members.get(sets.local.get(service)?.value.holder ?? '');
+  const hasDisk = holder?.capabilities?.skills.some((skill) => skill.startsWith(DATA_DISK_SKILL)) === true;
+  if (holder?.name !== on || !hasDisk) return '';
+  const words = `volume recover ${service} --on ${on}`;
+  const recover = remedy('discards', words, ['volumes.recover', { service, on }], { role: 'admin-key' });
+  return advise` The data disk of ${on} may still have them. To use that copy, and set later changes aside, run ${recover}.`;
 }

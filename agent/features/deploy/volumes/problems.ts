@@ -2,7 +2,7 @@
 import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
-import { dismissal, move, preparation, rescue, show, takeOver, adviceForLostNodeSet } from './advice.ts';
+import { dismissal, move, oldCopy, preparation, rescue, show, takeOver, adviceForLostNodeSet } from './advice.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
@@ -129,9 +129,10 @@ export class Problems {
     // A restore of that snapshot would set aside everything written since the failover.
     const get = `robonet volume get ${service}/VOLUME PATH --snapshot ID`;
     let advice = advise`${snapshots} lists them as unreplicated, unless they were lost with a disk. Copy the files that you miss from the newest with \`${get}\`, then run ${dismissal(parts, [service])}.${forAll}`;
-    if (memberOf(parts, loss.node) === undefined) advice = advise`Check the latest data, then run ${dismiss}.`;
+    if (memberOf(parts, loss.node) === undefined)
+      advice = advise`Check the latest data, then run ${dismiss}.${oldCopy(parts, service, node)}`;
     else if (!isOnline(parts, loss.node))
-      advice = advise`When ${node} is back, it tells what was lost. To do without that, run ${dismiss}.`;
+      advice = advise`If ${node} returns with the same system, it tells what was lost. To do without that, run ${dismiss}.`;
     return {
       code: 'VOLUME_CHANGES_LOST',
       severity: loss.isAccepted === true ? 'warning' : 'critical',
@@ -206,9 +207,12 @@ export class Problems {
     const useCopy = newest === undefined ? undefined : rescue(parts, service, record, newest);
     if (useCopy !== undefined) return advise`To go on, ${useCopy}.`;
     const standby = record.standbys.find((node) => memberOf(parts, node) !== undefined);
+    const holder = nameOf(parts, record.holder);
+    const isReplaced = parts.platform.members.online().some(({ name }) => name === holder);
+    const lead = isReplaced ? `If ${holder} is being restored, wait. Otherwise mount` : 'No member has a copy. Mount';
     const first =
       standby === undefined
-        ? 'No member has a copy. Mount the old data disk on a node, whose volumes are then offered here'
+        ? `${lead} the old data disk on a node, whose volumes are then offered here`
         : advise`${nameOf(parts, standby)} cannot use its copy now. See ${show(service)}`;
     return this.#withRescue(first, service, record);
   }

@@ -7,6 +7,7 @@ import { describePrincipal, type Principal } from '#agent/platform/contract/prin
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
+import type { Write } from '#mesh/store/types.ts';
 import {
   type Destination,
   drill,
@@ -21,7 +22,7 @@ import {
 import { ANY_NODE, NODE_GONE, SCHEDULES } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { type RestoreOperation, restoreOperation } from './restore-messages.ts';
+import { type RestoreOperation, restoreOperation } from './public/restore.ts';
 import { isRemoteAddress } from './storage/address.ts';
 
 export const RECOVERY_KEY = 'approved/recovery-key';
@@ -44,6 +45,8 @@ export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =
   hash('sha256', `${isRemoteAddress(path, true) ? ANY_NODE : host}\n${path}`, 'hex').slice(0, 24);
 const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): string =>
   `backup ${keyOf({ host, path })} ${everyMs} ${keep}`;
+const deletionOf = (key: string): Write<unknown>[] =>
+  [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }));
 
 export class Registry {
   /** By `APP/TARGET_ID`, so that the drills of one schedule do not replace those of another. */
@@ -208,12 +211,19 @@ export class Registry {
       });
     if (isDryRun) return null;
     const reason = `back up the mesh to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${value.keep} generations`;
-    return (
-      await this.#platform.store.requestApproval(
-        { writes: [{ kind: 'put', key: SCHEDULES + keyOf(value), value }] },
-        reason,
-      )
-    ).request;
+    const put = { kind: 'put', key: SCHEDULES + keyOf(value), value } as const;
+    return (await this.#platform.store.requestApproval({ writes: [put, ...this.#succession(value)] }, reason)).request;
+  }
+
+  /** A node takes over the schedule and the last result that a removed node of its name had for the same folder. */
+  #succession(next: Schedule): Write<unknown>[] {
+    const { credentials } = this.#platform.node;
+    const inFolder = this.schedules().filter(({ path }) => path === next.path);
+    const former = inFolder.find(({ host }) => credentials.findRemoved(host)?.name === next.hostName);
+    if (former === undefined || keyOf(former) === keyOf(next)) return [];
+    const last = (this.#results.local.get(keyOf(next)) ?? this.#results.local.get(keyOf(former)))?.value;
+    const value = { lastGood: null, lastFailure: null, ...last, ...location.parse(next) };
+    return [...deletionOf(keyOf(former)), { kind: 'put', key: RESULTS + keyOf(next), value }];
   }
 
   /** Returns the request, if there is a schedule to end. */
@@ -224,10 +234,8 @@ export class Registry {
         .as(by)
         .delete(key)
         .then(() => null);
-    const writes = [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }) as const);
-    return (
-      await this.#platform.store.requestApproval({ writes }, `end the backups to ${where.path} on ${where.hostName}`)
-    ).request;
+    const reason = `end the backups to ${where.path} on ${where.hostName}`;
+    return (await this.#platform.store.requestApproval({ writes: deletionOf(key) }, reason)).request;
   }
 
   #isScheduled(target: string): boolean {

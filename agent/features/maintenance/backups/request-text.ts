@@ -20,6 +20,7 @@ export const rules: readonly WriteRule[] = [
     const ended = schedule.safeParse(current(SCHEDULES + key)).data;
     return ended && [loss(`end the backups to ${ended.path}`)];
   }),
+  onPut(RESULTS, z.unknown(), (key, _, { names }) => (names(SCHEDULES).includes(key) ? [] : undefined)),
   onDelete(RESULTS, (key, { names }) => (names(SCHEDULES).includes(key) ? [] : undefined)),
   onPut(INHERITANCE, inheritance, (rest) =>
     rest === '' ? [access("encrypt all later backups with another mesh's key, and take its names over")] : undefined,

@@ -19,7 +19,7 @@ import {
   type PinnedPlan,
   type RestoreReport,
   type RestoreRequest,
-} from './restore-messages.ts';
+} from './public/restore.ts';
 import { type Approve, applySteps, describeStep, emptyPlan, planRestore, type RestorePlan } from './restore-plan.ts';
 import { recordRestore } from './restore-record.ts';
 import type { SavedState } from './saved-state.ts';
@@ -87,7 +87,8 @@ export async function prepare(setup: Setup): Promise<Restoration> {
 
   const chosen = await chooseGeneration(folder, number, request.asOf);
   const asOf = attempt?.stateTime ?? (request.generation === undefined ? request.asOf : (chosen.generation.time ?? 0));
-  const saved = isOfFiles(invocation) ? undefined : await chooseState(folder, request.app, asOf, failed);
+  const { app, secret } = request;
+  const saved = isOfFiles(invocation) ? undefined : await chooseState(folder, app, asOf, failed, secret);
   if (attempt !== undefined && saved?.time !== attempt.stateTime)
     throw new Fault(errors['RN-OBJECT-008'], 'the generation that was confirmed is gone', { next: 'Restore again.' });
   if (!isOfFiles(invocation) && saved === undefined) {
@@ -114,7 +115,7 @@ export async function prepare(setup: Setup): Promise<Restoration> {
 async function planState(job: Restoration): Promise<RestorePlan> {
   const { backup, saved, request, invocation, context } = job;
   try {
-    const sources = { ...job, secretsKeys: backup.keys.secretsKeys, replaces: request.replace };
+    const sources = { ...job, secretsKeys: backup.keys.secretsKeys, replaces: request.replace, secret: request.secret };
     const plan = saved === undefined ? job.plan : await planRestore({ ...sources, saved }, invocation, context);
     const keys =
       isWhole(job) && saved !== undefined && !request.trial

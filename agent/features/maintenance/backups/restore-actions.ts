@@ -1,10 +1,8 @@
 /** The buttons that restore a mesh, or one app with its settings. A node runs the restore, and the page signs. */
 import type { Action, ActionContext, ActionResult, PanelRequest, Preview } from '#agent/platform/contract/panel.ts';
-import { Fault } from '#core/errors/fault.ts';
-import { collect, runRestore, summaryOf } from './follow-restore.ts';
-import { describeRestore, type RestoreOperation, type RestoreSummary } from './restore-messages.ts';
+import { planOnNode, runFromPage, summaryOf } from './public/follow-restore.ts';
+import { describeRestore, type RestoreOperation, type RestoreSummary } from './public/restore.ts';
 import { planLines } from './restore-output.ts';
-import { errors } from './storage/errors.ts';
 import { targetFields, targetOf } from './target-form.ts';
 
 const FOLDED = /^Restore (?:operator|paired device|secret|image|alert) |stays as it is/;
@@ -26,13 +24,10 @@ export function restoreMeshAction(page: PanelRequest): Action {
       const { path: from, node: host, credentials } = targetOf(values);
       // Only the node that a request comes through accepts its credentials.
       const runner = credentials ? (await api.call('status', {})).self.aid : host;
-      const node = runner ?? (await api.call('backups.locate', { from })).node?.aid;
-      if (node === undefined) throw new Fault(errors['RN-BACKUP-004'], `no online node can read ${from}`);
       const key = `${values['key']}\n${credentials ? `# target ${from}: ${JSON.stringify(credentials)}` : ''}`;
       const request = { from, app: values['app']?.trim() || undefined, replace: true };
-      const { plan, end } = await collect(api.stream('backups.plan-restore', { node, request, key }), () => undefined);
-      if (plan === undefined || end !== null) throw end ?? new Fault(errors['RN-BACKUP-011'], 'the node made no plan');
-      return { id: `${node} ${plan.id}`, ...previewOf(page, plan.summary, request.app) };
+      const plan = await planOnNode(api, { node: runner, request, key });
+      return { id: `${plan.node} ${plan.id}`, ...previewOf(page, plan.summary, request.app) };
     },
     run,
   };
@@ -65,14 +60,9 @@ function previewOf({ formatDate }: PanelRequest, summary: RestoreSummary, app: s
   };
 }
 
-async function run({ api, plan = '', progress, sign, tokenFor }: ActionContext): Promise<ActionResult> {
-  const [node = '', id = ''] = plan.split(' ');
-  const { failed } = await runRestore(api, { node, id }, await summaryOf(api, { node, id }), {
-    show: (_, text) => progress(`Keep this page open. ${text}`),
-    sign,
-    session: () => tokenFor(node),
-    signal: new AbortController().signal,
-  });
+async function run(context: ActionContext): Promise<ActionResult> {
+  const [node = '', id = ''] = (context.plan ?? '').split(' ');
+  const { failed } = await runFromPage(context, node, id);
   if (failed.length === 0) return { message: 'The restore is complete.', link: { panel: 'apps' } };
   const causes = failed.slice(0, 3).map(({ name, error }) => `Not restored: ${name}: ${error}.`);
   return { message: `The restore is incomplete (${failed.length} failed). ${causes.join(' ')}`, tone: 'critical' };

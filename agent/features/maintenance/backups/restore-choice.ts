@@ -4,28 +4,31 @@ import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { chooseGeneration, type Chosen } from './open-backup.ts';
-import type { RestoreReport, RestoreRequest, RestoreSummary } from './restore-messages.ts';
+import type { RestoreReport, RestoreRequest, RestoreSummary } from './public/restore.ts';
 import { SavedState } from './saved-state.ts';
-import { SERVICE } from './state/manifest.ts';
+import { type SavedItem, SERVICE } from './state/manifest.ts';
 import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 const unlessDamaged = (error: unknown): Promise<never> | undefined =>
   isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error);
 
-/** The newest generation up to the time that has the app, or else the newest. Damage is listed in `failed`. */
+/** The newest generation up to the time that has the app or its `secret`, or else the newest. Damage is listed in `failed`. */
 export async function chooseState(
   folder: BackupFolder,
   app: string | undefined,
   asOf: number | undefined,
   failed: RestoreReport['failed'],
+  secret?: string,
 ): Promise<SavedState | undefined> {
   const newest = await SavedState.open(folder, asOf, failed).catch((error: unknown) => {
     if (!isFault(error, 'RN-OBJECT-008')) throw error;
     failed.push({ name: 'apps and settings', error: error.message });
     return undefined;
   });
+  const isWanted = ({ kind, name, blobs }: SavedItem): boolean =>
+    secret === undefined ? kind === SERVICE && name === app : kind === 'secret' && name === secret && blobs.length > 0;
   let saved = app === undefined ? undefined : newest;
-  while (saved !== undefined && !saved.manifest.items.some(({ kind, name }) => kind === SERVICE && name === app))
+  while (saved !== undefined && !saved.manifest.items.some(isWanted))
     saved = await SavedState.open(folder, saved.time - 1, failed).catch(unlessDamaged);
   return saved ?? newest;
 }

@@ -17,7 +17,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { collect, type Collected, type Follower, runRestore, summaryOf } from './follow-restore.ts';
+import { collect, type Collected, type Follower, runRestore, summaryOf } from './public/follow-restore.ts';
 import { keysOf, withBackup } from './open-backup.ts';
 import { keepInherited } from './recovery-key.ts';
 import { apply, isOfFiles, pin, prepare, titlesOf, verify } from './restoration.ts';
@@ -28,7 +28,7 @@ import {
   restoreRequest,
   type RestoreSummary,
   subjectOf,
-} from './restore-messages.ts';
+} from './public/restore.ts';
 import { showPlan, showResult } from './restore-output.ts';
 import { addressOf } from './storage/address.ts';
 import { errors } from './storage/errors.ts';
@@ -60,7 +60,7 @@ export async function restoreBackup(
     invocation.text('from') ??
     (await clientFor(invocation).call('backups.locate', { app: app && serviceOfSet(app) }, patient(context))).from;
   const options = (
-    ['app', 'as', 'volume', 'on', 'asOf', 'generation', 'bandwidth', 'acceptRisk', 'trial'] as const
+    ['app', 'secret', 'as', 'volume', 'on', 'asOf', 'generation', 'bandwidth', 'acceptRisk', 'trial'] as const
   ).map((name) => [name, invocation.value(name)]);
   const request = validate(restoreRequest, {
     ...Object.fromEntries(options),

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { restoreEvent, restoreOperation, restoreRequest } from './restore-messages.ts';
+import { restoreEvent, restoreOperation, restoreRequest } from './public/restore.ts';
 
 const session = z
   .string()

@@ -15,7 +15,7 @@ import {
   subjectOf,
   type WorkerEvent,
   type WorkerInput,
-} from './restore-messages.ts';
+} from './public/restore.ts';
 import { errors } from './storage/errors.ts';
 
 const POLL_MS = 100;

@@ -5,7 +5,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { RestoreReport, RestoreSummary } from './restore-messages.ts';
+import type { RestoreReport, RestoreSummary } from './public/restore.ts';
 
 export const formatDate = (at: number): string =>
   `${formatLocal(at).slice(0, 16)} (${formatRelative(at, systemClock.wall())})`;

@@ -22,7 +22,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 import { errors, isTargetFault } from './storage/errors.ts';
 import type { VolumeRestore } from './volume-restore.ts';
 import { kindsOf } from './state/kinds.ts';
-import type { Attempt } from './restore-messages.ts';
+import type { Attempt } from './public/restore.ts';
 import {
   BACKUP_SCHEDULE,
   blobName,
@@ -76,6 +76,7 @@ interface Sources {
   readonly secretsKeys: readonly string[];
   /** The app is restored even if it has its data. */
   readonly replaces: boolean;
+  readonly secret?: string | undefined;
   readonly approve: Approve;
   readonly attempt?: Attempt | undefined;
 }
@@ -85,7 +86,7 @@ export async function planRestore(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<RestorePlan> {
-  const { saved, attempt } = sources;
+  const { saved, attempt, secret } = sources;
   const { manifest } = saved;
   const kinds = await kindsOf(sources.features);
   const listing = await stateOfMesh(clientFor(invocation), manifest.parts, context);
@@ -97,7 +98,8 @@ export async function planRestore(
   const wanted = manifest.items
     .filter((item) => item.isOnDemand !== true || needed.has(keyOf(item)))
     .filter(({ kind }) => kind !== BACKUP_SCHEDULE || !invocation.flag('trial'));
-  const items = app === undefined ? wanted : withNeeds(findApp(app, manifest.items), manifest.items);
+  const all = app === undefined ? wanted : withNeeds(findApp(app, manifest.items), manifest.items);
+  const items = secret === undefined ? all : manifest.items.filter((item) => keyOf(item) === `secret ${secret}`);
   const restore = await restoreContext(sources, invocation, context);
   const loss = app === undefined ? undefined : await lossOf(app, sources, restore);
   const omitted = omissionsOf({ items, omitted: app === undefined ? manifest.omitted : [] });
@@ -307,9 +309,10 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
 /** What the restore replaces. An app that is tied to lost nodes is deployed again. Throws if it exists and is intact. */
 async function lossOf(
   app: string,
-  { volumes, replaces, attempt }: Sources,
+  { volumes, replaces, attempt, secret }: Sources,
   { api, copy, nodes, nodeFor }: Omit<Restore, 'read' | 'readPrivate'>,
 ): Promise<'all' | 'volumes' | undefined> {
+  if (secret !== undefined) return 'all';
   if (attempt !== undefined) {
     if (attempt.loss !== undefined && !attempt.isImported)
       await volumes.findLoss(app, nodeFor(''), replaces || attempt.loss === 'volumes');

@@ -9,7 +9,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { LastRestore } from './contract.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { describeRestore, subjectOf } from './restore-messages.ts';
+import { describeRestore, subjectOf } from './public/restore.ts';
 import { SERVICE } from './state/manifest.ts';
 
 export function isSuccessor(client: AgentClient): Promise<boolean> {

@@ -23,7 +23,7 @@ import {
   type RestoreOperation,
   type RestoreRequest,
   subjectOf,
-} from './restore-messages.ts';
+} from './public/restore.ts';
 import { errors } from './storage/errors.ts';
 
 const LABEL = 'restores';

@@ -11,7 +11,7 @@ import type { Registry } from './registry.ts';
 import { shellWord } from './report.ts';
 import type { restoreContract } from './restore-contract.ts';
 import { failureIn } from './restore-job.ts';
-import { describeRestore, parseLines, type RestoreEvent, restoreRequest, subjectOf } from './restore-messages.ts';
+import { describeRestore, parseLines, type RestoreEvent, restoreRequest, subjectOf } from './public/restore.ts';
 import type { RestoreRunner } from './restore-runner.ts';
 import type { Scheduler } from './scheduler.ts';
 import { isRemoteAddress } from './storage/address.ts';

@@ -15,7 +15,7 @@ import { isPending } from '#mesh/approvals/state.ts';
 import { requireBackup } from './open-backup.ts';
 import { keyOfBackups } from './recovery-key.ts';
 import { apply, pin, prepare, verify } from './restoration.ts';
-import type { RestoreReport, WorkerEvent, WorkerInput } from './restore-messages.ts';
+import type { RestoreReport, WorkerEvent, WorkerInput } from './public/restore.ts';
 import type { Approve } from './restore-plan.ts';
 import { openTarget } from './target.ts';
 

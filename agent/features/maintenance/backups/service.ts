@@ -23,7 +23,7 @@ import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './in
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, archiveProblem, overviewOf, problemOf } from './report.ts';
 import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
-import { subjectOf } from './restore-messages.ts';
+import { subjectOf } from './public/restore.ts';
 import { RestoreRunner } from './restore-runner.ts';
 import { restoreHandlers, restoreProblems, restoreScheduled } from './restore-service.ts';
 import { Scheduler } from './scheduler.ts';

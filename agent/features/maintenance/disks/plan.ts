@@ -11,7 +11,7 @@ import { PODMAN_STORAGE } from '#agent/platform/workloads/service-manager.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DISKS, type FolderCopy } from './port.ts';
 import type { Device } from './public/schemas.ts';
-import { refusal } from './public/use-disk.ts';
+import { refusal, mountPointOf } from './public/use-disk.ts';
 
 /** From statfs(2): ext4, XFS and btrfs. */
 const TYPES_FOR_IMAGES = [0xef53, 0x58465342, 0x9123683e];
@@ -28,8 +28,6 @@ export interface Plan extends MovePlan {
   readonly kind: DiskMove['kind'];
   readonly hasImages: boolean;
 }
-
-export const mountPointOf = (uuid: string): string => `/mnt/robonet-${uuid.slice(0, 8)}`;
 
 export const volumesOf = async (platform: Platform): Promise<VolumeRelocation> =>
   (await platform.use('volumes')).relocation();

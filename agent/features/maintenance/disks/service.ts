@@ -7,10 +7,10 @@ import type { NodeDisks, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
 import { type Mounted, Mounts } from './mounts.ts';
 import { Mover } from './mover.ts';
-import { checkBeforeErasing, mountPointOf, planMove, volumesOf } from './plan.ts';
+import { checkBeforeErasing, planMove, volumesOf } from './plan.ts';
 import { DISKS } from './port.ts';
 import { problemsOf } from './problems.ts';
-import { describePreparation, describeUse, findDisk, refusal, usableOn } from './public/use-disk.ts';
+import { describePreparation, describeUse, findDisk, refusal, usableOn, mountPointOf } from './public/use-disk.ts';
 
 const WATCH_MS = 5 * SECOND;
 const LIST_VALID_MS = 30 * SECOND;

@@ -1,11 +1,26 @@
 /** A board returns with a new card. The checks of data notice an empty volume, a missing password and any lost write. */
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { clientFor } from '#agent/cli/connection.ts';
+import { sessionSource } from '#agent/cli/session.ts';
+import { approvingCaller, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import { Invocation } from '#core/node/command-line/invocation.ts';
+import { Output } from '#core/node/command-line/output.ts';
+import { SOCKET_PATH } from '#agent/api/client.ts';
+import { restoreAction } from '#agent/features/interfaces/ui/panels/node-actions.ts';
+import { pasteAction } from '#agent/features/interfaces/ui/apps/changes.ts';
 import { stageFacts } from '#test/kit/stage-facts.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
-import { sleep } from '../os/time.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
+import { now, sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario } from '../world.ts';
+import { printKey } from './restore-operation.ts';
+
+const PINNED = 'x-robonet: {on: b}\n';
 
 const nodeNamed = async (world, name) =>
   (await world.machines[0].api('status')).nodes.find((node) => node.name === name);
@@ -61,6 +76,41 @@ async function assertServes(world, app, machine) {
   );
 }
 
+/** Presses a button of an admin's page on the first node. */
+async function press(world, actionOf, values) {
+  const process = world.machines[0].spawn();
+  const pressed = process.run(async () => {
+    const env = { HOME: SHARED_FOLDER };
+    const api = clientFor(new Invocation([], { socket: SOCKET_PATH }, env));
+    const silent = { write: () => undefined };
+    const context = { env, signal: new AbortController().signal, output: new Output(silent, silent, {}, {}) };
+    const action = actionOf(api);
+    const fields = await action.form?.();
+    const { id: plan, steps } = await action.preview(values);
+    const { message } = await action.run({
+      api,
+      values,
+      plan,
+      progress: () => undefined,
+      sign: (request) => signIfAdmin(api, request, context),
+      callApproved: approvingCaller(api, context),
+      tokenFor: (node) => sessionSource(env)(async () => node),
+    });
+    return { fields, steps: steps.join(' '), message };
+  });
+  return pressed.finally(() => process.kill());
+}
+
+/** The app's data is back, and its password was only on the card. */
+async function withoutPassword(world) {
+  const { owner, app, machine } = await appOnSecond(world, PINNED);
+  assert(await owner.changeDisk(machine));
+  await sleep(6_000);
+  assert.match((await world.robonet(await reflash(world, machine))).err, /enter them again/);
+  await world.must(`backup run ${BACKUP} --system-disk`);
+  return { app, machine };
+}
+
 export const scenarios: Record<string, Scenario> = {
   async 'one confirmation returns the name, the labels, the vote and an app that failed over'(world) {
     await Owner.setUp(world, 3, 1);
@@ -71,6 +121,8 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(8_000);
     const { aid } = await nodeNamed(world, 'attic');
     const line = await reflash(world, machine);
+    const { problems } = await world.machines[0].api('status.checked');
+    assert.match(problems.find(({ code }) => code === 'NODE_DOWN').remedies[0].command, /node restore/);
     assert.match(await world.must(`${line} --dry-run`), /move app1 back/);
     assert.match((await world.robonet(line.replace(' --yes', ''))).err, /needs confirmation/);
     assert.equal((await nodeNamed(world, 'attic')).aid, aid);
@@ -90,7 +142,7 @@ export const scenarios: Record<string, Scenario> = {
   },
 
   async 'a pinned app returns from the backup, with its password'(world) {
-    const { owner, app, machine } = await appOnSecond(world, 'x-robonet: {on: b}\n');
+    const { owner, app, machine } = await appOnSecond(world, PINNED);
     assert(await owner.backUp());
     const line = await reflash(world, machine);
     assert.match(await world.must(`${line} --dry-run`), /from the backup.*passwords were only on the old card/);
@@ -99,8 +151,108 @@ export const scenarios: Record<string, Scenario> = {
     assert(await owner.deploy(app));
   },
 
+  async 'only a confirmed node keeps the password of a pinned app, which then needs no backup'(world) {
+    const { owner, app, machine } = await appOnSecond(world, PINNED);
+    const secret = async () => (await machine.api('secrets.list')).find(({ name }) => name.startsWith('app.app1.'));
+    assert(await owner.changeDisk(machine));
+    await sleep(12_000);
+    assert.deepEqual([(await secret()).nodes, (await secret()).sharedWith], [['b'], undefined]);
+    await world.must('node confirm a');
+    assert(await world.until(async () => (await secret()).sharedWith?.[0] === 'a', 20_000));
+    assert(await owner.deploy(app));
+    assert.deepEqual((await secret()).nodes, ['a', 'b']);
+    await world.must(await reflash(world, machine));
+    await assertServes(world, app, machine);
+    await world.must(`app export app1 ${SHARED_FOLDER}/exported`);
+  },
+
+  async "the page returns an app from the board's backup disk with the recovery key, and the schedule follows (long)"(
+    world,
+  ) {
+    const { app, machine } = await appOnSecond(world, PINNED);
+    const [a] = world.machines;
+    const disk = machine.drives.plugIn();
+    await sleep(6_000);
+    const input = { disk, erase: (await machine.api('disks.list')).disks[0].id };
+    const { request } = await a.api('approvals.request', { name: 'disks.mount', input, nodes: ['b'] });
+    await world.robonet(`approve ${request} --yes`);
+    await sleep(5_000);
+    await world.must('backup run /mnt/robonet-00000001/backup --on b --every 1d --system-disk');
+    const key = await printKey(world);
+    await reflash(world, machine, () => {
+      rmSync(join(machine.root, '/mnt/robonet-00000001'));
+      delete machine.drives.contents.get(disk).mountPoint;
+    });
+    const { aid } = (await machine.api('status')).self;
+    const startedAt = (await a.api('backups.list'))[0].lastGood.at;
+    app.rewinds.add({ notBefore: -Infinity, notAfter: now(), askedAt: now(), isConfirmed: false });
+    const first = await press(world, (api) => restoreAction(api, aid), {});
+    assert.equal(first.fields[0].name, 'key');
+    assert.match(first.steps, /continue the backup/);
+    assert.match(first.message, /^Not restored: the passwords of app1(?!.*Not restored)/);
+    assert(await world.until(async () => (await a.api('backups.list'))[0].lastGood.at > startedAt, 60_000, 2_000));
+    assert.deepEqual(
+      (await a.api('backups.list')).map(({ schedule }) => schedule.ended),
+      [null],
+    );
+    await offer(world);
+    assert.match((await press(world, (api) => restoreAction(api, aid), { key })).message, /has its place back/);
+    await assertServes(world, app, machine);
+  },
+
+  async 'a lost password can be typed again'(world) {
+    const { app, machine } = await withoutPassword(world);
+    const edit = (variables) => {
+      const request = { name: app.name, target: { kind: 'edit', variables } };
+      return press(world, (api) => deployAction(api, {}, () => ({ request })), {});
+    };
+    await assert.rejects(edit({}), /were lost/);
+    assert.match((await edit({ PASSWORD: app.password })).steps, /Only b can read/);
+    await assertServes(world, app, machine);
+  },
+
+  async 'an app can be pasted again only while its password is lost'(world) {
+    const { app, machine } = await withoutPassword(world);
+    const values = {
+      'app name': app.name,
+      'compose.yaml': app.nextCompose('good'),
+      '.env': `PASSWORD=${app.password}`,
+    };
+    await press(world, pasteAction, values);
+    await assertServes(world, app, machine);
+    await assert.rejects(press(world, pasteAction, values), /already installed/);
+  },
+
+  async 'an app that failed over is offered the old copy, and a lost certificate authority is no failure (long)'(
+    world,
+  ) {
+    const owner = await Owner.setUp(world, 3, 1);
+    const [a, machine] = world.machines;
+    assert(await owner.changeDisk(machine));
+    await world.must('volume move app1 --to b');
+    const name = 'https.local';
+    const envelope = seal(name, 'key', await a.api('secrets.readers', { name, nodes: ['b'] }));
+    await world.robonet(`approve ${(await a.api('secrets.set', { name, envelope })).request} --yes`);
+    await sleep(8_000);
+    assert.deepEqual((await a.api('secrets.list')).find((each) => each.name === name).nodes, ['b']);
+    await world.must(await reflash(world, machine));
+    await assertServes(world, world.apps[0], machine);
+    await sleep(5_000);
+    assert.match((await world.robonet('status')).out, /volume recover app1 --on b/);
+    assert(await owner.rewind(world.apps[0], 'volume recover app1 --on b'));
+    await assertServes(world, world.apps[0], machine);
+  },
+
+  async 'the plan names what does not follow (long)'(world) {
+    await Owner.setUp(world, 2, 0);
+    await world.must('service run probe --mode global --volume data -- serve');
+    await world.must('name add printer --port 631 --on b');
+    const plan = await world.must(`${await reflash(world, world.machines[1])} --dry-run`);
+    assert.match(plan, /not restore the name printer.*not restore the volumes probe@b/s);
+  },
+
   async 'a pinned app waits for its own disk, which is newer than the backup'(world) {
-    const { owner, app, machine } = await appOnSecond(world, 'x-robonet: {on: b}\n');
+    const { owner, app, machine } = await appOnSecond(world, PINNED);
     assert(await owner.changeDisk(machine));
     assert(await owner.backUp());
     await sleep(10_000);

@@ -26,9 +26,19 @@ export function withCauses(problems: readonly Located[]): readonly Located[] {
     return chain;
   };
   return problems
-    .map((each) => ({ ...each, causes: chainOf(each) }))
+    .map((each) => ({ ...each, problem: withReplacement(each.problem, problems), causes: chainOf(each) }))
     .filter(({ problem, causes }) => causes.length === 0 || !isVague(problem) || problem.severity === 'critical')
     .map(withoutEarlyStep);
+}
+
+/** The first step for an offline node whose board is back with a new system is its restore. */
+function withReplacement(down: Located['problem'], problems: readonly Located[]): Located['problem'] {
+  if (down.code !== 'NODE_DOWN') return down;
+  const offers = problems.map(({ problem }) => problem).filter(({ code }) => code === 'BOARD_REFLASHED');
+  const offer = offers.find(({ dependsOn = [] }) => dependsOn.some((fact) => down.explains?.includes(fact)));
+  if (offer === undefined) return down;
+  const remedies = [...(offer.remedies ?? []), ...(down.remedies ?? [])];
+  return { ...down, next: `${offer.text}. ${offer.next} Otherwise: ${down.next}`, remedies };
 }
 
 /** A service that is starting after a failover, and is not overdue, shares the cause of that failover. */

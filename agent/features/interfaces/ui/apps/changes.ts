@@ -1,6 +1,7 @@
 /** The buttons that install or change an app. */
 import type { Rendered } from '#agent/features/deploy/catalog/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -28,17 +29,23 @@ export function installAction(
       throw new Fault('RN-CLI-001', `An app cannot be named "${name}".`, {
         next: 'Use at most 40 of the letters a to z, digits and dashes.',
       });
-    if ((await api.call('services.list', {})).some((each) => each.name === name))
+    const present = (await api.call('services.list', {})).find((each) => each.name === name);
+    if (present !== undefined && !(COMPOSE_FILE in values && (await hasLostValues(api, present))))
       throw new Fault('RN-CLI-001', `${name} is already installed.`, { next: 'Choose another name.' });
     const { compose, env, warnings } = await filesOf(name, values);
     const files = { [COMPOSE_FILE]: compose, ...(env.trim() !== '' && { [ENV_FILE]: env }) };
     return {
-      request: { name, target: { kind: 'compose', source: { files } }, ifRevision: 0 },
-      summary: `Install ${name}.`,
+      request: { name, target: { kind: 'compose', source: { files } }, ifRevision: present?.revision ?? 0 },
+      summary: present === undefined ? `Install ${name}.` : `Replace the files and lost passwords of ${name}.`,
       warnings,
       link: { panel: START_PANEL, item: name },
     };
   });
+}
+
+async function hasLostValues(api: ApiCaller, { spec }: ServiceView): Promise<boolean> {
+  const secret = (await api.call('secrets.list', {})).find(({ name }) => name === spec.secrets[PRIVATE_VALUES]);
+  return secret?.nodes.length === 0 && (secret.sharedWith ?? []).length === 0;
 }
 
 export function pasteAction(api: ApiCaller): Action {

@@ -43,16 +43,19 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
       (error: unknown) => setMessage(noticeOf(error)),
     );
   };
-  const loadPlan = (): void =>
-    load('Making the plan…', async () => {
-      const result = await post<Preview>('preview', { route, id, values });
-      setErrors(result.errors ?? []);
-      if (!result.errors?.length) setPreview(result);
-    });
+  const fetchPlan = async (): Promise<void> => {
+    const result = await post<Preview>('preview', { route, id, values });
+    setErrors(result.errors ?? []);
+    if (!result.errors?.length) setPreview(result);
+  };
+  const fetchForm = async (): Promise<void> => {
+    const form = button.hasForm ? await post<readonly Field[]>('form', { route, id }) : fields;
+    setFields(form);
+    if (needsPlan && form.length === 0) await fetchPlan();
+  };
   useLayoutEffect(() => {
     dialog.current?.showModal();
-    if (button.hasForm) load('Loading…', () => post<readonly Field[]>('form', { route, id }).then(setFields));
-    else if (needsPlan && fields.length === 0) loadPlan();
+    if (button.hasForm || (needsPlan && fields.length === 0)) load('Loading…', fetchForm);
   }, []);
   useEffect(() => {
     (planView.current ?? dialog.current?.querySelector<HTMLElement>('a, select, input, textarea'))?.focus();
@@ -75,7 +78,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
   const submit = (event: Event): void => {
     event.preventDefault();
     if (isBusy) return;
-    if (needsPlan) return loadPlan();
+    if (needsPlan) return load('Making the plan…', fetchPlan);
     onConfirm(values, preview?.id);
     dialog.current?.close('confirmed');
   };

@@ -44,7 +44,7 @@ export function confirmAction(name: string, fingerprint?: string): Action {
     label: 'Confirm',
     method: 'services.confirm-node',
     input: { node: fingerprint ?? name },
-    confirm: `Confirm ${name} only if ${condition}. It gets your files and the data and passwords of your apps, installs what they need, and may become a voter.`,
+    confirm: `Confirm ${name} only if ${condition}. It gets your files and the data and passwords of your apps, also the passwords of pinned ones, installs what they need, and may become a voter.`,
     done: `${name} is confirmed, and gets ready by itself.`,
   };
 }

@@ -45,20 +45,23 @@ export const approvalsPanel: CorePanel = {
 };
 
 export async function waitingMachines(api: ApiCaller, requests: readonly AdmissionRequest[]): Promise<Table> {
-  const known = requests.length === 0 ? [] : (await api.call('config.reflashed', {})).map(({ aid }) => aid);
+  const known = requests.length === 0 ? [] : await api.call('config.reflashed', {});
   return {
     kind: 'table',
     title: 'Waiting machines',
     columns: ['Name', 'Fingerprint', 'Address', 'Hardware', 'Asked'],
-    rows: requests.map((each) => machineRow(each, known.includes(each.aid) ? [restoreAction(api, each.aid)] : [])),
+    rows: requests.map((each) => machineRow(api, each, known.find(({ aid }) => aid === each.aid)?.former?.name)),
     empty: 'No machine is waiting. Start a new card, and open http://robonet.local to add it.',
   };
 }
 
 function machineRow(
-  { name, fingerprint, address, capabilities, since }: AdmissionRequest,
-  first: readonly Action[],
+  api: ApiCaller,
+  { aid, name, fingerprint, address, capabilities, since }: AdmissionRequest,
+  former: string | undefined,
 ): Table['rows'][number] {
+  const add = confirmAction(name, fingerprint);
+  const confirm = `This board seems to be ${former}. As a new node, it gets neither that name nor its apps. ${add.confirm}`;
   return {
     cells: [
       name,
@@ -68,8 +71,7 @@ function machineRow(
       time(since),
     ],
     actions: [
-      ...first,
-      confirmAction(name, fingerprint),
+      ...(former === undefined ? [add] : [restoreAction(api, aid), { ...add, label: 'Add as a new node', confirm }]),
       {
         label: 'Deny',
         method: 'deny',

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { findNode } from '#agent/cli/find-node.ts';
 import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { planOnNode, runFromPage } from '#agent/features/maintenance/backups/public/follow-restore.ts';
 import { planReplacement, replace } from '#agent/features/maintenance/backups/public/replacement.ts';
 import type { Performer } from '#agent/features/maintenance/backups/public/replacement-parts.ts';
 import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
@@ -10,6 +11,7 @@ import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-pla
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, ActionResult, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
 import { describeOnlyCopies, mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 type Caller = ActionContext['api'];
@@ -106,7 +108,12 @@ export function restoreAction(api: ApiCaller, restore: string): Action {
           ...context,
           signal: new AbortController().signal,
           restoreSettings: () => context.callApproved('config.change', { restore }),
-          restoreVolumes: (name) => context.api.call('backups.restore-app', { name }, { timeoutMs: 0 }),
+          async restore(part) {
+            const request = { ...part, on: board.aid, replace: true };
+            const job = await planOnNode(context.api, { request, key: context.values['key']?.trim() || undefined });
+            const [failure] = (await runFromPage(context, job.node, job.id)).failed;
+            if (failure !== undefined) throw new Fault('RN-ACT-004', failure.error, { next: 'Restore it again.' });
+          },
         };
         const failures = await replace(performer, plan);
         if (failures.length > 0) return { message: failures.join(' '), tone: 'warning' };
@@ -114,7 +121,10 @@ export function restoreAction(api: ApiCaller, restore: string): Action {
       },
     };
   });
-  return { label: 'Restore its place', method: 'config.change', input: { restore }, danger: true, ...steps };
+  const hint = 'Some passwords were only on the old card. This key reads them from the backup.';
+  const key = { name: 'key', label: 'Recovery key', kind: 'file', optional: true, hint } as const;
+  const form: ActionSteps['form'] = async () => ((await planReplacement(api, restore)).needsKey ? [key] : []);
+  return { label: 'Restore its place', method: 'config.change', input: { restore }, primary: true, form, ...steps };
 }
 
 async function lossesWith(api: Caller, { aid: node, name }: NodeView): Promise<readonly string[]> {

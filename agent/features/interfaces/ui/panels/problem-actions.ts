@@ -75,10 +75,13 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     input: { volume, bytes: Number(bytes) },
     confirm: `Set the limit of ${volume} to ${formatBytes(Number(bytes))}?`,
   }),
-  'volumes.recover': ({ on = '' }) => ({
-    label: 'Recover',
-    input: { on },
-    confirm: `Copy the volumes that the mesh lacks from the old folder on ${on}?`,
+  'volumes.recover': ({ on = '', service }) => ({
+    label: service === undefined ? 'Recover' : 'Use the old copy',
+    input: { on, service },
+    confirm: service
+      ? `Return ${service} to the old copy on ${on}? What it has written since is set aside as a snapshot.`
+      : `Copy the volumes that the mesh lacks from the old folder on ${on}?`,
+    danger: service !== undefined,
   }),
   'backups.run': ({ path = '', node }) => ({
     label: 'Back up now',

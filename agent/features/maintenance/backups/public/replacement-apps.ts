@@ -56,7 +56,7 @@ export function describeApp(app: App, board: Board, lostSecrets: readonly string
   const getsGrant = app.spec.on.includes(board.formerAid) && reachesBeyondItself(app.name, app.spec);
   const grant = getsGrant ? `, and grant it ${describePrivileges(app.spec, app.name)}` : '';
   const need = Object.values(app.spec.secrets).some((name) => lostSecrets.includes(name))
-    ? "; its passwords were only on the old card, so it also needs a computer with the backup's recovery key or the app's folder"
+    ? "; its passwords were only on the old card, so it also needs the backup's recovery key, or you enter them again"
     : '';
   return describeData(app, board) + grant + need;
 }
@@ -105,14 +105,14 @@ export async function returnApp(performer: Performer, board: Board, app: App): P
   if (missing.length > 0) {
     const hasNothingNewer = spec.on.length === 1 && (isLost || volumes === 'none');
     const mayRestore = backup !== undefined && hasNothingNewer && !missing.some((path) => ON_OTHER_DISK.test(path));
-    if (mayRestore && performer.restoreApp !== undefined) return performer.restoreApp(name, backup.from);
+    if (mayRestore) return performer.restore({ app: name, from: backup.from });
     throw refused(
       `${board.name} lacks ${missing.join(', ')}`,
       `Mount or create that and restore the node again, or run \`robonet backup restore ${name}\`.`,
     );
   }
   await movePin(performer, board, app);
-  if (isLost && standby === undefined) return performer.restoreVolumes(name, backup?.from ?? '');
+  if (isLost && standby === undefined) return performer.restore({ volume: name, from: backup?.from ?? '' });
   if (isLost) await api.call('volumes.move', { volume: name, to: standby?.from ?? '', acceptLoss: true }, PATIENT);
   return isLost || volumes === 'failed-over' ? moveBack(performer, board, name) : undefined;
 }

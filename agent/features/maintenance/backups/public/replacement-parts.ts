@@ -4,6 +4,7 @@ import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import type { RestoreRequest } from './restore.ts';
 
 const STEP_MS_MAX = 5 * MINUTE;
 
@@ -16,15 +17,11 @@ export interface Board extends NonNullable<OutputOf<Api['config.reflashed']>[num
   readonly formerAid: string;
 }
 
-/** The optional parts need the recovery key, which the page lacks. */
 export interface Performer extends Pick<ActionContext, 'api' | 'callApproved' | 'progress'> {
   readonly signal: AbortSignal;
   readonly restoreSettings: () => Promise<unknown>;
-  readonly restoreVolumes: (app: string, from: string) => Promise<unknown>;
-  /** Its definition, volumes and host paths. */
-  readonly restoreApp?: (app: string, from: string) => Promise<unknown>;
-  /** Returns those that the backup lacks. */
-  readonly restoreSecrets?: (names: readonly string[]) => Promise<readonly string[]>;
+  /** From a backup, to the board. Throws if a part fails. */
+  readonly restore: (request: Pick<RestoreRequest, 'from' | 'app' | 'secret' | 'volume'>) => Promise<unknown>;
 }
 
 export async function until({ signal }: Performer, failure: string, isDone: () => Promise<boolean>): Promise<void> {

@@ -18,8 +18,7 @@ function performerWith(changes) {
   return {
     api: { call: async (name) => results[name] },
     callApproved: vi.fn(),
-    restoreVolumes: vi.fn(),
-    restoreApp: vi.fn(),
+    restore: vi.fn(),
   };
 }
 
@@ -41,13 +40,13 @@ test.each([
 ])('an app waits if %s', async (_, board, results, text) => {
   const performer = performerWith(results);
   await expect(returnApp(performer, { ...BOARD, ...board }, APP)).rejects.toThrow(text);
-  for (const name of ['callApproved', 'restoreVolumes', 'restoreApp']) expect(performer[name]).not.toHaveBeenCalled();
+  for (const name of ['callApproved', 'restore']) expect(performer[name]).not.toHaveBeenCalled();
 });
 
 test("another installation's folder does not stand in for the backup", async () => {
   const performer = performerWith({ 'volumes.recover': [{ folder: '/mnt/a/robonet/other/volumes/data' }] });
   await returnApp(performer, BOARD, APP);
-  expect(performer.restoreVolumes).toHaveBeenCalledWith('photos', '/backup');
+  expect(performer.restore).toHaveBeenCalledWith({ volume: 'photos', from: '/backup' });
 });
 
 test('a node that has returned since the plan is not replaced', async () => {

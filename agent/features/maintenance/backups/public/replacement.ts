@@ -7,17 +7,27 @@ import { diffLines } from '#agent/features/cluster/config/public/diff-lines.ts';
 import { errors } from '#agent/features/cluster/config/public/errors.ts';
 import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { preparationRequests } from '#agent/features/deploy/services/public/preparation-requests.ts';
+import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { isMounted, mountPointOf, refusal, usableOn } from '#agent/features/maintenance/disks/public/use-disk.ts';
+import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type App, appsOf, describeApp, endRecovery, returnApp, useOwnDisk } from './replacement-apps.ts';
 import { type Board, type Caller, type Performer, until } from './replacement-parts.ts';
+
+type Schedule = InputOf<Api['backups.schedule']>;
 
 export interface Replacement {
   readonly board: Board;
   /** Undefined once it is no member. */
   readonly former: NodeView | undefined;
   readonly apps: readonly App[];
+  readonly schedules: readonly Schedule[];
+  /** Only a backup may still have the private values of an app. */
+  readonly needsKey: boolean;
   /** Each completes "Would …". */
   readonly steps: readonly string[];
 }
@@ -37,14 +47,22 @@ export async function planReplacement(api: Caller, reference: string): Promise<R
   const lost = (await api.call('secrets.list', {}))
     .filter(({ nodes, sharedWith = [] }) => [...nodes, ...sharedWith].every((reader) => reader === former?.name))
     .map((secret) => secret.name);
+  const adoptions = (await api.call('backups.dependants', { node: formerAid })).map(({ adoption }) => adoption?.input);
+  const schedules = adoptions.filter((input) => input?.['node'] === formerAid) as Schedule[];
+  const names = await api.call('ingress.dependants', { node: formerAid });
+  const held = (await api.call('volumes.list', {})).filter(({ holder }) => holder === name);
+  const sets = [...new Set(held.map(({ service }) => service).filter(isNodeSet))];
   const steps = [
-    `give ${machine.name} (${machine.fingerprint}) the name, labels, settings${wasVoter ? ', vote' : ''} and secrets of ${name}`,
+    `give ${machine.name} (${machine.fingerprint}) the name, labels, settings${wasVoter ? ', vote' : ''} and secrets of ${name}, and trust it with the passwords of all apps, also pinned ones`,
     ...(former ? [`permanently close the former identity of ${name} (${former.fingerprint})`] : []),
     ...(change ? diffLines(change).map((line) => `apply ${line}`) : []),
     ...(dataDisk === undefined ? [] : ['use its data disk again, which must be connected']),
     ...apps.map((app) => describeApp(app, board, lost)),
+    ...schedules.map(({ path }) => `continue the backup to ${path}`),
+    ...names.map(({ what, next }) => `not restore the ${what}; afterwards, run \`${next}\``),
+    ...sets.map((set) => `not restore the volumes ${set}; afterwards, run \`robonet backup restore ${set}\``),
   ];
-  return { board, former, apps, steps };
+  return { board, former, apps, schedules, steps, needsKey: lost.some((each) => appOfSecret(each) !== undefined) };
 }
 
 /** Throws unless the former machine is known and off. */
@@ -65,8 +83,9 @@ async function findBoard(
 }
 
 /** Returns a message for each part that is not back. One that fails does not stop the others. */
-export async function replace(performer: Performer, { board, apps }: Replacement): Promise<readonly string[]> {
-  const { api, progress, signal } = performer;
+export async function replace(performer: Performer, plan: Replacement): Promise<readonly string[]> {
+  const { board, apps, schedules } = plan;
+  const { api, callApproved, progress, signal } = performer;
   await takeIdentity(performer, board);
   const failures: string[] = [];
   const attempt = async (what: string, work: () => Promise<unknown>): Promise<void> => {
@@ -89,11 +108,17 @@ export async function replace(performer: Performer, { board, apps }: Replacement
   if (board.wasVoter) await attempt('its vote', () => giveVote(performer, board));
   await attempt('its packages and secrets', () => prepare(performer, board));
   if (board.dataDisk !== undefined) await attempt('its data disk', () => useOwnDisk(performer, board));
+  for (const { path } of schedules) await attempt(`the disk of ${path}`, () => mountDisk(performer, board, path));
+  for (const secret of await lostSecrets(api, board))
+    await attempt(`the passwords of ${appOfSecret(secret) ?? secret}`, () => restoreSecret(performer, board, secret));
   for (const { name, spec } of apps) {
     // A standby may have taken over since the plan was made.
     const app = (await appsOf(api, board, false)).find((each) => each.name === name);
     if (app !== undefined) await attempt(name, () => returnApp(performer, board, { ...app, spec }));
   }
+  // A schedule runs at once, and should find the apps complete.
+  for (const each of schedules)
+    await attempt(`the backup to ${each.path}`, () => callApproved('backups.schedule', { ...each, node: board.aid }));
   await endRecovery(api, board);
   return failures;
 }
@@ -143,10 +168,29 @@ async function prepare(performer: Performer, { aid, formerAid }: Board): Promise
     'its packages are not ready',
     async () => !(await api.call('services.node-needs', query)).packages,
   );
-  const lost = needs.secrets.filter(({ from }) => from === null).map(({ name }) => name);
-  const missing = lost.length === 0 ? [] : ((await performer.restoreSecrets?.(lost)) ?? lost);
-  if (missing.length > 0)
-    throw new Fault('RN-MESH-023', `no online node can read ${missing.join(', ')}`, {
-      next: `Run \`robonet node restore ${needs.name}\` on a computer with the backup's recovery key, or \`robonet app up\` in the app's folder.`,
-    });
+}
+
+async function lostSecrets(api: Caller, { aid, formerAid }: Board): Promise<readonly string[]> {
+  const { secrets } = await api.call('services.node-needs', { node: aid, replaces: formerAid });
+  return secrets.filter(({ from }) => from === null).map(({ name }) => name);
+}
+
+/** Only the private values of apps, whose names identify their content. Another secret may have changed since the backup. */
+async function restoreSecret({ api, restore }: Performer, board: Board, secret: string): Promise<void> {
+  const app = appOfSecret(secret);
+  if (app === undefined) throw new Fault('RN-MESH-023', 'no online node can read them', { next: 'Set them again.' });
+  const restoring = api.call('backups.locate', { app }).then(({ from }) => restore({ app, secret, from }));
+  const cause = await restoring.then(() => 'the backup lacks them', messageOf);
+  const next = `Restore ${board.name} again with the recovery key, or enter them again: under the app's Variables, by pasting the app, or with \`robonet app up\`.`;
+  if ((await lostSecrets(api, board)).includes(secret)) throw new Fault('RN-MESH-023', cause, { next });
+}
+
+/** Only a disk that the former system's agent mounted. Erases nothing. */
+async function mountDisk({ api, callApproved }: Performer, { aid: node }: Board, path: string): Promise<void> {
+  if (!path.startsWith(mountPointOf(''))) return;
+  const { disks } = await api.call('disks.list', { node }, { timeoutMs: 0 });
+  const disk = disks.find((each) => `${path}/`.startsWith(`${mountPointOf(usableOn(each)?.uuid ?? '')}/`));
+  if (disk === undefined) throw refusal('it was not found', 'Connect it, and use it for backups under Set-up.');
+  const input = { disk: disk.device, replace: false };
+  if (!isMounted(disk)) await callApproved('approvals.request', { name: 'disks.mount', input, nodes: [node] });
 }

@@ -8,6 +8,8 @@ type Content = Device['contents'][number];
 
 export const refusal = (text: string, next: string): Fault => new Fault(errors['RN-OBJECT-011'], text, { next });
 
+export const mountPointOf = (uuid: string): string => `/mnt/robonet-${uuid.slice(0, 8)}`;
+
 export const isMounted = ({ contents }: Device): boolean => contents.some(({ mountedAt }) => mountedAt !== null);
 
 const isSystemDisk = ({ contents }: Device): boolean =>

@@ -11,6 +11,7 @@ const failures = z.array(z.object({ name: z.string(), error: z.string() }));
 export const restoreRequest = z.object({
   from: z.string().min(1).max(4_096).describe("a folder of the node, or a remote target's address"),
   app: name.optional(),
+  secret: name.optional().describe('only this secret of the app, if no online node can read it'),
   as: name.optional().describe('the name of a copy of the app'),
   replace: z.boolean().default(false).describe('also if the app has its data'),
   trial: z.boolean().default(false).describe('leave the recovery key and the schedules of backups to their mesh'),

@@ -1,12 +1,13 @@
 /** A client's side of a restore that a node runs, for the command and the page. */
 import type { SentCall } from '#agent/api/client.ts';
-import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
+import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary } from './restore-messages.ts';
-import { errors } from './storage/errors.ts';
+import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary } from './restore.ts';
+import { errors } from '../storage/errors.ts';
 
 const RECONNECT_MS = 2 * MINUTE;
 /** The restore is gone, a request was not the planned one, or the browser that signs has left. */
@@ -93,4 +94,26 @@ export async function runRestore(
     await api.call('backups.cancel-restore', { id: job.id }).catch(() => null);
   if (found.end !== null) throw found.end;
   return found.report;
+}
+
+export async function planOnNode(
+  api: ApiCaller,
+  { node: chosen, ...input }: Omit<InputOf<Api['backups.plan-restore']>, 'node'> & { node?: string | undefined },
+): Promise<{ node: string; id: string; summary: RestoreSummary }> {
+  const { from } = input.request;
+  const node = chosen ?? (await api.call('backups.locate', { from })).node?.aid;
+  if (node === undefined) throw new Fault(errors['RN-BACKUP-004'], `no online node can read ${from}`);
+  const { plan, end } = await collect(api.stream('backups.plan-restore', { node, ...input }), () => undefined);
+  if (plan === undefined || end !== null) throw end ?? new Fault(errors['RN-BACKUP-011'], 'the node made no plan');
+  return { node, ...plan };
+}
+
+export async function runFromPage(context: ActionContext, node: string, id: string): Promise<RestoreReport> {
+  const { api, progress, sign, tokenFor } = context;
+  return runRestore(api, { node, id }, await summaryOf(api, { node, id }), {
+    show: (_, text) => progress(`Keep this page open. ${text}`),
+    sign: (request, origin) => sign(request, origin ?? { method: 'backups.start-restore', input: {} }),
+    session: () => tokenFor(node),
+    signal: new AbortController().signal,
+  });
 }
