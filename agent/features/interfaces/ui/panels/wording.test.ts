@@ -13,6 +13,11 @@ test.each([
   ['next', 'Fix the file, or set ROBONET_OPERATOR_KEY to another path.', 'Fix the file.'],
   ['message', 'Not included: pulled images (add --include images).', 'Not included: pulled images.'],
   ['message', 'a did not answer disks.report in time', 'a did not answer a request in time'],
+  [
+    'text',
+    'It failed; its data stays unless you run `robonet app rollback a --with-data`',
+    'It failed; its data stays',
+  ],
 ])('%s: %s', (key, text, expected) => {
   expect(reword({ blocks: [{ [key]: text }] })).toEqual({ blocks: [{ [key]: expected }] });
 });

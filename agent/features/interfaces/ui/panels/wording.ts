@@ -7,7 +7,7 @@ const OWN_FLAG =
 /** The page's forms have fields for these. */
 const WITH_FIELD = / with --(?:name|key-file|credentials)(?: [A-Z]+)?(?=[.,;]|$)/g;
 const SENTENCE_END = /(?<=\.) (?=[A-Z`-])/;
-const CLAUSE_START = /(?=; |, (?:or|then|which) | or --)/;
+const CLAUSE_START = /(?=; |, (?:or|then|which) | or --| unless you )/;
 
 export const namesFlag = (text: string): boolean => ANY_FLAG.test(text);
 
