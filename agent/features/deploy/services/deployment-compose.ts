@@ -67,7 +67,8 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
     });
   const volumes = await volumesOf(draft);
   const translation = translate(draft, source, volumes);
-  const app = { ...translation.app, spec: withDockerVolumes(draft, translation.app.spec, volumes.names) };
+  const asked = withUsableMode(draft, translation);
+  const app = { ...translation.app, spec: withDockerVolumes(draft, asked, volumes.names) };
   draft.renamed = app.renamed;
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
@@ -112,6 +113,23 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
     draft.effects.push({ kind: 'port', level: 'confirm', subject: name, text });
   }
   return wanted;
+}
+
+/** Release 0.3 ignored `deploy.mode`, so its files and apps run as before where they cannot be global. */
+function withUsableMode(draft: Draft, { app }: Translation): Translation['app']['spec'] {
+  const { name, current, parts, effects } = draft;
+  if (app.spec.mode !== 'global') return app.spec;
+  const hasOneSet = parts.volumes.setsOf(name).includes(name);
+  const exists = hasOneSet || (current !== undefined && current.mode !== 'global');
+  const [seeded] = app.seeds.keys();
+  if (!exists && seeded === undefined) return app.spec;
+  const reason = exists
+    ? `${name} or its volumes exist without it. Choose another name with --name.`
+    : `each node's volume would start empty, but the folder of ${String(seeded)} has files. Mount it with :ro, or add \`volumes: {${String(seeded)}: {empty: true}}\` under x-robonet.`;
+  const text = `\`deploy.mode: global\` is not applied: ${reason}`;
+  if (current?.mode === 'global') throw new Fault(errors['RN-APP-001'], text);
+  effects.push({ kind: 'source', level: 'notice', subject: name, text });
+  return { ...app.spec, mode: undefined };
 }
 
 /** The port for the name of an app whose only web ports are on loopback. One that has been private stays so. */

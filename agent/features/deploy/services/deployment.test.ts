@@ -80,6 +80,18 @@ async function run(...words) {
   return out + err;
 }
 
+test('an existing app, or one that a folder fills, does not become global', async () => {
+  const plan = (name, web?, files?) =>
+    client.call('services.plan', { name, target: compose({ deploy: { mode: 'global' }, ...web }, files) });
+  expect((await plan('single')).spec.mode).toBe('global');
+  const filled = await plan('single', { volumes: ['./data:/data'] }, { 'data/file': 'x' });
+  await deploy('single', compose());
+  for (const { spec, effects } of [filled, await plan('single')]) {
+    expect(spec.mode).toBeUndefined();
+    expect(effects.map(({ text }) => text).join()).toContain('global` is not applied');
+  }
+});
+
 test("an app on the host's network that is named like a node gets no name, unless it asks for one", async () => {
   const plan = (files?) =>
     client.call('services.plan', { name: 'b', target: compose({ network_mode: 'host' }, files) });

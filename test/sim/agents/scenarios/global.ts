@@ -34,10 +34,10 @@ const status = async (world: World) => (await world.robonet('status')).out;
 
 export const scenarios: Record<string, Scenario> = {
   async 'a new node gets the app, a bad version stops at its canary, and a node that was off catches up'(world) {
-    const { owner, app } = await deployed(world, 3);
-    const [, b, c] = world.machines;
+    const { owner, app } = await deployed(world, 2);
     assert(await owner.join(await world.addMachine()));
-    await reaches(world, app, '1,1,1,1');
+    await reaches(world, app, '1,1,1');
+    const [, b, c] = world.machines;
     world.faults.begin([c]);
     c.powerCut();
     await sleep(15_000);
@@ -48,13 +48,13 @@ export const scenarios: Record<string, Scenario> = {
     );
     await fails(app.deploy('good', '--canary', 'x'), /canary x is no node/);
     await fails(app.deploy('good', '--canary', 'c'), /must first succeed on c/);
-    assert.equal(app.releases(), '1,1,-,1');
+    assert.equal(app.releases(), '1,1,-');
     app.updateConfig = 'parallelism: 0';
     assert.match(await succeeds(app.deploy()), /c is unreachable, and catches up/);
     assert.match(await world.must('app list'), / c .*unreachable.*\(old\)/);
     assert.doesNotMatch(await status(world), /no problems/);
     c.powerOn();
-    await reaches(world, app, '5,5,5,5');
+    await reaches(world, app, '5,5,5');
   },
 
   async 'labels choose the nodes and their variables, and a node that stops matching keeps its data'(world) {

@@ -369,9 +369,9 @@ describe('a global app', () => {
     });
   });
 
-  test('has no replicated service, and no folder that would fill its volumes', () => {
-    const global = web('deploy: {mode: global}', 'volumes: [./data:/data]');
-    expect(read(`${global}  db: {image: db, deploy: {mode: replicated}}`).errors.join()).toContain('share deploy.mode');
-    expect(read({ 'compose.yaml': global, 'data/file': 'x' }).errors.join()).toContain('starts empty on each node');
+  test('needs the mode in every service', () => {
+    const { app, warnings } = read(`${web('deploy: {mode: global}')}  db: {image: db}`);
+    expect(app.spec.mode).toBeUndefined();
+    expect(warnings.join()).toContain('in every service');
   });
 });

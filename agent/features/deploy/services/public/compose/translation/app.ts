@@ -68,11 +68,6 @@ export function appOf(
     .filter(([, service]) => !pulls(service, /^(?:missing|build)$/) && pulls(service, /^always$/))
     .map(([name]) => name);
   const rollout = rolloutOf(draft, [...new Map(services).values()], settings);
-  for (const volume of rollout['mode'] === undefined ? [] : mounts.seeds.keys())
-    findings.error(
-      settings.field.at,
-      `the volume ${volume} starts empty on each node, but its folder has files; mount that with :ro, or add \`volumes: {${volume}: {empty: true}}\` under x-robonet`,
-    );
   checkNetworks(draft);
   for (const [name, service] of services) {
     if (!containerName.safeParse(name).success)

@@ -8,14 +8,11 @@ export function rolloutOf(draft: Draft, services: readonly Field[], settings: Se
   const shared = (...keys: readonly string[]): Field | undefined => {
     const [first, ...others] = services.flatMap((service) => draft.take(service, 'deploy', ...keys) ?? []);
     for (const { at } of others.filter((other) => textOf(other) !== textOf(first)))
-      draft.findings.error(
-        at,
-        `the services of an app share deploy.${keys.join('.')}; give them the same, or make two apps`,
-      );
+      draft.findings.warn(at, `the services of an app share deploy.${keys.join('.')}, so only the first is applied`);
     return first;
   };
   const hasMode = (service: Field): boolean => child(service, 'deploy', 'mode')?.value === 'global';
-  const mode = services.some(hasMode) ? textOf(shared('mode')) : undefined;
+  const mode = services.every(hasMode) ? textOf(shared('mode')) : undefined;
   const fields = { mode, nodeEnv: nodeEnvOf(draft, child(settings.field, 'environment')) };
   const configs = services.flatMap((service) => child(service, 'deploy', 'update_config') ?? []);
   if (configs.length === 0 || (mode === undefined && (settings.fields.replicas ?? 1) <= 1)) return fields;

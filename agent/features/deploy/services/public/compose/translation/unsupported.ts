@@ -19,7 +19,7 @@ const ADVICE: readonly (readonly [keys: string, advice: string, severity?: 'erro
   ],
   [
     'deploy.(?:update_config|rollback_config|mode|endpoint_mode)',
-    'a changed container is stopped before its replacement starts; stages need `deploy.mode: global`, or `replicas` under x-robonet',
+    'a changed container is stopped before its replacement starts; stages need `deploy.mode: global` in every service, or `replicas` under x-robonet',
   ],
   [
     'networks.[^.]+.(?:ipv[46]_address|link_local_ips)|ipam|enable_ipv[46]',
