@@ -120,7 +120,9 @@ function explainDefinition(
   });
   const danger = isPrivileged(spec) ? access : change;
   return ofDefinition(name, spec, [
-    danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}; it runs ${describeProgram(spec)}`),
+    danger(
+      `run the service ${name} on ${where} with ${describePrivileges(spec, name)}; it runs ${describeProgram(spec)}`,
+    ),
     ...doubts,
     ...(spec.replicas === 0 ? [loss(`stop the service ${name} and keep its definition`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
