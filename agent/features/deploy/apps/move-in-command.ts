@@ -63,7 +63,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     name,
     reason: invocation.text('reason'),
     folder: files.directory,
-    target: { kind: 'compose', source: { ...files, on: invocation.texts('on') }, fromDocker },
+    target: { kind: 'compose', source: { ...files, on: invocation.texts('on') }, fromDocker, namesLoopback: true },
   });
   // Docker may still hold a port that the app's name needs.
   const preview = await planDeployment(client, requestFor(source), context).catch((error: unknown) =>

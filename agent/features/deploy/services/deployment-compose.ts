@@ -106,6 +106,11 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
     generation: current?.generation,
   };
   const http = app.isNameOptional || spec.publish !== undefined ? loopbackPortOf(spec, current) : undefined;
+  if (http !== undefined && draft.namesLoopback !== true && current?.publish?.http !== http) {
+    const text = `Port ${String(http)} is published only on 127.0.0.1, so it gets no link. To open it to the LAN, set \`publish: {http: ${String(http)}}\` under x-robonet.`;
+    draft.effects.push({ kind: 'private-port', level: 'notice', subject: name, text });
+    return spec;
+  }
   const published = http === undefined ? spec : { ...spec, publish: { ...spec.publish, http } };
   const wanted = app.isNameOptional ? await withoutRefusedName(draft, published) : published;
   if (http !== undefined && wanted.publish !== undefined && current?.publish?.http !== http) {

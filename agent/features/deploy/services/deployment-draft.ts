@@ -28,6 +28,7 @@ export interface Draft {
   readonly effects: Effect[];
   readonly imports: (DeploymentPlan['imports'][number] & { readonly isRequired: boolean })[];
   readonly steps: Step[];
+  namesLoopback?: boolean | undefined;
   /** Set if the source has stored private files that `by` may not read. */
   restrictedEdit?: RestrictedEdit;
   /** Set if the app moves in from Docker. */

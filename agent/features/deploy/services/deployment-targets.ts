@@ -23,6 +23,7 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       const { composeSpec } = await import('./deployment-compose.ts');
       if (target.kind === 'compose') draft.unbuilt = target.unbuilt;
       if (target.kind === 'compose') draft.fromDocker = target.fromDocker;
+      if (target.kind === 'compose') draft.namesLoopback = target.namesLoopback;
       return composeSpec(draft, await sourceOf(draft, target), target.kind === 'compose' && target.pull === true);
     }
     case 'spec': {

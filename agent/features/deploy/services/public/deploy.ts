@@ -122,8 +122,14 @@ export async function runDeployment(
   context: VerbContext,
 ): Promise<number | undefined> {
   const { output } = context;
-  const request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...given };
-  const plan = await planDeployment(client, request, context);
+  let request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...given };
+  let plan = await planDeployment(client, request, context);
+  const canAsk = invocation.flag('yes') || process.stdin.isTTY;
+  // An older agent has no such effect, and would refuse the field.
+  if (canAsk && given.target.kind === 'compose' && plan.effects.some(({ kind }) => kind === 'private-port')) {
+    request = { ...request, target: { ...given.target, namesLoopback: true } };
+    plan = await planDeployment(client, request, context);
+  }
   const { name, needsApproval, spec } = plan;
   const lines = plan.lines.map(printable);
   output.line(...lines);

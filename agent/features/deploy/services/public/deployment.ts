@@ -17,6 +17,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
     source: appSource,
     pull: z.boolean().optional().describe('ask the registries for newer images'),
     unbuilt: z.array(text).optional().describe('only for a plan: the images that would be built first'),
+    namesLoopback: z.boolean().optional().describe('a web port that is only on 127.0.0.1 may get a name'),
     fromDocker: z.array(dockerVolume).optional().describe("Docker's volumes, which become the plan's `imports`"),
   }),
   z
@@ -87,6 +88,7 @@ const effect = z.object({
     'outside-file',
     'shell-variable',
     'port',
+    'private-port',
     'private-values',
     'pushed-image',
     'restart',

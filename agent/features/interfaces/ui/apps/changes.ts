@@ -35,7 +35,11 @@ export function installAction(
     const { compose, env, warnings } = await filesOf(name, values);
     const files = { [COMPOSE_FILE]: compose, ...(env.trim() !== '' && { [ENV_FILE]: env }) };
     return {
-      request: { name, target: { kind: 'compose', source: { files } }, ifRevision: present?.revision ?? 0 },
+      request: {
+        name,
+        target: { kind: 'compose', source: { files }, namesLoopback: true },
+        ifRevision: present?.revision ?? 0,
+      },
       summary: present === undefined ? `Install ${name}.` : `Replace the files and lost passwords of ${name}.`,
       warnings,
       link: { panel: START_PANEL, item: name },
