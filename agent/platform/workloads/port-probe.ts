@@ -9,7 +9,9 @@ export async function probe({ host, port, http, timeoutMs }: ProbeRequest): Prom
     return { failure: describeFailure(await probePort({ host, port }, { connectMs: timeoutMs })) };
   const signal = AbortSignal.timeout(timeoutMs);
   const headers = { host: http.host, ...(http.isForwarded === true && { 'x-forwarded-for': '127.0.0.1' }) };
-  const options = { host, port, signal, path: http.path, headers, agent: false, rejectUnauthorized: false };
+  // Only the status is read, so it accepts what the proxy does: any certificate, and the bare LFs of a CGI script.
+  const lenient = { rejectUnauthorized: false, insecureHTTPParser: true };
+  const options = { host, port, signal, path: http.path, headers, agent: false, ...lenient };
   const send = http.isTls === true ? getSecure : get;
   try {
     const status = await new Promise<number>((resolve, reject) => {

@@ -59,9 +59,11 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
     return { ...failed(unhealthy(`${name} is stalled: ${stalled}`)), failedOn: culprit?.node };
   const isLeftRunning = failing?.isLeftRunning === true;
   const link = failing?.isServing === true ? view.links?.[0] : undefined;
-  const effect = isLeftRunning
-    ? `It keeps running${link === undefined ? '' : ` at ${link}`}, because stopping it during a migration could damage its data.`
-    : undefined;
+  const kept =
+    link === undefined
+      ? 'It keeps running, because stopping it during a migration could damage its data.'
+      : `This version is deployed. It keeps running at ${link}.`;
+  const effect = isLeftRunning ? kept : undefined;
   if (failing !== undefined && ((!canUndo && failing.isMonitored !== true) || isLeftRunning))
     return {
       ...failed(unhealthy(`${name} is failing on ${failing.node}: ${failing.detail ?? ''}`, effect)),

@@ -1,5 +1,6 @@
 import { createServer } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
+import { createServer as createTcpServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { constrainedAuthority } from '#agent/platform/http/certificate.ts';
 import { probe } from '#agent/platform/workloads/port-probe.ts';
@@ -42,3 +43,13 @@ test("a page in the host's network gets neither X-Forwarded-For that it rejects 
   expect((await routeOf({ network: 'host' }, { http: false }, ports)).http).toBeUndefined();
   expect(routeTo({ containers: { web: { network: 'host' } } }, { port: 80 }).http).toBeUndefined();
 });
+
+test.each(['HTTP/1.1 200 OK\r\nContent-type: text/plain\n\nhello', 'HTTP/1.1 503\n\n'])(
+  '%j is a page',
+  async (text) => {
+    const server = createTcpServer((socket) => socket.once('data', () => socket.end(text)));
+    onTestFinished(() => void server.close());
+    const http = await listen(server);
+    expect(await routeOf({ network: 'host' }, {}, [http])).toMatchObject({ http });
+  },
+);
