@@ -50,7 +50,7 @@ export async function* browse(
   const online = platform.members
     .online()
     .filter(({ aid }) => node === undefined || aid === platform.members.find(node).aid);
-  const known = registry.list().filter(({ path, lastGood }) => (request.target ?? (lastGood && path)) === path);
+  const known = registry.readable(request.target);
   for (const { host, path } of known.sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0))) {
     const readers = host === ANY_NODE ? secrets.readers(secretOf(path)) : [];
     const reader = online.find(({ aid, name }) => name === host || readers.includes(aid));

@@ -107,6 +107,16 @@ export class Registry {
     }
   }
 
+  /** The backups at `target`, else those with a good run. Without one, a failed scheduled run may have saved some apps. */
+  readable(target: string | undefined): Destination[] {
+    const all = this.list();
+    if (target !== undefined) return all.filter(({ path }) => path === target);
+    const proven = all.filter(({ lastGood }) => lastGood !== null);
+    return proven.length > 0
+      ? proven
+      : all.filter(({ schedule, lastFailure }) => schedule !== null && lastFailure !== null);
+  }
+
   list(): Destination[] {
     return this.#locations().flatMap((each) => this.find(each) ?? []);
   }

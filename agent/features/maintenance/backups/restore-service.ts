@@ -123,9 +123,7 @@ async function locate(
 ): Promise<OutputOf<Api['backups.locate']>> {
   const { members } = platform;
   const online = members.online().filter(({ access }) => access?.rights.work !== false);
-  const known = registry
-    .list()
-    .filter(({ path, lastGood }) => (from === undefined ? lastGood !== null : path === from));
+  const known = registry.readable(from);
   // A scheduled backup has a removed app in an earlier generation.
   const rankOf = ({ host, schedule, lastGood }: (typeof known)[number]): number =>
     2 * Number(schedule !== null || lastGood?.apps?.includes(app ?? '') === true) +

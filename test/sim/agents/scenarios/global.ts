@@ -189,6 +189,18 @@ export const scenarios: Record<string, Scenario> = {
     assert(app.dataOn(machine).startsWith(saved));
   },
 
+  async 'a first backup that fails for one app still restores the others (long)'(world) {
+    await deployed(world, 2);
+    await world.must('service run notes --on b --volume data --yes -- serve');
+    await world.machines[1].shutDown();
+    await world.robonet('backup run /srv/backup --on a --every 1d --system-disk');
+    for (let tries = 0; !/could not be copied/.test(await status(world)); tries += 1) {
+      assert(tries < 30);
+      await sleep(10_000);
+    }
+    await world.must('backup restore sensor@a --dry-run');
+  },
+
   async 'a bad version reaches one of 20 nodes (long)'(world) {
     const { app } = await deployed(world, 20);
     app.updateConfig = 'parallelism: 10';
