@@ -76,7 +76,7 @@ export class StickApp {
 
   /** Deploys a changed source file, and returns what each host then fetched, such as "1 of 5 layers, 3 KiB". */
   async changeSource(text: string): Promise<readonly string[]> {
-    const loads = "journalctl -u robonet -o cat | grep -oP 'loading localhost/zigbee-hub\\S+ \\K.*'";
+    const loads = "journalctl -u robonet -o cat | grep -oP 'loading localhost/zigbee-hub\\S+ \\K[\\w ,.]+'";
     const before = await this.eventually(`${loads} | wc -l`, 'b');
     await this.sh(`echo ${text} >zigbee/index.html; robonet app up zigbee --yes`);
     return Promise.all(
