@@ -26,7 +26,7 @@ const COMMANDS = {
   approvals: ['robonet operator list', /admin/],
   access: ['robonet node allow attic secrets', /secrets/],
   drills: ['robonet drill', /attic/],
-  identity: ['robonet identity show', /[A-Z2-7]{4}-[A-Z2-7]{4}/],
+  identity: [onAttic('robonet identity show'), /[A-Z2-7]{4}-[A-Z2-7]{4}/],
   sentinel: ['robonet sentinel status', /peer/i],
   onboarding: ['robonet colonize', /colonize/i],
   federation: ['robonet federation card --door 10.77.0.21', /rnsite1-/],
@@ -108,7 +108,7 @@ describe('kind features: every feature on a real kernel', { timeout: HOUR_MS }, 
     await publisher.publish('next.gz', [[build, 'aaaaaaaaaaaa']]);
     await mesh.sh('scp -q release/next.gz* release/release.pub admin@10.77.0.21:');
     await mesh.sh(onAttic('robonet update --file next.gz --key release.pub'));
-    expect(JSON.parse(await mesh.sh('robonet status --json || :')).agent.build).toBe('aaaaaaaaaaaa');
+    expect(await mesh.eventually("{ robonet status --verbose || :; } | grep '^agent '")).toContain('aaaaaaaaaaaa');
   });
 
   test('autoupdate: a package with a new kernel reboots the node, and its app returns with its data', async () => {
