@@ -121,6 +121,7 @@ export class ContainerMonitor {
       names === 'unhealthy' ? undefined : culprits?.flatMap((each) => (isLeftToPolicy(each) ? [] : each.name));
 
     const restarts = containers.reduce((total, each) => total + this.#restartsOf(each), 0);
+    const ended = down[0] ?? containers.find((each) => this.#restartsOf(each) > 0);
     const usages = containers.map(({ name }) => usageOf(containerUnit(service, name), this.#pidOf(name)));
     const sum = (key: 'cpuSeconds' | 'memoryBytes'): number => usages.reduce((total, each) => total + each[key], 0);
     const ofContainer = unready && `container ${unready.name} is ${unready.state}`;
@@ -129,7 +130,7 @@ export class ContainerMonitor {
       version: !isStarting && (isUnfinished || wasStopped) ? PARTLY_STOPPED : version,
       pid: down.length === 0 ? Number(parent['ExecMainPID']) + restarts : 0,
       restarts,
-      exit: down[0] && this.#exitOf(down[0].name),
+      exit: ended && this.#exitOf(ended.name),
       usage: { cpuSeconds: sum('cpuSeconds'), memoryBytes: sum('memoryBytes') },
       containers: containers.map(({ name, state }) => ({ name, state })),
       ...(plan.version === undefined && { restartsTogether: true }),

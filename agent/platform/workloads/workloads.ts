@@ -62,7 +62,7 @@ export interface ProcessState {
   /** 0 between an exit and the restart. For containers, a number that changes when one restarts. */
   readonly pid: number;
   readonly restarts: number;
-  /** How the last process ended, while `pid` is 0. */
+  /** How the last process ended, while `pid` is 0. For a container, also after its restart. */
   readonly exit?: Exit | undefined;
   /** Of all its processes since the last start. */
   readonly usage?: { readonly cpuSeconds: number; readonly memoryBytes: number };

@@ -24,6 +24,7 @@ export class Trial {
   readonly #startedAt: number;
   /** Restarts that the containers had at the first look, which may be from before the update. */
   #earlierRestarts: number | undefined;
+  #seenExits = 0;
   #firstExit: { readonly at: number; readonly text: string } | undefined;
   #ready: { readonly since: number; readonly restarts: number } | undefined;
 
@@ -43,6 +44,14 @@ export class Trial {
     const exits = restarts - this.#earlierRestarts + Number(isDown);
     const exitText = isDown ? describeExit(exit) : (this.#firstExit?.text ?? 'a container exited');
     if (exits > 0) this.#firstExit = { at: this.#firstExit?.at ?? now, text: exitText };
+    // Some programs exit once after a migration, and rely on being restarted.
+    const mayRestart = exitCodeOf(exit) === 0 || this.#spec.startPeriodMs !== undefined;
+    const exitsMax = mayRestart ? LIMITS.crashLoopFailures : 1;
+    // On a busy node, a container can exit and restart between two looks.
+    const wasMissed = !isDown && exits > this.#seenExits;
+    this.#seenExits = Math.max(this.#seenExits, exits);
+    if (wasMissed && this.canRestore && exits >= exitsMax && this.#failedByItself(running))
+      return { state: 'failed', detail: describeExit(exit) };
     const limitMs = startPeriodOf(this.#spec);
     const elapsedMs = now - this.#startedAt;
     const patienceMs = { better: Infinity, unknown: limitMs, same: Math.min(limitMs, LIMITS.trialUptimeMs) };
@@ -60,9 +69,6 @@ export class Trial {
     if (!this.canRestore && (this.mayBeMigrating(running) || !(isDown || hasEnded)))
       return { state: elapsedMs < limitMs ? 'waiting' : 'overdue', detail: problem };
     if (hasEnded) return { state: 'failed', detail: problem };
-    // Some programs exit once after a migration, and rely on being restarted.
-    const mayRestart = exitCodeOf(exit) === 0 || this.#spec.startPeriodMs !== undefined;
-    const exitsMax = mayRestart ? LIMITS.crashLoopFailures : 1;
     if (isDown && exits >= exitsMax && !this.#mayAwaitOthers(running, now)) return { state: 'failed', detail: problem };
     // An image's check knows nothing of a long migration, and the owner's start period overrules any check.
     const hasOwnCheck = (name: string): boolean => this.#spec.containers?.[name]?.healthCheck?.command !== undefined;
@@ -83,6 +89,12 @@ export class Trial {
       return this.#changed.includes(name) && (writesHost || network === 'host' || this.#hasPorts(name));
     };
     return notListening.length > 0 || containers.some(isBusy);
+  }
+
+  /** The container that has exited had no other to wait for. */
+  #failedByItself({ containers = [], exit }: ProcessState): boolean {
+    const others = containers.filter(({ name }) => name !== exit?.container);
+    return others.every(({ name, state }) => state !== 'starting' && !this.#changed.includes(name));
   }
 
   /** Many containers exit until their database accepts connections. */

@@ -228,3 +228,15 @@ test.each([
   await undo.observe(OLD);
   expect(undo.restoreOf(OLD)).toBe(snapshot);
 });
+
+test.each([
+  ['with an error', 'failed', 1, 'db:1', true],
+  ['with code 0', 'waiting', 0, 'db:1', true],
+  ['beside a new database', 'waiting', 1, 'db:2', true],
+  ['on data that cannot return', 'waiting', 1, 'db:1', false],
+])('an exit between two looks, %s, leaves a trial %s', (_, expected, code, db, canRestore) => {
+  const trial = new Trial(specOf('web:2', db), OLD.spec, 0, canRestore);
+  trial.observe(stateOf('starting'), 'starting', 0);
+  const restarted = { ...stateOf('running', 1), exit: { container: 'web', kind: 'exited', code } };
+  expect(trial.observe(restarted, null, 40_000).state).toBe(expected);
+});

@@ -80,7 +80,7 @@ export class FakeService<Running extends Program> {
       version: this.#isUnfinished && this.#cancelStarter === undefined ? PARTLY_STOPPED : this.workload.version,
       pid: down.length === 0 ? this.#pid + restarts : 0,
       restarts,
-      exit: down[0]?.exit,
+      exit: (down[0] ?? this.processes.find((each) => each.spec && each.restarts > 0))?.exit,
       usage: {
         cpuSeconds: this.cpuSeconds,
         memoryBytes: MEMORY_BYTES * this.processes.filter(({ program }) => program).length,
