@@ -295,7 +295,7 @@ export const vocabulary: Vocabulary = {
       also: 'for while, for bit, temporarily, whole, entire, completely, altogether, everywhere, all nodes, server, container, site',
       slots: { app },
       input: ({ app }) => ({ name: app, replicas: 0 }),
-      answer: (_, { app }) => ({ text: `${app} stops; \`robonet app start ${app}\` starts it again.` }),
+      answer: (_, { app }) => ({ text: `${app} stops; "start ${app}" starts it again.` }),
     }),
     commandFrame({
       method: 'services.scale',

@@ -30,11 +30,12 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
     api.call('services.deployment', { name }),
     Promise.all(parts.map((part) => part(request, app).catch(failureBlock))),
   ]);
+  const isReserved = (await api.call('ui.status', {})).reserved?.includes(name) === true;
   const actions = [
     stopOrStartAction(api, app),
     replicas === 0 ? removeAction(app) : restartAction(api, app),
     ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app, deployment)]),
-    await reserveAction(api, name),
+    reserveAction(name, isReserved),
   ];
   return [
     { kind: 'notices', notices: noticesOf(request, app, deployment) },
@@ -43,6 +44,7 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
       title: 'Overview',
       entries: [
         ['State', confirmedState(app, request.status)],
+        ['Reserved', isReserved ? 'Only admins can change it' : null],
         ...facts.entriesOf(app),
         ['Update check', facts.checkFailureOf(app)],
         ['Cause', troubleOf(app) ?? null],

@@ -119,8 +119,7 @@ export function removeAction({ name }: ServiceView): Action {
   };
 }
 
-export async function reserveAction(api: ApiCaller, name: string): Promise<Action> {
-  const isOff = (await api.call('ui.status', {})).reserved?.includes(name) === true;
+export function reserveAction(name: string, isOff: boolean): Action {
   const confirm = isOff ? `Let managers change ${name} again?` : `Let only admins change, stop and restore ${name}?`;
   return { label: isOff ? 'End the reservation' : 'Reserve', method: 'ui.reserve', input: { name, isOff }, confirm };
 }
