@@ -16,6 +16,13 @@ const sharedWith = async (name) =>
   (await a.client.call('secrets.list', {})).find((each) => each.name === name).sharedWith ?? [];
 const confirm = async (...words) => expect(await a.robonet(['node', 'confirm', ...words])).toMatchObject({ code: 0 });
 
+const PRIVATE_VALUES = 'app.safe.0123456789ab';
+/** The secrets are shared one after another, and this event follows the last. */
+const prepared = ({ name }) =>
+  new Promise((resolve) => {
+    a.node.onEvent(({ code, text }) => code === 'NODE_PREPARED' && text.startsWith(`for ${name}:`) && resolve(text));
+  });
+
 async function setSecret(name) {
   const readers = await a.client.call('secrets.readers', { name, nodes: ['a'] });
   await done(await a.client.call('secrets.set', { name, envelope: seal(name, 'hunter22', readers) }));
@@ -25,9 +32,11 @@ beforeAll(async () => {
   mesh = await startAgents(['a'], { outsiders: ['card', 'guest', 'waiting', 'thief', 'owner'] });
   [a] = mesh.agents;
   [card, guest, waiting, thief, owner] = mesh.outsiders;
-  for (const name of ['kept', 'changed', 'unused', 'pinned', 'https.local']) await setSecret(name);
+  for (const name of ['kept', 'changed', 'unused', 'pinned', 'https.local', PRIVATE_VALUES]) await setSecret(name);
   const spec = { command: ['true'], replicas: 0, secrets: { A: 'kept', B: 'changed' } };
   await done(await a.client.call('services.apply', { name: 'web', spec }));
+  const safe = { ...spec, on: ['a'], secrets: { A: PRIVATE_VALUES } };
+  await done(await a.client.call('services.apply', { name: 'safe', spec: safe }));
 });
 afterAll(() => mesh.stop());
 
@@ -41,8 +50,8 @@ test('only the machine of a confirmed invitation is verified, and gets only the 
   await store.put('trusted/definitions/vault', { ...value, spec: { ...value.spec, on: [] } });
   await confirm('--invitation', tokenId);
   await setSecret('changed');
-  await card.node.join({ mode: 'token', token, peers: peers() });
-  await eventually(async () => expect(await sharedWith('kept')).toEqual(['card']));
+  await Promise.all([prepared(card), card.node.join({ mode: 'token', token, peers: peers() })]);
+  expect(await sharedWith('kept')).toEqual(['card']);
   expect(await (await card.platform('services').use('secrets')).read('kept', 'test')).toBe('hunter22');
   expect(await sharedWith('https.local')).toEqual(['card']);
   expect([card, guest].map((each) => viewOf(each).access.admission)).toEqual(['verified', 'invited']);
@@ -65,10 +74,14 @@ test("the colonize role confirms only its holder's machines, and only if that wa
   await assign({ confirms: true });
   await adoptOn(card);
   expect(isConfirmed()).toBe(false);
-  await adoptOn(a);
-  expect(isConfirmed()).toBe(true);
+  const preparing = prepared(guest);
   await assign({});
+  await adoptOn(a);
   expect(isConfirmed()).toBe(false);
+  await assign({ confirms: true });
+  await a.node.verify('guest');
+  await preparing;
+  expect(await sharedWith(PRIVATE_VALUES), "a pinned app's values").toEqual(['card']);
 });
 
 test('a machine whose invitation was used twice gets nothing, and a waiting one is admitted and prepared', async () => {
@@ -80,7 +93,11 @@ test('a machine whose invitation was used twice gets nothing, and a waiting one 
   await confirm('thief');
   await waiting.node.join({ mode: 'request', mesh: null, expect: null, peers: peers() });
   // Every member learns its hardware, to recognise a known board.
-  await eventually(() => expect(card.node.status().requests[0].capabilities.macs).toEqual(viewOf(a).capabilities.macs));
+  await eventually(() =>
+    expect(card.node.status().requests.find(({ name }) => name === 'waiting').capabilities.macs).toEqual(
+      viewOf(a).capabilities.macs,
+    ),
+  );
   await eventually(() => confirm(waiting.node.status().self.fingerprint));
   await eventually(async () => expect(await sharedWith('changed')).toEqual(['waiting']));
   expect(a.logged.join()).not.toContain('verifying confirmed nodes');
