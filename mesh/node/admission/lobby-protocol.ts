@@ -88,7 +88,8 @@ export class LobbyProtocol {
         },
         this.#node.now,
       );
-      if (before === undefined || before.name !== name) this.#deps.admission.gossipRequests();
+      const isNews = before?.name !== name || (before.capabilities.length === 0 && capabilities.length > 0);
+      if (isNews) this.#deps.admission.gossipRequests();
       return;
     }
     if (context.lobby !== 'guest') return;
