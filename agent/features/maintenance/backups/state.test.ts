@@ -393,7 +393,7 @@ test('a schedule whose node has left is reported at once, and can be ended', asy
   expect(await problemsOf(stays)).not.toContain('BACKUP_FAILED');
   await must(goes, 'leave');
   await eventually(async () => expect(await problemsOf(stays)).toContain('its node is no longer a member'));
-  await must(stays, /End it with `robonet (.*?)`/.exec(await problemsOf(stays))[1]);
+  await must(stays, /end it with `robonet (.*?)`/.exec(await problemsOf(stays))[1]);
   expect(await problemsOf(stays)).not.toContain('BACKUP_FAILED');
 });
 
