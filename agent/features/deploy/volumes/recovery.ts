@@ -1,6 +1,7 @@
 /** Offers the volumes that an earlier installation has left on a disk, and copies them into the mesh. */
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
+import { lossesOf } from './describe.ts';
 import { notFound, refused } from './public/errors.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
@@ -101,7 +102,10 @@ export class Recovery {
       const used = newer.find((each) => each.service === service && each.skipped === null);
       const isWanted = named !== undefined || (await this.#isOnlyCopy(service, volumes));
       const skipped = used === undefined ? this.#whySkipped(service, isWanted) : `${used.folder} is newer`;
-      if (skipped === null && !dryRun) await this.#import(service, await this.#withLoggedChanges(folder, volumes));
+      if (skipped === null && !dryRun) {
+        await this.#import(service, await this.#withLoggedChanges(folder, volumes));
+        await this.#withdrawLosses(service, folder);
+      }
       found.push({ service, volumes: volumes.map(({ name }) => name), folder, skipped });
     }
     return found;
@@ -158,6 +162,18 @@ export class Recovery {
       severity: 'info',
       text: `the volumes of ${service} were recovered from an earlier installation`,
     });
+  }
+
+  /** The changes of the folder's node are back. Their report would go on offering this copy, which is now outdated. */
+  async #withdrawLosses(service: string, folder: string): Promise<void> {
+    const { sets } = this.#parts;
+    for (;;) {
+      const entry = await sets.get(service);
+      if (entry?.value.loss == null) return;
+      const left = lossesOf(entry.value).filter(({ node }) => !folder.includes(`/${node.slice(-12)}/`));
+      const value = { ...entry.value, loss: left.at(-1) ?? null, earlierLosses: left.slice(0, -1) };
+      if ((await sets.put(service, value, { ifRevision: entry.revision })).succeeded) return;
+    }
   }
 
   #recoveredFolders(): readonly string[] {

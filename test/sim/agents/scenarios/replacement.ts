@@ -241,6 +241,8 @@ export const scenarios: Record<string, Scenario> = {
     assert.match((await world.robonet('status')).out, /volume recover app1 --on b/);
     assert(await owner.rewind(world.apps[0], 'volume recover app1 --on b'));
     await assertServes(world, world.apps[0], machine);
+    await sleep(5_000);
+    assert.doesNotMatch((await world.robonet('status')).out, /volume recover app1 --on b/);
   },
 
   async 'the plan names what does not follow (long)'(world) {
