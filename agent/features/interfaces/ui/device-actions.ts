@@ -101,8 +101,9 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
     async preview({ keep }) {
       const dependants = await list();
       const kept = dependants.filter(({ adoption }) => keep === 'yes' && adoption !== undefined);
-      const { lines } = await api.call('logs.timeline', { limit: TIMELINE_LINES });
-      const calls = lines.filter(({ text }) => text.startsWith(`METHOD_CALLED: ${name} `)).toReversed();
+      const text = `METHOD_CALLED: ${name} `;
+      const { lines, unreachable } = await api.call('logs.search', { text, limit: TIMELINE_LINES });
+      const changes = (await api.call('services.history', {})).filter(({ author }) => author === name);
       // An admin may have let others in, who may have done the same.
       const others = (await api.call('approvals.operators', {})).filter((each) => each.key !== key);
       const check = `These keep their access: ${others.map((each) => each.name).join(', ')}. Revoke any that you do not know.`;
@@ -114,8 +115,10 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
           ...(operator.role === 'admin' ? [check] : []),
         ],
         details: [
-          `Its actions among the last ${lines.length} events of the reachable nodes:`,
-          ...calls.map(({ at, text }) => text.replace('METHOD_CALLED', formatDate(at))),
+          ...changes.map(({ at, action, name: app }) => `${formatDate(at ?? 0)}: ${name} ${action} ${app}`),
+          ...unreachable.map((node) => `${node} did not answer, so requests through it may be missing.`),
+          'Its latest requests, also those that were refused:',
+          ...lines.toReversed().map((line) => line.text.replace('METHOD_CALLED', formatDate(line.at))),
         ],
       };
     },

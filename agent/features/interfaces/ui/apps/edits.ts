@@ -19,7 +19,7 @@ const fieldNameOf = (path: string, { container, name }: InlineVariable): string 
 
 export function editActions(
   api: ApiCaller,
-  { name, revision }: ServiceView,
+  { name, revision, spec }: ServiceView,
   last: DeploymentView | null,
 ): readonly Action[] {
   // The input identifies the button, so a dialog that was opened before another change cannot overwrite it.
@@ -32,7 +32,8 @@ export function editActions(
       .filter(([, text], index) => text !== files[index]?.[1]);
     return {
       request: { name, target: { kind: 'edit', files: Object.fromEntries(edited), variables } },
-      summary: `Change ${name}.`,
+      summary: [`Change ${name}.`, ...Object.keys(variables).map((each) => `Set ${each}.`)].join(' '),
+      warnings: spec.replicas === 0 ? [`${name} is stopped, and a change starts it.`] : [],
     };
   };
   return [
