@@ -160,7 +160,7 @@ export class ChunkSeries {
   }
 
   /** Writes a generation if the entries have changed, and prunes. */
-  async finish(entries: Entry[], hasFailures: boolean): Promise<SeriesResult> {
+  async finish(entries: Entry[], hasFailures: boolean, isPartial = hasFailures): Promise<SeriesResult> {
     const folder = this.#folder;
     const inventory = this.#inventory;
     const { keep, time } = this.#options;
@@ -172,6 +172,7 @@ export class ChunkSeries {
         time,
         keep,
         isFinished: true,
+        ...(isPartial && { isPartial }),
         entries,
         fallbacks: [],
       });

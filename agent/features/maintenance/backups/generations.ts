@@ -38,6 +38,8 @@ export const generationRecord = z.object({
   keep: z.int().min(1),
   /** A generation is written before its content, and again when the run has ended. */
   isFinished: z.boolean(),
+  /** Its run left something out, or kept an earlier copy of it. */
+  isPartial: z.boolean().optional(),
   /** Its run goes on to the folder `mesh`, so without that the backup is incomplete. */
   expectsState: z.boolean().optional(),
   entries: entryList,

@@ -93,7 +93,8 @@ async function generationsOf(
     for (const version of await folder.data.present(entries.filter((entry) => !present.has(entry.version))))
       present.add(version);
     const missing = entries.filter(({ version }) => !present.has(version)).length;
-    const state = generation === undefined ? 'damaged' : missing > 0 ? 'incomplete' : 'complete';
+    const isPartial = missing > 0 || generation?.isPartial === true;
+    const state = generation === undefined ? 'damaged' : isPartial ? 'incomplete' : 'complete';
     const view = {
       number,
       time: generation?.time ?? null,

@@ -115,7 +115,7 @@ export class VolumeBackup {
     }
 
     const entries = [...next.values()].flat();
-    const result = await series.finish(entries, failed.length > 0);
+    const result = await series.finish(entries, failed.length > 0, failed.length + offline.length > 0);
     return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed, inconsistent, changed, offline };
   }
 

@@ -169,6 +169,7 @@ export const scenarios: Record<string, Scenario> = {
       /not in the backup: the latest data of sensor@b/,
     );
     assert.match(await status(world), /partly backed up.*sensor@b, whose node was offline/s);
+    assert.match(await world.must(`backup list ${BACKUP}`), /incomplete +sensor@a/);
     await world.must('node forget b --yes');
     await sleep(10_000);
     assert.match(await status(world), /volume remove sensor@b/);
