@@ -25,6 +25,8 @@ export class Trial {
   /** Restarts that the containers had at the first look, which may be from before the update. */
   #earlierRestarts: number | undefined;
   #seenExits = 0;
+  /** At the last look, an exit would have been put down to another container's start. */
+  #wasAwaitingOthers = true;
   #firstExit: { readonly at: number; readonly text: string } | undefined;
   #ready: { readonly since: number; readonly restarts: number } | undefined;
 
@@ -50,7 +52,9 @@ export class Trial {
     // On a busy node, a container can exit and restart between two looks.
     const wasMissed = !isDown && exits > this.#seenExits;
     this.#seenExits = Math.max(this.#seenExits, exits);
-    if (wasMissed && this.canRestore && exits >= exitsMax && this.#failedByItself(running))
+    const isAtFault = !this.#wasAwaitingOthers || this.#failedByItself(running);
+    this.#wasAwaitingOthers = this.#mayAwaitOthers(running, now);
+    if (wasMissed && this.canRestore && exits >= exitsMax && isAtFault)
       return { state: 'failed', detail: describeExit(exit) };
     const limitMs = startPeriodOf(this.#spec);
     const elapsedMs = now - this.#startedAt;

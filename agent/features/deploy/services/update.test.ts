@@ -240,3 +240,11 @@ test.each([
   const restarted = { ...stateOf('running', 1), exit: { container: 'web', kind: 'exited', code } };
   expect(trial.observe(restarted, null, 40_000).state).toBe(expected);
 });
+
+test('a container that keeps exiting between two looks fails beside a new database too', () => {
+  const trial = new Trial(specOf('web:2', 'db:2'), OLD.spec, 0);
+  const states = [0, 1, 1, 2].map(
+    (exits, look) => trial.observe(stateOf('running', exits), '503', look * 20_000).state,
+  );
+  expect(states).toEqual(['waiting', 'waiting', 'waiting', 'failed']);
+});
