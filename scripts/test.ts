@@ -25,7 +25,7 @@ const SYSTEM_JOURNEYS = ['installation', 'workloads', 'plugins', 'app-failover']
 );
 /** Each test file and each fuzz target would compile the same sources again. */
 const COMPILE_CACHE = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compile') };
-const USE_CASE_ENV = { ...COMPILE_CACHE, ROBONET_LANS: String(LANS_AT_ONCE) };
+const LAN_ENV = { ...COMPILE_CACHE, ROBONET_LANS: String(LANS_AT_ONCE) };
 type StageName = (typeof stageNames)[number];
 
 const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
@@ -62,15 +62,15 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
   build: async () => one('build', (await run([join(root, 'scripts', 'build.ts')])) === 0),
   bin: async () => await vitest('bin', false),
   lan: async (all) => {
-    if (!all) return await vitest('lan-journeys', false, LAB_SHELL, COMPILE_CACHE);
+    if (!all) return await vitest('lan-journeys', false, LAB_SHELL, LAN_ENV);
     // The virtual LAN has no package mirror.
     s3Server();
     condaProgram(LLAMA_CPP, 'llama-server');
     const withoutJourneys = ['--exclude', 'test/lan/journeys/**'];
-    return await vitest('lan*', true, LAB_SHELL, USE_CASE_ENV, withoutJourneys);
+    return await vitest('lan*', true, LAB_SHELL, LAN_ENV, withoutJourneys);
   },
   'debian-12': async () =>
-    await vitest('lan-journeys', false, LAB_SHELL, { ...USE_CASE_ENV, ROBONET_LAB_SUITE: 'bookworm' }, SYSTEM_JOURNEYS),
+    await vitest('lan-journeys', false, LAB_SHELL, { ...LAN_ENV, ROBONET_LAB_SUITE: 'bookworm' }, SYSTEM_JOURNEYS),
   npm: async () => await vitest('bin', true, [], {}, ['.long.test.ts']),
 };
 
