@@ -110,7 +110,7 @@ test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the 
   await go('Approvals', phone);
   await shows('Waiting machines', phone);
   await shows('admission: token', phone);
-  expect(await phone.getByRole('button', { name: /^(Approve|Deny) / }).count()).toBe(0);
+  expect(await phone.getByRole('button', { name: /^(Approve|Deny)/ }).count()).toBe(0);
   await phone.getByLabel('Question or command').fill('reboot pi-shed');
   await phone.keyboard.press('Enter');
   await phone.getByRole('button', { name: 'Confirm and run' }).click();
@@ -119,7 +119,7 @@ test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the 
   command.child.kill();
 
   await go('Approvals');
-  await page.getByRole('button', { name: /^Approve / }).click();
+  await page.getByRole('button', { name: /^Approve$/ }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
   await asking;
   expect(await sh('laptop', 'robonet audit --json', 'admin')).toContain('"operators":["ada"]');
