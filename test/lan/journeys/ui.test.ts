@@ -94,6 +94,9 @@ test('the overview and the charts show real metrics', async () => {
   await page.getByRole('img', { name: /^Memory: between/ }).waitFor();
 });
 
+const signed = async () =>
+  (await sh('laptop', 'robonet audit --json', 'admin')).split('"operators":["ada"]').length - 1;
+
 test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the admin signs it', async () => {
   const laptop = lan.host('laptop');
   const command = await laptop.start(['robonet', 'ui', '--listen', ':7481'], { timeoutMs: 2 ** 31 - 1 });
@@ -119,19 +122,19 @@ test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the 
   command.child.kill();
 
   await go('Approvals');
+  const before = await signed();
   await page.getByRole('button', { name: /^Approve$/ }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
   await asking;
-  expect(await sh('laptop', 'robonet audit --json', 'admin')).toContain('"operators":["ada"]');
+  expect(await signed()).toBe(before + 1);
 });
 
 test('a sentence that changes something is signed with the key on the laptop', async () => {
+  const before = await signed();
   await page.getByLabel('Question or command').fill('restart ssh on pi-garage');
   await page.keyboard.press('Enter');
   await page.getByRole('button', { name: 'Confirm and run' }).click();
-  const signed = async () =>
-    (await sh('laptop', 'robonet audit --json', 'admin')).split('"operators":["ada"]').length - 1;
-  await eventually('a second request is signed', async () => (await signed()) === 2);
+  await eventually('the request is signed', async () => (await signed()) === before + 1);
   await page.getByRole('button', { name: 'Close' }).click();
 });
 
