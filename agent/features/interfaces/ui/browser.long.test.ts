@@ -101,8 +101,8 @@ test('a request is approved by keyboard alone, and focus is never lost', async (
   await shows('Signed in as');
   await tabTo(page, /^Approvals/);
   await page.keyboard.press('Enter');
-  await shows(request.slice(0, 8));
-  await tabTo(page, /^Approve /);
+  await shows('Request from');
+  await tabTo(page, /^Approve$/);
   await page.keyboard.press('Enter');
   await page.getByRole('dialog').getByText('admission: token').waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
@@ -116,7 +116,7 @@ test('a request is approved by keyboard alone, and focus is never lost', async (
 test('a request is denied', async () => {
   const request = await unsignedRequest('open');
   await visit('approvals');
-  await click(`Deny ${request.slice(0, 8)}`);
+  await click('Deny');
   await click('Deny', page.getByRole('dialog'));
   await eventually(async () => expect(await phaseOf(request)).not.toBe('open'));
   expect(attic.node.status().mesh.admission).toBe('token');
@@ -270,7 +270,8 @@ test("a problem's buttons accept a risk and remove a dead voter", async () => {
   const { page: phone } = await openPage(browser, ui.url, PHONE);
   onTestFinished(() => phone.close());
   const codes = async () => (await attic.client.call('status.checked', {})).problems.map(({ code }) => code);
-  await click(/^Accept/, phone);
+  await visit('nodes', phone);
+  await click('Accept', phone.locator('.notice', { hasText: 'no alert receiver' }));
   await click('Accept', phone.getByRole('dialog'));
   await eventually(async () => expect(await codes()).not.toContain('ALERT_RECEIVER_MISSING'));
   await mesh.agents[2].stop();
