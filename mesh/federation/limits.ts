@@ -14,6 +14,7 @@ export const FEDERATION_LIMITS = {
   messagesWaitingMax: 64,
   /** Arguments of a job, or its result. */
   messageBodyBytesMax: 2_048,
+  /** Federation messages in one log entry. */
   messagesPerEntryMax: 8,
   /** Total bytes of those messages; an entry holds 3,072 bytes (`LOG_LIMITS.bodyBytesMax`). */
   messagesBytesMax: 2_816,

@@ -12,6 +12,7 @@ export const SESSION_LIMITS = {
   helloBytesMax: 256,
   /** Bytes of establishment events in one EST during a handshake; a longer log uses more messages (`RATE_LIMIT`, `HS_TIMEOUT`). */
   logPieceBytesMax: 1_800,
+  /** Frames per second from a machine in the lobby. */
   lobbyFramesPerSecond: 2,
   /** Time for a header after its first byte, and for a payload after its header unless it keeps the minimum rate; then `SLOW_PEER`. */
   headerMsMax: 5 * SECOND,

@@ -24,6 +24,7 @@ export function payloadBytesMaxAt(level: 0 | 1 | 2 | 3 | 4): number {
   return level === 1 ? PAYLOAD_BYTES_MAX_NEWCOMER : PAYLOAD_BYTES_MAX_MEMBER;
 }
 
+/** Messages in one BATCH frame. */
 export const BATCH_ENTRIES_MAX = 256;
 /** Size at which a batch is closed, so that one frame never delays others for long. */
 export const BATCH_BYTES_MAX = 65_536;
@@ -35,6 +36,7 @@ export const CHUNKS_MAX = 4_096;
 
 /** Establishment events inside a handshake payload; longer logs send a digest and are fetched. */
 export const ESTABLISHMENT_EVENTS_INLINE_MAX = 8;
+/** Establishment events in one EST message. */
 export const ESTABLISHMENT_EVENTS_MAX = 64;
 /** Body of one signed object. */
 export const SIGNED_BODY_BYTES_MAX = 65_536;

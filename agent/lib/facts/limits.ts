@@ -11,6 +11,7 @@ export const limits = {
   compatibleMax: 16,
   /** Characters of a name that firmware or a drive gives itself. */
   nameCharactersMax: 96,
+  /** Characters of one condition's text. */
   conditionCharactersMax: 1_000,
   /** Processors counted in `/proc/cpuinfo`. */
   processorsMax: 1_024,
@@ -30,6 +31,7 @@ export const limits = {
   clockGraceSeconds: 120,
   /** How often sensors are looked for again. */
   sensorSearchMs: 300_000,
+  /** Bytes of one TPM response. */
   tpmResponseBytesMax: 4_096,
   /** How long one TPM command may take. */
   tpmCommandMs: 30_000,

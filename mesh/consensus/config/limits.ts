@@ -4,6 +4,7 @@ export const CONFIG_LIMITS = {
   votersMax: 7,
   /** Learners to which the leader pushes the log; further nodes fetch it. */
   learnersMax: 16,
+  /** Bytes of a server id. */
   idBytesMax: 80,
   /** Entries that a learner may lag and still be promoted. */
   promoteEntriesMax: 64,

@@ -12,6 +12,7 @@ export const RAFT_LIMITS = {
   captureEntries: 1_000,
   /** Entries between a snapshot and the one that names its digest; with more the snapshot is not used. */
   proofEntriesMax: 256,
+  /** Bytes of one snapshot chunk. */
   snapshotPieceBytes: 32_768,
   /** Bytes of a snapshot, and of all its pieces; a larger state is not captured, and the log is kept. */
   snapshotBytesMax: 16_777_216,

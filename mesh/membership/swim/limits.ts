@@ -71,6 +71,7 @@ export const SWIM_LIMITS = {
   newsRepeatsPerDoubling: 3,
   /** Queued updates; beyond it the most often sent are dropped. */
   newsMax: 256,
+  /** Updates in one message. */
   newsPerMessageMax: 16,
   /** Interval at which a node compares its member table with one peer. */
   syncPeriodMs: 15 * SECOND,

@@ -30,5 +30,6 @@ export const FILE_LIMITS = {
   copyMsMax: 45 * MINUTE,
   /** Copied files that the result lists by name. */
   copiesNamedMax: 20,
+  /** Characters of a path. */
   pathCharactersMax: 300,
 } as const;

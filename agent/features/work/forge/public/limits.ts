@@ -37,6 +37,7 @@ export const FORGE_LIMITS = {
   silenceMsMax: 4 * SECOND,
   /** Attempts for one request. */
   attemptsMax: 4,
+  /** Prompts in one batch. */
   batchItemsMax: 10_000,
   /** All prompts of one batch together. */
   batchBytesMax: 16 * 1024 * 1024,

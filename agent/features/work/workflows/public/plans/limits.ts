@@ -14,6 +14,7 @@ export const SCHEDULE_LIMITS = {
   slackMs: 3 * SECOND,
   /** Characters of a sentence in a request to the voters. */
   reasonCharactersMax: 160,
+  /** Characters of a stored sentence. */
   sentenceCharactersMax: 500,
   /** Characters of the result of a run. */
   textCharactersMax: 500,
