@@ -130,6 +130,6 @@ test('logged changes are recovered from an old disk that the agent may only read
     node: { record: vi.fn() },
   };
   importVolumes.mockImplementation(async (_local, _service, [{ open }]) => String(await bytesOf(open())));
-  await new Recovery({ platform, pool, sets: { list: vi.fn(), local: new Map() } }).recover('db', false);
+  await new Recovery({ platform, pool, sets: { get: vi.fn(), list: vi.fn(), local: new Map() } }).recover('db', false);
   expect(importVolumes).toHaveResolvedWith(expect.stringContaining('write 3'));
 });

@@ -103,7 +103,7 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
       const kept = dependants.filter(({ adoption }) => keep === 'yes' && adoption !== undefined);
       const text = `METHOD_CALLED: ${name} `;
       const { lines, unreachable } = await api.call('logs.search', { text, limit: TIMELINE_LINES });
-      const changes = (await api.call('services.history', {})).filter(({ author }) => author === name);
+      const changes = (await api.call('services.history', {})).filter(({ author }) => author?.split(' (')[0] === name);
       // An admin may have let others in, who may have done the same.
       const others = (await api.call('approvals.operators', {})).filter((each) => each.key !== key);
       const check = `These keep their access: ${others.map((each) => each.name).join(', ')}. Revoke any that you do not know.`;

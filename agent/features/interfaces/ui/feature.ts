@@ -21,6 +21,7 @@ export const ui: Feature = {
     'metrics',
     'objects',
     'sentinel',
+    'secrets',
     'services',
     'status',
     'tasks',
