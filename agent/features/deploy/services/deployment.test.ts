@@ -80,18 +80,6 @@ async function run(...words) {
   return out + err;
 }
 
-test('an existing app, or one that a folder fills, does not become global', async () => {
-  const plan = (name, web?, files?) =>
-    client.call('services.plan', { name, target: compose({ deploy: { mode: 'global' }, ...web }, files) });
-  expect((await plan('single')).spec.mode).toBe('global');
-  const filled = await plan('single', { volumes: ['./data:/data'] }, { 'data/file': 'x' });
-  await deploy('single', compose());
-  for (const { spec, effects } of [filled, await plan('single')]) {
-    expect(spec.mode).toBeUndefined();
-    expect(effects.map(({ text }) => text).join()).toContain('global` is not applied');
-  }
-});
-
 test("an app on the host's network that is named like a node gets no name, unless it asks for one", async () => {
   const plan = (files?) =>
     client.call('services.plan', { name: 'b', target: compose({ network_mode: 'host' }, files) });
@@ -131,6 +119,18 @@ test('a plan is data and stores nothing; an edit and a rollback change definitio
   expect((await filesOf('wiki'))['.env']).toBe('# mine\nKEY=hunter2\n');
   expect((await deploy('wiki', { kind: 'rollback' })).version).toBe(plan.version);
   expect(await filesOf('wiki')).toEqual(target.source.files);
+});
+
+test('an existing app, or one that a folder fills, does not become global', async () => {
+  const plan = (name, web?, files?) =>
+    client.call('services.plan', { name, target: compose({ deploy: { mode: 'global' }, ...web }, files) });
+  expect((await plan('single')).spec.mode).toBe('global');
+  const filled = await plan('single', { volumes: ['./data:/data'] }, { 'data/file': 'x' });
+  await deploy('single', compose());
+  for (const { spec, effects } of [filled, await plan('single')]) {
+    expect(spec.mode).toBeUndefined();
+    expect(effects.map(({ text }) => text).join()).toContain('global` is not applied');
+  }
 });
 
 describe('after release 0.2', () => {
