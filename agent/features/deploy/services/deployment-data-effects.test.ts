@@ -27,7 +27,7 @@ test("a rollback with data needs that version's snapshot, and the owner's confir
   const spec = specOf('db:1', 'old');
   const parts = {
     platform: { api: { call: async () => snapshots } },
-    records: { find: () => ({ value: { spec } }), historyOf: () => [] },
+    records: { find: () => ({ value: { spec } }), historyOf: () => [], isGlobal: () => false },
   };
   const acting = { use: () => ({ versionsOf: () => ({ committed: 'three' }) }) };
   const draft = { name: 'shop', parts, acting, effects: [] };

@@ -66,6 +66,8 @@ test.each([
     'approvals.all-dependants': [],
     'config.change': { change: null },
     'config.reflashed': [{ aid: 'new', formerAid: 'old', former: { name: 'a' } }],
+    'backups.dependants': [],
+    'ingress.dependants': [],
     'secrets.list': [],
     'services.definitions': [],
     'services.node-needs': { packages: false, secrets: [] },

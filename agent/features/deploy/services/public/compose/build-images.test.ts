@@ -40,6 +40,8 @@ test('no image gets its name if a later build fails', async () => {
     },
   };
   const builds = ['good', 'bad'].map((image) => ({ image, context, file: context, options: { dockerfile: image } }));
-  await expect(buildImages(client, builds, {}, { output: { note: () => undefined } })).rejects.toThrow('failed');
+  await expect(
+    buildImages(client, builds, {}, { output: { note: () => undefined, complain: () => undefined } }),
+  ).rejects.toThrow('failed');
   expect(calls).toEqual([]);
 });
