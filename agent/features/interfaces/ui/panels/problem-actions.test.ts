@@ -69,6 +69,7 @@ test.each([
     'backups.dependants': [],
     'ingress.dependants': [],
     'secrets.list': [],
+    'volumes.list': [],
     'services.definitions': [],
     'services.node-needs': { packages: false, secrets: [] },
     'volumes.inventory': { volumes: [] },
