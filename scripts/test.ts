@@ -10,10 +10,11 @@ import { condaProgram, LLAMA_CPP } from '#scripts/toolchain/conda.ts';
 import { s3Server } from '#test/lan/stage/backup-site.ts';
 
 const root = resolve(import.meta.dirname, '..');
-const stageNames = ['check', 'unit', 'fuzz', 'build', 'bin', 'lan', 'debian-12', 'npm'] as const;
+const stageNames = ['check', 'build', 'bin', 'lan', 'unit', 'fuzz', 'debian-12', 'npm'] as const;
 const TEST_STAGES = ['check', 'unit', 'build', 'bin', 'lan'] as const;
 /** `test:images` runs the stages `debian-12` and `npm`, with the tests of the other ways to install. */
 const ALL_STAGES = [...TEST_STAGES, 'fuzz'] as const;
+const FAILURE_REPORTER = join(root, 'scripts/quality/failure-reporter.ts');
 const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath];
 /** New inputs for every target, from a seed of the commit's own: another commit tries others, a repeated run the same ones. What they find is printed with its bytes. */
 const FUZZ_SECONDS = 25;
@@ -91,7 +92,8 @@ async function vitest(
   const report = join(folder, 'report.json');
   try {
     const runner = join(root, 'node_modules', 'vitest', 'vitest.mjs');
-    const words = ['run', '--project', project, '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
+    const reporters = ['default', 'json', FAILURE_REPORTER].map((name) => `--reporter=${name}`);
+    const words = ['run', '--project', project, ...reporters, `--outputFile.json=${report}`];
     const excluded = all ? [] : ['--exclude', '**/*.long.test.ts'];
     const code = await run([...launcher, runner, ...words, ...filters, ...excluded], env);
     const document = await readReport(report);
