@@ -15,8 +15,8 @@ import { forwardPage } from './start/forward-page.ts';
 const USAGE = `usage: npm start [-- --keep] [-- --choose]
 
 Builds robonet and provision, lays out a virtual LAN of blank machines on this
-computer, provisions them and deploys a Compose app. The app then survives a bad
-update, a power cut, and the loss of every node.
+computer and provisions them. One more is plugged in, and joins by itself. A
+Compose app then survives a bad update, a power cut, and the loss of every node.
 
   --keep     leave the LAN up afterwards, with a shell on its laptop and its web page in your browser
   --choose   choose the machines yourself on provision's screen (arrows, space, Enter)

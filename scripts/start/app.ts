@@ -11,7 +11,7 @@ import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { robonetOk } from '#test/lan/stage/documents.ts';
 import { startRegistry } from '#test/lan/stage/registry.ts';
 import { USER } from './hosts.ts';
-import { note, show, showEnd, strong } from './screen.ts';
+import { note, seconds, show, showEnd, strong } from './screen.ts';
 
 const EXAMPLE = join(import.meta.dirname, '../../docs/examples/feeds/compose.yaml');
 const PASSWORD = 'demonstration';
@@ -115,8 +115,4 @@ async function served(phone: Host): Promise<string> {
     phone.check([...CURL, '--max-time', '2']),
   );
   return value;
-}
-
-function seconds(ms: number): string {
-  return `${(ms / 1_000).toFixed(1)} s`;
 }

@@ -18,6 +18,7 @@ import {
   type Surroundings,
 } from './app.ts';
 import { enableControllers, startHosts, USER } from './hosts.ts';
+import { plugIn } from './plug-in.ts';
 import { backUp, restore } from './restore.ts';
 import { note, perform, show, step, strong } from './screen.ts';
 
@@ -42,9 +43,9 @@ await demonstrate();
 process.exit(EXIT.ok);
 
 async function demonstrate(): Promise<void> {
-  step(2, 'Starting a virtual LAN: a laptop, four Pis with Podman, and two other hosts');
+  step(2, 'Starting a virtual LAN: a laptop, three Pis with Podman, and two other hosts');
   const lab = await Lab.up(note);
-  const { laptop, pis } = await startHosts(lab);
+  const { laptop, pis: firstPis } = await startHosts(lab);
 
   step(3, 'Creating a mesh and provisioning the Pis');
   await show(laptop, 'sudo', 'robonet', 'init', 'home');
@@ -57,19 +58,22 @@ async function demonstrate(): Promise<void> {
     '--accept-new',
     ...(values.choose && process.stdin.isTTY ? [] : ['--yes']),
   );
+
+  step(4, 'Plugging in another Pi, which joins by itself');
+  const pis = [...firstPis, await plugIn(lab, laptop)];
   const members = pis.filter((host) => host.has('/usr/local/bin/robonet'));
   const [pi] = members;
   const surroundings = members.length >= 3 ? startSurroundings(lab) : undefined;
 
-  step(4, 'Running a command everywhere, and asking a question');
+  step(5, 'Running a command everywhere, and asking a question');
   await show(laptop, 'robonet', 'run', '--all', '--', 'hostname');
   await show(laptop, 'robonet', 'do', 'how much memory is free?');
   if (pi !== undefined && surroundings !== undefined) {
     await runApp(laptop, members, await surroundings);
-    step(8, 'Backing up the whole mesh');
+    step(9, 'Backing up the whole mesh');
     const blank = await backUp(lab, laptop);
     await switchOff(laptop, pi);
-    step(10, 'Losing every node, and restoring onto a blank Pi');
+    step(11, 'Losing every node, and restoring onto a blank Pi');
     await restore(members, blank, (await surroundings).phone);
     await blank.powerCut();
   } else note('The app and the power cuts need three Pis, so they are left out.');
@@ -101,7 +105,7 @@ async function offerPage(laptop: Host, socket: string, port: string): Promise<vo
 }
 
 async function runApp(laptop: Host, pis: readonly Host[], surroundings: Surroundings): Promise<void> {
-  step(5, 'Deploying a Compose app with PostgreSQL, and writing a record from a phone');
+  step(6, 'Deploying a Compose app with PostgreSQL, and writing a record from a phone');
   await deployApp(laptop, surroundings);
   await awaitVoters(laptop);
 
@@ -111,10 +115,10 @@ async function runApp(laptop: Host, pis: readonly Host[], surroundings: Surround
       `The bad update and the power cut are left out: this computer's kernel offers no ${missing}, so the app's volume has no snapshots or copies.`,
     );
 
-  step(6, 'Deploying a bad update, which undoes itself');
+  step(7, 'Deploying a bad update, which undoes itself');
   await failUpdate(laptop, surroundings.phone);
 
-  step(7, "Cutting the power of the app's node, with the registry off");
+  step(8, "Cutting the power of the app's node, with the registry off");
   const pi = await cutPowerOfApp(laptop, pis, surroundings);
   await pi.powerOn().then(() => enableControllers(pi));
   for (const host of [laptop, pi])
@@ -133,7 +137,7 @@ async function awaitVoters(observer: Host): Promise<void> {
 }
 
 async function switchOff(laptop: Host, pi: Host): Promise<void> {
-  step(9, 'Switching the laptop off: the Pis still make decisions');
+  step(10, 'Switching the laptop off: the Pis still make decisions');
   await awaitVoters(pi);
   await laptop.powerCut();
   await waitFor('a Pi leads and sees the laptop offline', PATIENCE, async () => {

@@ -69,6 +69,10 @@ export function strong(text: string): string {
   return isPlain ? text : `\u001b[1m${text}\u001b[22m`;
 }
 
+export function seconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)} s`;
+}
+
 function shown(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word}'`;
 }

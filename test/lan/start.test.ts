@@ -18,7 +18,7 @@ const DEMONSTRATION = [
 ];
 
 test(
-  'START at a terminal the screens are live, --choose takes one Pi, the shell of --keep is on the laptop, and leaving it ends the rest',
+  'START at a terminal the screens are live, --choose takes one Pi, another joins by itself, the shell of --keep is on the laptop, and leaving it ends the rest',
   { timeout: 600_000 },
   async () => {
     const page = await forwardPage();
@@ -52,9 +52,12 @@ test(
     await waitFor('the progress of an upload is drawn', { withinMs: 100_000, everyMs: 20, evidence: text }, () =>
       /sending .*MiB of .*MiB/.test(text()),
     );
-    await waitFor('the shell is there', { withinMs: 480_000, evidence: text }, () =>
-      text().includes('admin@laptop:~$'),
+    await waitFor(
+      'the shell is there',
+      { withinMs: 480_000, evidence: text },
+      () => text().includes('admin@laptop:~$') || shell.child.exitCode !== null,
     );
+    expect(shell.child.exitCode, text()).toBeNull();
     shell.child.stdin?.write('echo "on $(hostname)"\r');
     await waitFor('the shell answers', { withinMs: 20_000, evidence: text }, () => /on laptop\r?\n/.test(text()));
     const [, origin, token] = /(http:\S+)\/#token=(\S+)/.exec(text())!;
@@ -63,7 +66,9 @@ test(
       headers: { authorization: `Bearer ${token}` },
       body: '{"panel":"nodes"}',
     });
-    expect(await overview.text()).toContain(chosen);
+    const nodes = await overview.text();
+    expect(nodes).toContain(chosen);
+    expect(nodes).toContain('pi-garage');
     shell.child.stdin?.write('exit\r');
     expect((await shell.ended).code).toBe(0);
   },
