@@ -11,31 +11,25 @@ import { realProgramImages } from '#test/lan/real-programs/images.ts';
 import { podmanPackages } from '#test/lan/stage/podman-packages.ts';
 import { windowsNode } from '#test/lan/stage/windows-node.ts';
 
-/** What each test project needs first, because there is no package mirror inside. */
-const DOWNLOADS = new Map<string, readonly (() => Promise<unknown>)[]>([
-  ['lan-journeys', [speechTree]],
-  [
-    'lan*',
-    [
-      cloudInitTree,
-      speechTree,
-      podmanPackages,
-      engineTrees,
-      debianImages,
-      networkImages,
-      wineTree,
-      windowsNode,
-      realProgramImages,
-    ],
-  ],
-]);
+/** What the use cases need first, because there is no package mirror inside. */
+const DOWNLOADS = [
+  cloudInitTree,
+  speechTree,
+  podmanPackages,
+  engineTrees,
+  debianImages,
+  networkImages,
+  wineTree,
+  windowsNode,
+  realProgramImages,
+];
 
 const argv = process.argv.slice(process.argv[2] === '--' ? 3 : 2);
 if (argv.length === 0) {
   process.stderr.write('usage: node scripts/lab-shell.ts -- COMMAND [ARGUMENT…]\n');
   process.exitCode = 64;
 } else {
-  if (process.getuid?.() === 0)
-    for (const download of argv.flatMap((word) => DOWNLOADS.get(word) ?? [])) await download();
+  const runsUseCases = argv.includes('lan*');
+  if (runsUseCases && process.getuid?.() === 0) for (const download of DOWNLOADS) await download();
   process.exitCode = await runOuterNamespace(argv, spawn);
 }

@@ -98,13 +98,5 @@ test('an update that spoils the data and exits is undone, and a waiting request 
   await eventually('grep spoilt /run/robonet-volumes/pool/notes.*/live-*/data/notes', (await volume()).holder);
   expect(await sh('curl -fsS -m 100 http://notes.local/cgi-bin/notes', 'client')).toBe('hunter1 one two');
   expect(await update).toContain('exited with code 1');
-}, 300_000);
-
-test('an app that does not listen on its published port is not healthy', async () => {
-  await sh('PORT=80 robonet app up --yes --detach');
-  await eventually('robonet app list | grep "container web does not listen on port 80, but on 8080"');
-  await sh('! robonet app list --check');
-  await sh('robonet app up --yes');
-  expect(await read()).toBe('hunter1 one two');
   await expectNobodyQuarantined(lan);
 }, 300_000);

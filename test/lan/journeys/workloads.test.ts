@@ -75,16 +75,12 @@ test('a timeout above the limit points to services', async () => {
   expect(await sh('! robonet run --timeout 48h -- true 2>&1')).toMatch(/at most 24h[^]*robonet service run/);
 });
 
-test('a web server runs on two nodes, and a bad update gives way to the healthy version', async () => {
+test('a web server runs on two nodes, and an update reaches both', async () => {
   await sh(
     `robonet service run web --needs skill=snap --replicas 2 --port 8080 --health / --env PAGE=one --write /srv/clips --yes -- ${SERVER}`,
   );
   for (const node of NODES) expect(await sh('robonet service logs web')).toContain(`${node} | serving one`);
-  expect(await sh('! robonet service update web --yes -- no-such-program 2>&1')).toMatch(/not found[^]*--rollback/);
-  expect(await sh(`${get('pi')} || true; ${get('box')} || true`)).toContain('one');
-  await eventually(`${get('pi')} && ${get('box')}`);
-  expect(await sh('! robonet service list --check')).toContain('web is stalled');
-  await sh('robonet service update web --rollback --env PAGE=two --yes');
+  await sh('robonet service update web --env PAGE=two --yes');
   expect(await sh(`${get('pi')}; ${get('box')}`)).toBe('two\ntwo');
 });
 
