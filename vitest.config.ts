@@ -45,14 +45,11 @@ const journeys = 'test/lan/journeys/*.test.ts';
 const experimental = { viteModuleRunner: false, nodeLoader: false };
 const lan = { experimental, globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
 
-const unitFiles = [
-  '{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts',
-  'test/*.test.ts',
-  'test/sim/**/*.test.ts',
-];
+const unitFiles = ['{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts', 'test/*.test.ts'];
+const simulatorFiles = ['test/sim/**/*.test.ts'];
 const CHANGES_PROCESS = /\bvi\.(?:mock|doMock|stubEnv|stubGlobal|useFakeTimers)\(|process\.chdir\(|process\.env\S+ = /;
 /** These get a process each. The other unit files share processes, so that modules are loaded and optimised once. */
-const isolated = globSync(unitFiles, { cwd: import.meta.dirname }).filter((path) =>
+const isolated = globSync([...unitFiles, ...simulatorFiles], { cwd: import.meta.dirname }).filter((path) =>
   CHANGES_PROCESS.test(readFileSync(new URL(path, import.meta.url), 'utf8')),
 );
 /** A project with its own `exclude` ignores the option `--exclude`, so `scripts/test.ts` sets this. */
@@ -68,11 +65,14 @@ const unit = {
   maxWorkers: availableParallelism() + 2,
 };
 
+/** The simulators run at the lowest priority, so they can wait long for a processor. */
+const BACKGROUND_TIMEOUT_MS = 3 * 3_600_000;
+
 const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 
 const SLOW = [
   /\/test\/(?:sim\/(?:agents\/)?)?[^/]+$|\.long\.test\.ts$/,
-  /\/journeys\/(?:installation|provisioning|workloads)/,
+  /\/journeys\/(?:installation|app-failover|voters|ui|operators)/,
   /\/lan\/(?:plugins|https|services|pools|update|vpn|key-rotation|rolling-upgrade|ingress|apply|app-files|approvals)\./,
 ];
 
@@ -114,6 +114,20 @@ export default defineConfig({
           include: unitFiles,
           exclude: [...isolated, ...skipped],
           isolate: false,
+        },
+      },
+      {
+        test: {
+          ...unit,
+          experimental,
+          name: 'unit-sim',
+          include: simulatorFiles,
+          exclude: [...isolated, ...skipped],
+          isolate: false,
+          maxWorkers: availableParallelism(),
+          sequence: { groupOrder: 2 },
+          testTimeout: BACKGROUND_TIMEOUT_MS,
+          hookTimeout: BACKGROUND_TIMEOUT_MS,
         },
       },
       { test: { ...unit, name: 'unit-isolated', include: isolated, exclude: skipped } },

@@ -1,5 +1,5 @@
 /**
- * The static checks, each a program with arguments: what `npm run check` runs before a commit and `npm test` runs first.
+ * The static checks, each a program with arguments: what `npm run check` runs before a commit, and `npm test` too.
  */
 import { spawn } from 'node:child_process';
 import { delimiter, dirname, join } from 'node:path';
@@ -15,7 +15,12 @@ export interface Check {
 
 /** All static checks, the slowest first. */
 export const checks: readonly Check[] = [
-  { name: 'types', tool: 'typescript/bin/tsc', words: ['-p', 'tsconfig.source.json'], hint: 'types do not fit' },
+  {
+    name: 'types',
+    tool: 'typescript/bin/tsc',
+    words: ['-p', 'tsconfig.source.json', '--singleThreaded'],
+    hint: 'types do not fit',
+  },
   {
     name: 'lint',
     tool: 'oxlint/bin/oxlint',
@@ -31,17 +36,20 @@ export const checks: readonly Check[] = [
   {
     name: 'pure types',
     tool: 'typescript/bin/tsc',
-    words: ['-p', 'tsconfig.pure.json'],
+    words: ['-p', 'tsconfig.pure.json', '--singleThreaded'],
     hint: 'a pure folder uses a clock, a timer, the console or another global of the host; take it as an input or return it as an output',
   },
   {
     name: 'page types',
     tool: 'typescript/bin/tsc',
-    words: ['-p', 'agent/features/interfaces/ui/page'],
+    words: ['-p', 'agent/features/interfaces/ui/page', '--singleThreaded'],
     hint: 'types of the browser code do not fit',
   },
   { name: 'format', tool: 'oxfmt/bin/oxfmt', words: ['--check', '.'], hint: 'run: npm run check -- --fix' },
 ];
+
+/** The type checker and the linter are Go programs. Each further thread resolves the same types again. */
+const GO_RUNTIME = { GOMAXPROCS: '1', GOGC: '300' };
 
 /** How a check ended. */
 export interface CheckResult {
@@ -52,12 +60,13 @@ export interface CheckResult {
 }
 
 /** Run one check under this process's own Node; the tools' own `#!` lines would find the machine's. */
-export async function runCheck(root: string, check: Check): Promise<CheckResult> {
+export async function runCheck(root: string, check: Check, niceness = 0): Promise<CheckResult> {
   const startedAt = performance.now();
   const path = `${dirname(process.execPath)}${delimiter}${process.env['PATH'] ?? ''}`;
-  const child = spawn(process.execPath, [join(root, 'node_modules', check.tool), ...check.words], {
+  const command = [process.execPath, join(root, 'node_modules', check.tool), ...check.words];
+  const child = spawn('nice', ['-n', String(niceness), ...command], {
     cwd: root,
-    env: { ...process.env, PATH: path, FORCE_COLOR: '0' },
+    env: { ...GO_RUNTIME, ...process.env, PATH: path, FORCE_COLOR: '0' },
   });
   const parts: string[] = [];
   child.stdout.setEncoding('utf8').on('data', (text: string) => parts.push(text));
@@ -72,12 +81,16 @@ export async function runCheck(root: string, check: Check): Promise<CheckResult>
 }
 
 /** Run all checks, two at a time, and report each as it ends. */
-export async function runChecks(root: string, write: (text: string) => void): Promise<readonly CheckResult[]> {
+export async function runChecks(
+  root: string,
+  write: (text: string) => void,
+  niceness = 0,
+): Promise<readonly CheckResult[]> {
   const waiting = [...checks];
   const results: CheckResult[] = [];
   const worker = async (): Promise<void> => {
     for (let check = waiting.shift(); check !== undefined; check = waiting.shift()) {
-      const result = await runCheck(root, check);
+      const result = await runCheck(root, check, niceness);
       results.push(result);
       write(`  ${result.ok ? 'passed' : 'FAILED'}  ${check.name} (${result.seconds.toFixed(1)} s)\n`);
       if (!result.ok) write(`${result.output.trimEnd()}\n  ${check.name}: ${check.hint}\n`);

@@ -24,6 +24,19 @@ export function tallyOfReport(report: unknown, exitCode: number): Tally {
   return { passed, failed: isBad ? Math.max(1, failed) : failed, skipped };
 }
 
+export interface FileTime {
+  readonly file: string;
+  readonly ms: number;
+}
+
+/** The time from each file's first test to the end of its last. */
+export function timesOfReport(report: unknown): readonly FileTime[] {
+  return listIn(report, 'testResults').map((file) => ({
+    file: shown(file, 'name'),
+    ms: Number(field(file, 'endTime')) - Number(field(file, 'startTime')),
+  }));
+}
+
 /** How much of a failure's message the recap repeats. */
 const RECAP_LINES = 6;
 const RECAP_WIDTH = 300;

@@ -88,7 +88,7 @@ function selectedSuites(words) {
 /** The stages named by `--only a,b`; all of them without it. */
 export function selectedStages(words) {
   const at = words.findIndex((word) => word === '--only' || word.startsWith('--only='));
-  if (at === -1) return ['check', 'unit', 'fuzz', 'build', 'bin', 'lan'];
+  if (at === -1) return ['check', 'sim', 'unit', 'fuzz', 'build', 'bin', 'lan'];
   const list = words[at].includes('=') ? words[at].slice('--only='.length) : (words[at + 1] ?? '');
   return list.split(',');
 }

@@ -11,7 +11,7 @@ describe('the simulator sees a broken machine', () => {
   });
 
   for (const mutant of MUTANTS) {
-    it(`${mutant.rule}: ${mutant.name}`, { timeout: 600_000 }, async () => {
+    it(`${mutant.rule}: ${mutant.name}`, async () => {
       const broken = await breakRule(mutant, mutant.class);
       const isNoticed = (seed) => broken.run(seed).violations.some(({ checker }) => mutant.checkers.includes(checker));
       expect(SEEDS.find(isNoticed)).toBeDefined();

@@ -16,4 +16,4 @@ test('200 seeds of crashes, partitions, bit rot and garbage collection lose no a
       'OBJECT_DAMAGED',
     ]),
   );
-}, 600_000);
+});
