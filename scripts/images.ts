@@ -3,9 +3,14 @@
  * What takes long is kept: the Debian systems in `~/.cache/robonet/images`, the executables in `dist/`. `--only` takes some.
  */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { type Tally, failuresOfReport, sumOf, tallyLine, tallyOfReport } from '#scripts/quality/tally.ts';
 import { CONTAINER_ARCHITECTURES, containerBase } from '#test/images/container-base.ts';
 import { machineTree } from '#test/lan/lab/base-tree.ts';
 import { prepareAppMesh } from '#test/images/app-mesh.ts';
@@ -25,6 +30,16 @@ const kinds = [
   'debian-12',
   'npm',
 ] as const;
+type Kind = (typeof kinds)[number];
+const BOARD_KINDS = ['arm64', 'bios', 'uefi'] as const;
+const APP_KINDS = ['apps', 'features', 'hotplug'] as const;
+
+/** These test files keep only one processor busy, so two groups run at once. All others have the machine to themselves. */
+const SMALL_TESTS = {
+  cards: ['test/images/bad-card.test.ts', 'test/images/wrong-machine.test.ts'],
+  container: ['test/images/container.test.ts'],
+  debian: ['test/images/debian.test.ts'],
+} as const;
 
 const USAGE = `usage: npm run test:images [-- --only KIND[,KIND…]]
 
@@ -34,72 +49,113 @@ kinds: ${kinds.join(', ')}
 Example: npm run test:images -- --only bios,container
 `;
 
-async function run(what: string, program: string, words: readonly string[]): Promise<void> {
+const failures: string[] = [];
+const tallies: Tally[] = [];
+
+/** Records a failure for the end of the run. Returns whether the step succeeded. */
+async function step(what: string, perform: () => Promise<unknown>): Promise<boolean> {
   const startedAt = performance.now();
   process.stdout.write(`\n== ${what}\n`);
-  const code = await new Promise<number>((settle, reject) => {
-    const child = spawn(program, words, {
-      cwd: root,
-      stdio: ['ignore', 'inherit', 'inherit'],
-      env: { ...process.env, ROBONET_IMAGES: output },
-    });
-    child.on('error', reject);
-    child.on('exit', (exit) => {
-      settle(exit ?? 1);
-    });
-  });
-  process.stdout.write(`== ${what}: ${((performance.now() - startedAt) / 1_000).toFixed(0)} s\n`);
-  if (code !== 0) throw new Error(`${what} failed (${String(code)})`);
+  try {
+    await perform();
+    return true;
+  } catch (error) {
+    process.stdout.write(`FAILED ${what}: ${messageOf(error)}\n`);
+    failures.push(`${what}: ${messageOf(error)}`);
+    return false;
+  } finally {
+    process.stdout.write(`== ${what}: ${((performance.now() - startedAt) / 1_000).toFixed(0)} s\n`);
+  }
+}
+
+async function exitCodeOf(program: string, words: readonly string[]): Promise<number> {
+  const env = { ...process.env, ROBONET_IMAGES: output };
+  const child = spawn(program, words, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'], env });
+  await once(child, 'exit');
+  return child.exitCode ?? 1;
+}
+
+async function run(program: string, words: readonly string[]): Promise<void> {
+  const code = await exitCodeOf(program, words);
+  if (code !== 0) throw new Error(`${basename(program)} exited with ${code}`);
+}
+
+/** Runs the tests of these kinds on a virtual LAN of their own. */
+async function runTests(chosen: readonly Kind[], filters: readonly string[]): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'robonet-images-'));
+  const path = join(folder, 'report.json');
+  const reporters = ['default', 'json', join(root, 'scripts/quality/failure-reporter.ts')];
+  try {
+    const code = await exitCodeOf(process.execPath, [
+      ...['scripts/lab-shell.ts', '--', process.execPath, 'node_modules/vitest/vitest.mjs'],
+      ...['run', '--project', 'images', '-t', chosen.map((kind) => `kind ${kind}`).join('|')],
+      ...reporters.map((name) => `--reporter=${name}`),
+      `--outputFile.json=${path}`,
+      ...filters,
+    ]);
+    const report: unknown = JSON.parse(await readFile(path, 'utf8'));
+    const tally = tallyOfReport(report, code);
+    tallies.push(tally);
+    if (tally.failed > 0) throw new Error([tallyLine(tally), ...failuresOfReport(report)].join('\n'));
+  } finally {
+    await rm(folder, { recursive: true });
+  }
 }
 
 /** What systemd does at its start, for machines without one: the kernel is told of the emulators that are installed. */
 async function tellKernelOfEmulators(): Promise<void> {
   const registered = '/proc/sys/fs/binfmt_misc';
-  if (!existsSync(join(registered, 'status')))
-    await run('emulators', 'mount', ['-t', 'binfmt_misc', 'binfmt_misc', registered]);
-  if (!existsSync(join(registered, 'qemu-aarch64')))
-    await run('emulators', '/lib/systemd/systemd-binfmt', ['qemu-aarch64.conf']);
+  if (!existsSync(join(registered, 'status'))) await run('mount', ['-t', 'binfmt_misc', 'binfmt_misc', registered]);
+  if (!existsSync(join(registered, 'qemu-aarch64'))) await run('/lib/systemd/systemd-binfmt', ['qemu-aarch64.conf']);
+}
+
+async function buildImage(recipe: string): Promise<void> {
+  const provision = join(root, 'dist', `provision-linux-${process.arch}`);
+  const isBuilt = await step(`image ${recipe}`, () => run(provision, ['image', recipe, '--no-pack', '--out', output]));
+  // Its tests must not start an earlier or unfinished image.
+  if (!isBuilt) await rm(join(output, `robonet-${recipe}.img`), { force: true });
+}
+
+async function runSteps(chosen: readonly Kind[]): Promise<void> {
+  const wants = (...some: readonly Kind[]): boolean => some.some((kind) => chosen.includes(kind));
+  const withImages = async (): Promise<void> => {
+    if (wants('arm64')) await buildImage('raspberry-pi');
+    if (wants(...BOARD_KINDS, 'phone')) await buildImage('mini-pc');
+    if (wants(...BOARD_KINDS)) await step('bad cards', () => runTests(chosen, SMALL_TESTS.cards));
+  };
+  const withoutImages = async (): Promise<void> => {
+    if (wants('container'))
+      await step('container', async () => {
+        for (const [architecture] of CONTAINER_ARCHITECTURES) await containerBase(architecture);
+        await runTests(chosen, SMALL_TESTS.container);
+      });
+    if (wants('debian')) await step('debian', () => machineTree().then(() => runTests(chosen, SMALL_TESTS.debian)));
+    if (wants(...APP_KINDS)) await step('system of the app machine', prepareAppMesh);
+  };
+
+  if (process.arch === 'x64') await step('emulators', tellKernelOfEmulators);
+  if (!(await step('executables', () => run(process.execPath, ['scripts/build.ts'])))) return;
+  for (const stage of ['debian-12', 'npm'] as const)
+    if (wants(stage)) await step(`stage ${stage}`, () => run(process.execPath, ['scripts/test.ts', '--only', stage]));
+  await Promise.all([withImages(), withoutImages()]);
+  const others = Object.values(SMALL_TESTS).flatMap((files) => files.map((file) => `--exclude=${file}`));
+  if (wants(...BOARD_KINDS, 'phone', ...APP_KINDS)) await step('machines', () => runTests(chosen, others));
 }
 
 async function main(): Promise<void> {
   const { values } = parseArgs({ options: { only: { type: 'string' }, help: { type: 'boolean', short: 'h' } } });
   if (values.help === true) return void process.stdout.write(USAGE);
-  const chosen = kinds.filter((kind) => values.only === undefined || values.only.split(',').includes(kind));
-  if (chosen.length === 0) throw new Error(`--only takes some of ${kinds.join(', ')}`);
-  if (process.arch === 'x64') await tellKernelOfEmulators();
-  await run('executables', process.execPath, [join(root, 'scripts/build.ts')]);
-  const stages = chosen.filter((kind) => kind === 'debian-12' || kind === 'npm').join(',');
-  if (stages !== '') await run(stages, process.execPath, [join(root, 'scripts/test.ts'), '--only', stages]);
-  const provision = join(root, 'dist', `provision-linux-${process.arch}`);
-  const recipes = [
-    ...(chosen.includes('arm64') ? ['raspberry-pi'] : []),
-    ...(chosen.some((kind) => ['arm64', 'bios', 'uefi', 'phone'].includes(kind)) ? ['mini-pc'] : []),
-  ];
-  for (const recipe of recipes)
-    await run(`image ${recipe}`, provision, ['image', recipe, '--no-pack', '--out', output]);
-  if (chosen.includes('container'))
-    for (const [architecture] of CONTAINER_ARCHITECTURES) await containerBase(architecture);
-  if (chosen.includes('debian')) await machineTree();
-  if (chosen.some((kind) => ['apps', 'features', 'hotplug'].includes(kind))) await prepareAppMesh();
-  const lab = [
-    join(root, 'scripts/lab-shell.ts'),
-    '--',
-    process.execPath,
-    join(root, 'node_modules/vitest/vitest.mjs'),
-  ];
-  await run('starting them', process.execPath, [
-    ...lab,
-    'run',
-    '--project',
-    'images',
-    '-t',
-    chosen.map((kind) => `kind ${kind}`).join('|'),
-  ]);
+  const asked = new Set(values.only?.split(',') ?? kinds);
+  const chosen = kinds.filter((kind) => asked.has(kind));
+  if (chosen.length < asked.size) throw new Error(`--only takes some of ${kinds.join(', ')}`);
+  await runSteps(chosen);
+  if (tallies.length > 0) process.stdout.write(`\ntest/images: ${tallyLine(sumOf(tallies))}\n`);
+  if (failures.length > 0) throw new Error(`these steps failed:\n\n${failures.join('\n\n')}`);
 }
 
 try {
   await main();
 } catch (error) {
-  process.stderr.write(`test:images: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`test:images: ${messageOf(error)}\n`);
   process.exitCode = 1;
 }
