@@ -44,11 +44,11 @@ export class RecordedApp {
     this.#nodes = nodes;
   }
 
-  async start(founder: Host, name = 'notes'): Promise<void> {
+  async start(founder: Host, name = 'notes', compose = COMPOSE): Promise<void> {
     const image = await tinyImage({ name: 'localhost/tiny:1', text: 'tiny', applets: ['sync'] });
     await shellOn(founder, 'robonet image push -', image);
     await shellOn(founder, 'install -D <(cat) /root/notes/site/cgi-bin/notes', SCRIPT);
-    await shellOn(founder, `cd /root/notes; cat >compose.yaml; robonet app up --name ${name} --yes`, COMPOSE);
+    await shellOn(founder, `cd /root/notes; cat >compose.yaml; robonet app up --name ${name} --yes`, compose);
     const addresses = this.#nodes.map(({ address }) => address).join(' ');
     await shellOn(
       this.#client,
