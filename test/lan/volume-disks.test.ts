@@ -80,7 +80,7 @@ test('a scheduled backup holds the volume, copies only changes, and restores it 
   );
   await sh(`echo three >${DATA}/note`, holder);
   expect(await sh('robonet store backup /srv/usb/backup')).toMatch(
-    /1 volume \(12.*; ([\d.]+ KiB|[1-8](\.\d+)? MiB) copied/,
+    /1 volume \(1 GiB\); ([\d.]+ KiB|[1-8](\.\d+)? MiB) copied/,
   );
   expect(await sh('robonet store backups /srv/usb/backup')).toMatch(/^2 .* complete +db\/data$/m);
   expect(await sh('robonet store restore --from /srv/usb/backup 2>&1')).toContain(
