@@ -69,8 +69,12 @@ const interrupt = async (): Promise<Figures> => {
     'head -c 1M /dev/urandom | tee small/file | robonet store put - file >/dev/null; robonet volume import small/data small >/dev/null';
   const backup = `robonet store backup ${target}`;
   const kept: { readonly at: string; readonly hash: string }[] = [];
+  let runMs = 0;
   const complete = async (): Promise<void> => {
-    await sh(laptop, `${change}; ${backup}`);
+    await sh(laptop, change);
+    const startedAt = performance.now();
+    await sh(laptop, backup);
+    runMs = performance.now() - startedAt;
     kept.push({ at: new Date().toISOString(), hash: await sh(laptop, 'sha256sum <small/file') });
   };
   await sh(laptop, `mkdir small; ssh-keyscan ${nas.address} >>.ssh/known_hosts 2>/dev/null`);
@@ -86,7 +90,7 @@ const interrupt = async (): Promise<Figures> => {
       `setsid ${backup} --keep 1000 --bandwidth 4M >log 2>&1 & echo $! >pid; wait $! 2>/dev/null && echo 0 || echo $?`,
     );
     await Promise.race([once(watcher, 'change'), running]).finally(() => watcher.close());
-    await sleep(Math.random() * 500);
+    await Promise.race([sleep(Math.random() * runMs), running]);
     await sh(laptop, 'kill -KILL -- -$(cat pid) || true');
     const code = await running;
     if (code.endsWith('137')) runs += 1;

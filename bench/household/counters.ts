@@ -5,9 +5,9 @@ import { runChecked } from '#test/lan/lab/command.ts';
 import { persistentJournal } from '#test/lan/lab/host/alterations.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 
-/** Holds the volumes. */
+/** Holds the volumes and the engine's storage. */
 export const DATA_DISK = '/mnt/disk';
-/** Holds the agent's state, the engine's storage and the journal. */
+/** Holds the agent's state and the journal. */
 const SYSTEM_DISK = '/mnt/system';
 const TICKS_PER_SECOND = 100;
 const SECTOR_BYTES = 512;
@@ -31,15 +31,14 @@ export async function addDisks(root: string): Promise<void> {
     await runChecked(['mkfs.ext4', '-q', '-E', 'lazy_itable_init=0,lazy_journal_init=0', image, '8G']);
     await runChecked(['mount', '-o', 'loop,noatime', image, join(root, disk)]);
   }
-  // The lab mounts the engines' storage from beside the host's root.
-  for (const engine of ['containers', 'docker']) {
-    await mkdir(join(system, engine));
-    await symlink(join(system, engine), join(dirname(root), engine));
+  // The lab mounts the engines' storage from beside the host's root. `store disk` moves Podman's to the data disk.
+  for (const [engine, disk] of Object.entries({ containers: SYSTEM_DISK, docker: DATA_DISK })) {
+    await mkdir(join(root, disk, engine));
+    await symlink(join(root, disk, engine), join(dirname(root), engine));
   }
   await bind(join(system, 'state'), join(root, 'var/lib/robonet'));
   await persistentJournal(root);
   await bind(join(system, 'journal'), join(root, 'var/log/journal'));
-  await bind(join(root, DATA_DISK, 'docker'), join(system, 'docker/volumes'));
 }
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

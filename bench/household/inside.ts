@@ -70,7 +70,7 @@ async function reportUsage(home: Household, prefix = ''): ReturnType<Household['
   home.report(`${prefix}CPU of all hosts, % of a core`, usage.cpuPercent);
   home.report(`${prefix}memory of a host, MiB`, usage.memoryMib);
   home.report(`${prefix}GB a day to a host's data disk`, usage.dataGbPerDay);
-  home.report(`${prefix}GB a day with state, engine and journal`, usage.allGbPerDay);
+  home.report(`${prefix}GB a day with state and journal`, usage.allGbPerDay);
   return usage;
 }
 

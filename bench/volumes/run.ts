@@ -22,8 +22,8 @@ import { readOutcomes } from './outcomes.ts';
 const FAULTS = 100;
 /** Each has its own mesh. They run at the same time, because a fault is mostly waiting. */
 const SERVICES = ['pg', 'lite'];
-/** btrfs tells the disk about freed blocks two minutes later. */
-const SETTLING_SECONDS = 180;
+/** A standby applies its log within two minutes, and btrfs tells the disk about freed blocks two minutes later. */
+const SETTLING_SECONDS = 300;
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 const spread = (values: readonly number[]): string =>
