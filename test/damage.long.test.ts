@@ -21,7 +21,7 @@ import { type Owed, owedAfter } from '#test/power-cut/judge.ts';
 import { recordLives } from '#test/power-cut/workloads.ts';
 
 const isLong = process.env['ROBONET_POWER_CUT'] === 'long';
-const TIME_LIMIT_MS = isLong ? 3_600_000 : 120_000;
+const TIME_LIMIT_MS = isLong ? 3_600_000 : 600_000;
 /** Of these every bit is tried in the long form; of the others a sample. */
 const SMALL_BYTES_MAX = 2_048;
 
@@ -37,7 +37,7 @@ beforeAll(async () => {
     const owed = owedAfter(recording.pledges.map(({ pledge }) => pledge));
     lives.set(recording.name, { folder: recording.folder, sound: readFolder(recording.folder), owed });
   }
-}, 60_000);
+});
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });

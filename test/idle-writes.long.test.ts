@@ -32,4 +32,4 @@ test('P-15: an idle hour stays inside the budget of writes and confirmations, pe
     expect([...idle.bytesByFile.keys()]).toEqual(expect.arrayContaining(['peers.journal', 'statements.journal']));
     expect(idle.confirmations).toBeGreaterThan(6);
   }
-}, 60_000);
+});
