@@ -371,7 +371,7 @@ describe.each([
     await useDevice(admin, 'approvals');
     await shows('ben');
     await inspect('approvals');
-    await click(/^Approve/);
+    await click(/^Approve the request from /);
     await click('Approve', dialog());
     await reports('approved');
     await serves('1', 'photos.local');

@@ -239,6 +239,8 @@ export interface Notice<Button = Action> {
   readonly details?: readonly string[];
   readonly link?: LabelledLink | undefined;
   readonly actions?: readonly Button[];
+  /** What its buttons act on, for a screen reader. */
+  readonly subject?: string;
 }
 
 export interface Notices<Button = Action> {

@@ -123,7 +123,7 @@ test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the 
 
   await go('Approvals');
   const before = await signed();
-  await page.getByRole('button', { name: /^Approve$/ }).click();
+  await page.getByRole('button', { name: /^Approve the request from .+: ./ }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
   await asking;
   expect(await signed()).toBe(before + 1);

@@ -26,7 +26,7 @@ export function Buttons({
   subject,
 }: {
   buttons: readonly Button[] | undefined;
-  subject?: string;
+  subject?: string | undefined;
 }): JSX.Element {
   const { press } = useContext(Controls);
   return (

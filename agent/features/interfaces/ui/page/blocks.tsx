@@ -158,7 +158,7 @@ function Notices({ notices }: { notices: readonly Notice<Button>[] }): JSX.Eleme
       )}
       <Folded lines={notice.details} />
       {notice.link && <LinkButton link={notice.link} />}
-      <Buttons buttons={notice.actions} />
+      <Buttons buttons={notice.actions} subject={notice.subject} />
     </NoticeView>
   ));
   return (

@@ -101,6 +101,7 @@ function requestNotice(view: CommandView, isOwn: boolean, expiry: string): Notic
   return {
     tone: isOpen ? 'warning' : 'active',
     text: `Request from ${requesterText(view)}`,
+    subject: `the request from ${requesterText(view)}: ${main[0] ?? what}`,
     next: isOpen ? `It needs an admin's approval by ${expiry}.` : progress,
     consequences: main.map((text) => ({ text, next: '' })),
     details: [
