@@ -302,6 +302,13 @@ function samples({ replicas }: NodeReport): readonly Sample[] {
       labels: { service },
     },
     {
+      name: 'robonet_service_failing',
+      help: 'Whether the replica on this node is failing. One that is starting or stopping is not.',
+      type: 'gauge',
+      value: Number(state === 'failing'),
+      labels: { service },
+    },
+    {
       name: 'robonet_service_restarts_total',
       help: 'Restarts of the replica on this node.',
       type: 'counter',

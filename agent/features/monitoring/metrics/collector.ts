@@ -65,7 +65,7 @@ const fullestOf = ({ filesystems }: Snapshot): Filesystem | undefined =>
 
 function failedServices({ failedUnits, samples }: Snapshot): readonly string[] {
   const replicas = samples
-    .filter(({ name, value }) => name === 'robonet_service_healthy' && value === 0)
+    .filter(({ name, value }) => name === 'robonet_service_failing' && value === 1)
     .map(({ labels }) => labels?.['service'] ?? '');
   return [...failedUnits.filter((unit) => !unit.startsWith('robonet-')), ...replicas];
 }

@@ -47,6 +47,16 @@ export const scenarios: Record<string, Scenario> = {
     }
   },
 
+  async 'an app counts as a failed service only after its start period'(world) {
+    await Owner.setUp(world, 1, 0);
+    const healthcheck = { ...CONTAINER.healthcheck, start_period: '40s' };
+    await up(world, { healthcheck, environment: { BUSY: '1' } }, {}, '--yes --detach');
+    await sleep(30_000);
+    assert.match(await world.must('top --once --json'), /"failed_services":0/);
+    await sleep(100_000);
+    assert.match(await world.must('top --once --json'), /"failed_services":1/);
+  },
+
   async 'the name works while a side container fails, and not while its own does'(world) {
     await Owner.setUp(world, 1, 0);
     await up(world, {}, { helper: CONTAINER });
