@@ -7,7 +7,7 @@ import type { PendingBoard } from '#agent/features/cluster/discovery/public/pend
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { ownProblems } from '#agent/features/cluster/status/health/problems.ts';
 import { verdictOf } from '#agent/features/cluster/status/health/verdict.ts';
-import { raftOf, SANDBOX } from '#agent/features/cluster/status/self-report.ts';
+import { raftOf, sandboxOf } from '#agent/features/cluster/status/self-report.ts';
 import type { DrainView } from '#agent/features/work/tasks/contract.ts';
 import type { ApiHandlers, ApiMethod } from '#agent/platform/contract/contract.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
@@ -116,7 +116,7 @@ const calls: (readonly [ApiMethod, unknown])[] = [];
 const answer = (): StatusAnswer => ({
   ...view,
   raft: raftOf(view),
-  sandbox: SANDBOX,
+  sandbox: sandboxOf({ kind: 'systemd', hasMemoryController: true }),
   agent: {
     version: '1',
     build: 'b',

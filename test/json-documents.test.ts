@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { verdictOf } from '#agent/features/cluster/status/health/verdict.ts';
-import { raftOf, SANDBOX } from '#agent/features/cluster/status/self-report.ts';
+import { raftOf, sandboxOf } from '#agent/features/cluster/status/self-report.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { Invitation, InvitationShown, NodeView, Ordered } from '#mesh/node/state/views.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
@@ -65,7 +65,7 @@ function statusDocument(node: WorldNode): string {
     type: 'status',
     ...status,
     raft: raftOf(status),
-    sandbox: SANDBOX,
+    sandbox: sandboxOf({ kind: 'systemd', hasMemoryController: true }),
     agent,
     pending: [],
     ...verdictOf(status, new Map(), 0),

@@ -88,6 +88,10 @@ export class WorkloadRegistry implements Workloads {
     };
   }
 
+  pluginSandbox(): ReturnType<Workloads['pluginSandbox']> {
+    return this.#manager.pluginSandbox();
+  }
+
   refusal(): string | null {
     const missing = this.#manager.missingSandbox();
     if (missing !== null) return `it has no sandbox: ${missing}`;

@@ -4,6 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
 import type { MachineFolders, Port } from '../machine/machine.ts';
+import { type Mechanism, type MissingMechanism, strictMechanism } from '../sandbox/strict/mechanism.ts';
 import { type Confinement, confinementHere } from '../sandbox/this-machine.ts';
 import type { ContainerDriver } from './container-driver.ts';
 import type { ContainerEngine } from './containers.ts';
@@ -26,6 +27,7 @@ const CHANGE_MS = 15 * MINUTE;
 export interface ServiceManager extends Services, ContainerEngine {
   /** Why this machine cannot confine a process, or null. */
   missingSandbox(): string | null;
+  pluginSandbox(): Mechanism | MissingMechanism;
   /** Podman keeps its images in this folder until the next boot; with null, in its own. Cheap if it does already. */
   useStorage(folder: string | null): Promise<void>;
 }
@@ -77,6 +79,7 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
     changes.run(name, () => (drivers.hasContainers(name) ? drivers.containers().then(work) : stop(name)));
   return {
     hasSystemd,
+    pluginSandbox: () => strictMechanism(drivers.confinement()),
     missingSandbox: () => {
       const here = drivers.confinement();
       return here.kind === 'none' ? here.why : null;

@@ -1,4 +1,5 @@
 /** `platform.workloads`: starts what this node runs for the mesh, and lists it (docs/internals/workloads.md). */
+import type { Mechanism, MissingMechanism } from '../sandbox/strict/mechanism.ts';
 import type { ContainerEngine, ContainerGroup, ContainerStatus, Peer } from './containers.ts';
 import type { Principal } from '../contract/principal.ts';
 import type { Spawned } from '../sandbox/execution.ts';
@@ -170,6 +171,8 @@ export interface Holding {
 export interface Workloads {
   /** Why this node runs no work for others, or null. */
   refusal(): string | null;
+  /** What confines a plugin on this machine, or why nothing can. */
+  pluginSandbox(): Mechanism | MissingMechanism;
   /** Resolves once nothing runs that an earlier agent left. Rejects if this machine has no sandbox. */
   launcher(): Promise<Launch>;
   /** The same for the strict sandbox. `directory` is for the sandbox's own files. */

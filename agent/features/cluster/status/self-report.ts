@@ -1,10 +1,13 @@
 /** This node's role in consensus, and the sandboxes that it offers. Pure. */
+import type { Mechanism, MissingMechanism } from '#agent/platform/sandbox/strict/mechanism.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { RaftView, SandboxView } from './public/agent-views.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 
-/** This release runs no plugins, and says so rather than leave the question open. */
-export const SANDBOX: SandboxView = { available: false, walls: [], reason: 'this release runs no plugins' };
+export function sandboxOf(mechanism: Mechanism | MissingMechanism): SandboxView {
+  if (mechanism.kind === 'none') return { available: false, walls: [], reason: mechanism.why };
+  return { available: true, walls: [mechanism.kind], reason: null };
+}
 
 /** Null for a node that belongs to no mesh. */
 export function raftOf(

@@ -20,7 +20,7 @@ import type { HealthInterface } from './contract.ts';
 import type { Verdict } from './public/verdict.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { recordRun } from './run-record.ts';
-import { raftOf, SANDBOX } from './self-report.ts';
+import { raftOf, sandboxOf } from './self-report.ts';
 import { type Findings, locateProblems, verdictOf } from './health/verdict.ts';
 
 /** Answers this recent serve several views at once. */
@@ -105,7 +105,7 @@ export function start(platform: Platform): Service<'status'> {
     return {
       ...status,
       raft: raftOf(status, { wall: systemClock.wall(), leftMs: node.leaseMs() }),
-      sandbox: SANDBOX,
+      sandbox: sandboxOf(platform.workloads.pluginSandbox()),
       ...(await federatedField(node.federation)),
       agent: {
         version: buildIdentity.version,

@@ -16,8 +16,7 @@ export interface MissingMechanism {
   readonly next: string;
 }
 
-export function strictMechanism(): Mechanism | MissingMechanism {
-  const here = confinementHere();
+export function strictMechanism(here = confinementHere()): Mechanism | MissingMechanism {
   if (here.kind === 'none')
     return {
       ...here,

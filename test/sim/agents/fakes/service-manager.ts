@@ -53,6 +53,7 @@ export class FakeServiceManager<Running extends Program> {
     return {
       hasSystemd: () => true,
       missingSandbox: () => null,
+      pluginSandbox: () => ({ kind: 'systemd', hasMemoryController: true }),
       homeOf: (name) => `${HOMES}/${name}`,
       isSystemStopping: () => call('isSystemStopping', 5, () => this.isSystemStopping),
       start: (workload) => call('start', 100, () => this.#start(workload)),

@@ -8,10 +8,10 @@ export interface RaftView {
   readonly lease: number | null;
 }
 
-/** Walls between a plugin and this machine. */
+/** The sandbox for plugins. */
 export interface SandboxView {
   readonly available: boolean;
-  /** Names of the walls that work here. */
+  /** The mechanism, such as `systemd`. */
   readonly walls: readonly string[];
   /** Why there is none; null where there is one. */
   readonly reason: string | null;
