@@ -1,5 +1,8 @@
 /** `robonet identity`: shows, rotates and recovers this node's identity, and manages its next key. */
-import { localClient } from '#agent/cli/connection.ts';
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { AgentClient } from '#agent/api/client.ts';
+import { localClient, socketPath } from '#agent/cli/connection.ts';
 import { closedWords } from '#agent/cli/node-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -16,8 +19,17 @@ import { readSecretText, writeSecretFile } from './secret-file.ts';
 /** A rotation announces the new key and starts a new incarnation, which takes a few writes. */
 const ROTATE_MS_MAX = 30_000;
 
+/** The socket's folder outlasts a stopped agent, so a computer without it is most likely an operator's laptop. */
+function nodeClient(invocation: Invocation): AgentClient {
+  const client = localClient(invocation);
+  if (existsSync(dirname(socketPath(invocation)))) return client;
+  throw new Fault('RN-AGENT-001', 'only a node has an identity, and the agent is not running on this computer', {
+    next: "Run this on the node, with its agent started. On a laptop, `robonet node NAME` shows a node's fingerprint, and `robonet operator key` your own key.",
+  });
+}
+
 export async function showIdentity(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const identity = await localClient(invocation).call('identity', {}, { signal });
+  const identity = await nodeClient(invocation).call('identity', {}, { signal });
   output.document('identity', identity);
   output.line(
     ...renderPairs([
@@ -51,7 +63,7 @@ function nextKeyWords({ nextKey }: IdentityView, { palette }: Output): string {
 export async function rotateIdentity(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const given = givenKey(invocation);
   const dryRun = invocation.flag('dryRun');
-  const client = localClient(invocation);
+  const client = nodeClient(invocation);
   const request = { nextKey: given?.text ?? null, recovery: false, document: null, dryRun };
   const done = await client.call('rotate', request, { signal: context.signal, timeoutMs: ROTATE_MS_MAX });
   if (dryRun)
@@ -70,7 +82,7 @@ export async function rotateIdentity(invocation: Invocation, context: VerbContex
 export async function recoverIdentity(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const given = givenKey(invocation);
   if (given === null) throw new Fault('RN-CLI-001', 'a recovery needs the next key: --next-key FILE');
-  const client = localClient(invocation);
+  const client = nodeClient(invocation);
   const own = await client.call('identity', {}, { signal: context.signal });
   const document = documentFor(invocation, given, own.aid);
   const dryRun = invocation.flag('dryRun');
@@ -166,7 +178,7 @@ export async function exportNextKey(invocation: Invocation, context: VerbContext
       context,
       `write the next key to ${toPipe ? 'standard output' : file}${keep ? '' : ', and delete the copy on this device'}`,
     );
-  const client = localClient(invocation);
+  const client = nodeClient(invocation);
   const document = await client.call('export-next-key', {}, { signal });
   const { nextKey: where } = await client.call('identity', {}, { signal });
   if (toPipe) {
@@ -216,14 +228,14 @@ export async function forgetNextKey(invocation: Invocation, context: VerbContext
   const how = invocation.flag('escrowed') ? 'escrowed' : 'exported';
   const place = invocation.text('place') ?? 'location not recorded';
   if (invocation.flag('dryRun')) return sayWould(context, 'delete the copy of the next key on this device');
-  await localClient(invocation).call('forget-next-key', { digest, how, place }, { signal: context.signal });
+  await nodeClient(invocation).call('forget-next-key', { digest, how, place }, { signal: context.signal });
   context.output.document('next-key', { digest, how, place });
   context.output.line(`The next key is no longer on this device: ${how} (${printable(place)}).`);
   return undefined;
 }
 
 export async function printDocument(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const document = await localClient(invocation).call(
+  const document = await nodeClient(invocation).call(
     'identity-document',
     { node: invocation.argument(0) ?? null },
     { signal },
