@@ -31,7 +31,8 @@ test('--help fits a terminal of 80 by 24, and names every topic', async () => {
   expect(code).toBe(0);
   expect(lines.length).toBeLessThanOrEqual(24);
   expect(lines.filter((line) => line.length > 80)).toEqual([]);
-  for (const { name } of helpTopics) expect(out).toContain(`\n  ${name} `);
+  expect(lines.filter((line) => line.startsWith('  robonet '))).toHaveLength(20);
+  for (const { name } of helpTopics) expect(lines.at(-1)).toContain(`|${name}`);
   expect((await robonet('help')).out).toBe(out);
   expect(await robonet()).toEqual({ code: 64, out: '', err: out });
 });
@@ -59,6 +60,17 @@ test('every command shows its own help', async () => {
       });
 });
 
+test('help lists the backup commands only under backup', async () => {
+  expect((await robonet('store', '--help')).out).not.toMatch(/^ {2}(backups?|drill|recovery-key) /m);
+});
+
+test('identity show on a computer without an agent names the commands that work there', async () => {
+  const { code, err } = await robonet('identity', 'show', '--socket', '/nonexistent/agent.sock');
+  expect(code).toBe(69);
+  expect(err).toContain('robonet operator key');
+  expect(err).not.toContain('robonet init');
+});
+
 test('no command hides a topic', () => {
   expect(
     commands
@@ -79,6 +91,8 @@ test('help takes a command or a subcommand, and corrects a misspelling', async (
 test.each([
   ['nosuchcommand --help', "unknown command 'nosuchcommand'"],
   ['--context home statsu -h', 'did you mean status?'],
+  ['restore wiki', 'did you mean volume restore or backup restore or node restore?'],
+  ['backups', 'did you mean backup?'],
   ['kv putt --help', 'did you mean put?'],
   ['help kv putt', "unknown command 'putt'"],
   ['security --help', 'did you mean help security?'],

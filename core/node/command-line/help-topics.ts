@@ -3,8 +3,6 @@ import { Fault } from '#core/errors/fault.ts';
 import type { HelpTopic, ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 
-const COLUMNS = 80;
-
 /** The topic that lists every command, the global options and the exit codes. */
 export const ALL_TOPICS = 'all';
 
@@ -16,19 +14,13 @@ export function helpRows(rows: readonly (readonly [string, string])[]): readonly
 
 /** What `--help` prints. Its size does not depend on the number of commands. */
 export function overview(spec: ProgramSpec, topics: readonly HelpTopic[]): string {
-  const room = COLUMNS - Math.max(...topics.map(({ name }) => name.length)) - '    '.length;
+  const names = [ALL_TOPICS, ...topics.map(({ name }) => name)];
   return page([
     spec.summary,
     `Usage: ${spec.name} COMMAND [options]; add --help for its options and examples`,
-    '',
-    'Everyday commands:',
     ...helpRows(spec.everyday ?? []),
     '',
-    `More commands (${spec.name} help TOPIC):`,
-    ...helpRows([
-      ...topics.map((topic) => [topic.name, namesWithin(commandsOf(spec, topic), room)] as const),
-      [ALL_TOPICS, 'every command, the global options and the exit codes'],
-    ]),
+    `More: ${spec.name} help ${names.join('|')}`,
   ]);
 }
 
@@ -67,15 +59,6 @@ function commandsOf(spec: ProgramSpec, { heading }: HelpTopic): readonly VerbSpe
 
 function visible(verbs: readonly VerbSpec[] = []): readonly VerbSpec[] {
   return verbs.filter(({ hidden }) => hidden !== true);
-}
-
-/** As many names as fit in `columns`, followed by "..." if some are left out. */
-function namesWithin(verbs: readonly VerbSpec[], columns: number): string {
-  const names = verbs.map(({ name }) => name);
-  let text = names.join(', ');
-  for (let count = names.length - 1; text.length > columns && count > 0; count -= 1)
-    text = `${names.slice(0, count).join(', ')}, ...`;
-  return text;
 }
 
 function page(lines: readonly string[]): string {

@@ -17,12 +17,11 @@ export function usageFault(error: unknown, spec: ProgramSpec, argv: readonly str
   const [sentence = stop.message, own] = stop.message.replace(/^error: (command-argument value )?/, '').split('\n');
   // Completion has a parser of its own, below the program's name.
   const path = argv[0] === 'completion' ? `${pathOf(command)} completion` : pathOf(command);
-  const topic =
-    command.parent === null && stop.code === 'commander.unknownCommand'
-      ? spec.topics?.find(({ name }) => name === command.args[0])
-      : undefined;
+  const unknown = command.parent === null && stop.code === 'commander.unknownCommand' ? command.args[0] : undefined;
+  const topic = spec.topics?.find(({ name }) => name === unknown);
   const suggestion =
     (topic && `help ${topic.name}`) ??
+    everydayWith(spec, unknown) ??
     suggestionFor(stop.code, sentence, command, argv) ??
     /\(Did you mean (?:one of )?([^?]+)\?\)/.exec(own ?? '')?.[1];
   const isForOthers = stop.code === 'commander.unknownOption' && takesForeign(verbAt(spec, command));
@@ -70,9 +69,18 @@ function suggestionFor(code: string, sentence: string, command: Command, argv: r
     .find((verb) => verb !== undefined);
 }
 
+/** Suggests `app rollback` for `rollback`, however many other commands have such a subcommand. */
+function everydayWith({ everyday = [] }: ProgramSpec, word: string | undefined): string | undefined {
+  const matches = everyday.flatMap(([line]) => {
+    const [, group = '', subcommand = ''] = line.split(' ');
+    return subcommand !== '' && subcommand === word ? `${group} ${subcommand}` : [];
+  });
+  return matches.length === 0 ? undefined : matches.join(' or ');
+}
+
 /** Suggests `node drain` for `drain`, if at most two commands have such a subcommand. */
 function verbInside({ commands }: Command, word: string): string | undefined {
-  const groups = commands.filter((group) => group.commands.some((verb) => verb.name() === word));
+  const groups = commands.filter((group) => knownWords(group).verbs.includes(word));
   return groups.length === 0 || groups.length > 2
     ? undefined
     : groups.map((group) => `${group.name()} ${word}`).join(' or ');

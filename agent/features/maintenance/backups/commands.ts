@@ -162,8 +162,8 @@ const recoveryKey: VerbSpec = {
 
 const storeKey: VerbSpec = {
   name: 'key',
-  summary: 'print the recovery key',
-  description: 'It decrypts the store and its backups. Keep it away from the nodes and from the backup.',
+  summary: 'print or import the key that encrypts the store',
+  description: 'Keep it away from the nodes and from the backup. For the recovery key, see `robonet backup key`.',
   options: [{ flags: '--import <file>', text: 'give the key to this node, after all nodes that had it were lost' }],
   examples: [['robonet store key', 'print it, to save it in a password manager']],
   exits: [agentSilent],

@@ -90,7 +90,7 @@ export const errors = defineErrors({
     title: 'the backup or recovery key cannot be used',
     why: 'A backup is encrypted with the key of the store that it was made from.',
     ...NOTHING_CHANGED,
-    next: 'Pass the folder that `robonet backup run` wrote, and the key that `robonet store key` printed on that mesh.',
+    next: 'Pass the folder that `robonet backup run` wrote, and the recovery key of that mesh.',
     retry: 'never',
     exit: EXIT.badInput,
   },
