@@ -88,7 +88,9 @@ export async function prepare(setup: Setup): Promise<Restoration> {
   const chosen = await chooseGeneration(folder, number, request.asOf);
   const asOf = attempt?.stateTime ?? (request.generation === undefined ? request.asOf : (chosen.generation.time ?? 0));
   const { app, secret } = request;
-  const saved = isOfFiles(invocation) ? undefined : await chooseState(folder, app, asOf, failed, secret);
+  // The confirmed summary has what its choice passed over. An attempt only looks that generation up by its date.
+  const passedOver = attempt?.stateTime === undefined ? failed : [];
+  const saved = isOfFiles(invocation) ? undefined : await chooseState(folder, app, asOf, passedOver, secret);
   if (attempt !== undefined && saved?.time !== attempt.stateTime)
     throw new Fault(errors['RN-OBJECT-008'], 'the generation that was confirmed is gone', { next: 'Restore again.' });
   if (!isOfFiles(invocation) && saved === undefined) {

@@ -16,6 +16,16 @@ export async function readManifest(folder: BackupFolder, entries: readonly Entry
   return manifestSchema.parse(await json(contentOf(folder, entries)));
 }
 
+/** The first generation's date alone does not tell, because a clock may have been ahead. */
+async function beganAfter(folder: BackupFolder, time: number): Promise<boolean> {
+  for (const number of new Set([1, ...(await folder.numbers())])) {
+    const { generation } = await folder.readGeneration(number);
+    if (generation === undefined && number > 1) continue;
+    if ((generation?.time ?? 0) <= time) return false;
+  }
+  return true;
+}
+
 export class SavedState {
   readonly manifest: Manifest;
   /** When the run began that last found a change. */
@@ -38,8 +48,7 @@ export class SavedState {
   ): Promise<SavedState | undefined> {
     const folder = backup.mesh();
     if ((await folder.numbers()).length + (await folder.vanished()).length === 0) return undefined;
-    const first = asOf === undefined ? undefined : (await folder.readGeneration(1)).generation;
-    if ((first?.time ?? 0) > (asOf ?? Infinity)) return undefined;
+    if (asOf !== undefined && (await beganAfter(folder, asOf))) return undefined;
     for (let until = asOf; ;) {
       const { generation, skipped } = await chooseGeneration(folder, undefined, until);
       const skip = (number: number, why: string): void =>
