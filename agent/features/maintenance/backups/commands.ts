@@ -353,6 +353,7 @@ const nodeRestoreFor = (features: LoadFeatures): VerbSpec => ({
     agentSilent,
     notApproved,
     [EXIT.badInput, 'the board is unknown'],
+    [EXIT.failed, 'the rollout was reverted'],
     [EXIT.partlyFailed, 'something is not back'],
   ],
   run: async (invocation, context) => (await import('./node-command.ts')).restoreNode(features, invocation, context),

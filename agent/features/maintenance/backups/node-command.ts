@@ -6,7 +6,7 @@ import { submitChange } from '#agent/features/cluster/config/public/submit-chang
 import { noteOnlyCopies, onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -29,8 +29,12 @@ export async function restoreNode(
   if (former !== undefined) noteOnlyCopies(former.name, await onlyCopiesOn(api, former, signal), context);
   if (invocation.flag('dryRun')) return sayWould(context, ...steps);
   let delivery: object = { change: null, current: [], pending: [], conflicts: [] };
+  let reverted: Fault | undefined;
   const restoreSettings = async (): Promise<void> => {
-    delivery = await submitChange(invocation, context, { restore: board.aid });
+    delivery = await submitChange(invocation, context, { restore: board.aid }).catch((error: unknown) => {
+      if (isFault(error, 'RN-CONFIG-003')) reverted = error;
+      throw error;
+    });
   };
   // Up to release 0.3, a script needed no --yes after `node forget`.
   if (former === undefined && !invocation.flag('yes') && !process.stdin.isTTY) {
@@ -50,8 +54,10 @@ export async function restoreNode(
   const progress = (text: string): void => output.note(printable(text));
   const performer = { api, signal, progress, callApproved: approvingCaller(api, context), restoreSettings, restore };
   const failures = await replace(performer, plan);
-  output.document('config-change', { ...delivery, failures });
   for (const text of failures) output.complain(printable(text));
+  // Scripts for release 0.3 expect this error and its exit code.
+  if (reverted !== undefined) throw reverted;
+  output.document('config-change', { ...delivery, failures });
   if (failures.length > 0) return EXIT.partlyFailed;
   output.line(printable(`${board.name} has its place back. \`robonet status\` shows when its apps have started.`));
   return undefined;
