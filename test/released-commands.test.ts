@@ -1,4 +1,4 @@
-/** The fixture has each command of the releases, with the flags that its help lists. */
+/** The fixture has each command of the releases, with the flags that its help listed. A flag may since be hidden. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { robonetProgram } from '#agent/program.ts';
@@ -25,5 +25,8 @@ test.each(lines.map((line) => line.split(/ (?=--)/)))('%s has its help and its f
   const help = printed.join('');
   expect(code).toBe(0);
   expect(help).toContain(`Usage: ${command}`);
-  expect(flags.filter((flag) => !help.split(/[^\w-]+/).includes(flag))).toEqual([]);
+  const verb = words.reduce((parent, word) => parent?.verbs.find((each) => each.name === word), programs[name]);
+  const hidden = (verb?.options ?? []).filter((option) => option.hidden).map((option) => option.flags);
+  const known = [help, ...hidden].join(' ').split(/[^\w-]+/);
+  expect(flags.filter((flag) => !known.includes(flag))).toEqual([]);
 });
