@@ -1,17 +1,12 @@
 /** Opens the state folder of a node on which eaa91080 ran an app. Podman starts empty. */
-import { readFileSync } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { expectAppData } from '../stage/app-data.ts';
-import { followOwnClock, setClock } from '../stage/clocks.ts';
+import { followOwnClock } from '../stage/clocks.ts';
 import { robonetOk } from '../stage/documents.ts';
 import { useLan } from '../stage/lan.ts';
 import { shell } from '../stage/plugins.ts';
 import { robonetProgram } from '../stage/programs.ts';
-import { PORTABLE_CONFIG, RELEASED_APP_STATE } from '../stage/released.ts';
-
-const { recordedAt } = JSON.parse(readFileSync(join(RELEASED_APP_STATE, 'expected.json'), 'utf8'));
+import { openState, RELEASED_APP_STATE } from '../stage/released.ts';
 
 const lan = useLan(() => [
   {
@@ -25,10 +20,7 @@ const lan = useLan(() => [
 // The recorded image is for x86-64.
 test.runIf(process.arch === 'x64')('the app, its image, volume, name and backup open whole', async () => {
   const host = lan.host('attic');
-  await host.writeFile('/etc/robonet/config.yaml', PORTABLE_CONFIG);
-  await copyFile(join(RELEASED_APP_STATE, 'attic.tar.gz'), host.path('/var/tmp/state.tar.gz'));
-  await setClock(host, recordedAt + 60_000 - Date.now());
-  await shell(host, 'tar -xzf /var/tmp/state.tar.gz --exclude=hardware.json -C /; robonet agent install');
+  await openState(host, RELEASED_APP_STATE);
   await expectAppData(host, 'later');
 
   await shell(host, 'robonet store restore --from /root/backup --volume notes --yes');

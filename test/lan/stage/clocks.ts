@@ -3,6 +3,7 @@ import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
 import { machine } from 'node:os';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import type { Host } from '../lab/host/host.ts';
+import { shell } from './plugins.ts';
 
 const LIBRARY = '/srv/libfaketimeMT.so.1';
 const OFFSET = '/srv/clock-offset';
@@ -52,4 +53,9 @@ export async function startWithOwnClock(host: Host, aheadMs: Millis): Promise<vo
 export async function setClock(host: Host, aheadMs: Millis): Promise<void> {
   await writeFile(host.path(`${OFFSET}.new`), `${aheadMs < 0 ? '' : '+'}${aheadMs / SECOND}\n`);
   await rename(host.path(`${OFFSET}.new`), host.path(OFFSET));
+}
+
+/** Runs a script whose commands have the clock of {@link followOwnClock}. */
+export function shellWithOwnClock(host: Host, script: string): Promise<string> {
+  return shell(host, `export ${variables(1).join(' ')}\n${script}`);
 }

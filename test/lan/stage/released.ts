@@ -2,12 +2,15 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { dirname, join, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { cacheFolder } from '#scripts/executable/node-base.ts';
 import type { Host } from '../lab/host/host.ts';
+import { setClock } from './clocks.ts';
 import { robonetOk, statusOf } from './documents.ts';
+import { shell } from './plugins.ts';
 
 type Row = Record<string, string | null>;
 
@@ -20,6 +23,7 @@ const ROOT = resolve(import.meta.dirname, '../../..');
 export const RELEASED_STATE = join(ROOT, 'test/fixtures/state-b7fa499');
 export const RELEASED_FEATURE_STATE = join(ROOT, 'test/fixtures/state-b4890c2d');
 export const RELEASED_APP_STATE = join(ROOT, 'test/fixtures/state-eaa91080');
+export const RELEASED_HOME_STATE = join(ROOT, 'test/fixtures/state-a0c9b775');
 /** Lets a state folder open on another machine. */
 export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
@@ -42,6 +46,31 @@ export function releasedProgram(name: 'robonet' | 'provision', release: Release 
     rmSync(source, { recursive: true });
   }
   return join(dist, `${name}-linux-${process.arch}`);
+}
+
+/** Stops the agent, and saves its state with the volumes, the admin's keys and the backup. */
+export async function recordState(host: Host, fixture: string, expected: { recordedAt: number }): Promise<void> {
+  await shell(
+    host,
+    `robonet agent stop
+fsfreeze --freeze /run/robonet-volumes/pool
+trap 'fsfreeze --unfreeze /run/robonet-volumes/pool' EXIT
+tar -Sczf /var/tmp/state.tar.gz --exclude=agent.log --exclude=reserve -C / var/lib/robonet root/.config/robonet root/backup`,
+  );
+  await mkdir(fixture, { recursive: true });
+  await copyFile(host.path('/var/tmp/state.tar.gz'), join(fixture, `${host.name}.tar.gz`));
+  await writeFile(join(fixture, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`);
+}
+
+/** Starts the agent on the recorded state of its host, which needs the alteration `followOwnClock`. */
+export async function openState(host: Host, fixture: string): Promise<void> {
+  const { recordedAt } = JSON.parse(readFileSync(join(fixture, 'expected.json'), 'utf8')) as { recordedAt: number };
+  await host.writeFile('/etc/robonet/config.yaml', PORTABLE_CONFIG);
+  await copyFile(join(fixture, `${host.name}.tar.gz`), host.path('/var/tmp/state.tar.gz'));
+  // Results, old versions and certificates expire, so the agent runs a minute after the recording.
+  await setClock(host, recordedAt + 60_000 - Date.now());
+  // hardware.json describes the recording machine, so any other machine rightly reports changed hardware.
+  await shell(host, 'tar -xzf /var/tmp/state.tar.gz --exclude=hardware.json -C /; robonet agent install');
 }
 
 function call(host: Host, method: string, body: object): Promise<{ readonly tokenId?: string }> {
