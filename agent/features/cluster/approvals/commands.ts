@@ -109,7 +109,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'audit',
         summary: 'show every command that needed approval, verified from the signed log',
         description:
-          'Reads the mesh log from the first entry and checks every signature. Every node has the whole log, including entries about removed nodes. An exported log can be verified without a node.',
+          'Reads the mesh log from the first entry and checks every signature. After the log is compacted, the newest 256 commands remain. An exported log can be verified without a node.',
         arguments: [{ form: '[request]', text: 'show one request in detail' }],
         options: [
           { flags: '--export <file>', text: 'export the signed log for offline verification' },

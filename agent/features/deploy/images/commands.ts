@@ -12,7 +12,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'setup',
     summary: 'install Podman, so that nodes can run containers',
     description:
-      'It installs the packages of Debian 12 or later with apt, and btrfs-progs for the copies of volumes. By default it does so on every online node that lacks one of them and does not sleep.',
+      'It installs the packages of Debian 12 or later with apt, btrfs-progs for the copies of volumes, and restic for backups. By default it does so on every online node that lacks one of them and does not sleep.',
     options: [
       { flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames },
       ...operationOptions,

@@ -147,7 +147,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'restore',
-    summary: 'start a stopped service again with its last definition',
+    summary: 'bring back a service or app after `service stop` or `app down`',
     arguments: [nameArgument],
     options: specOptions,
     examples: [['robonet service restore web', 'a grant or a secret needs approval again']],
