@@ -125,9 +125,9 @@ test('SECU-05 the owner rotates the key of the attic: every peer accepts the suc
     waitFor('the attic has earned credit everywhere', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
       (
         await Promise.all(
-          ['laptop', 'kitchen', 'cellar'].map(async (name) => (await viewOf(name, 'attic')).trust?.lengthCredit ?? 0),
+          ['laptop', 'kitchen', 'cellar'].map(async (name) => (await viewOf(name, 'attic')).trust?.timeCreditMs ?? 0),
         )
-      ).every((credit) => credit > 0),
+      ).every((credit) => credit >= 2 * 60_000),
     ),
   );
   const before = await Promise.all(['laptop', 'kitchen', 'cellar'].map((name) => viewOf(name, 'attic')));
@@ -276,12 +276,16 @@ test('SECU-05 a node that lost all keys re-enters as new with trust 0, and its o
   const cellar = lan.host('cellar');
   const thief = lan.host('thief');
   const old = await identityOf('cellar');
+  const formerCredit = new Map();
+  for (const name of ['laptop', 'kitchen', 'attic'])
+    formerCredit.set(name, (await viewOf(name, 'cellar')).trust!.timeCreditMs);
   await cellar.check(['robonet', 'agent', 'stop']);
   await copyState(cellar, thief);
   await cellar.check(['sh', '-c', `rm -rf ${STATE}/*`]);
   await cellar.check(['robonet', 'agent', 'start']);
   const fresh = await identityOf('cellar');
   expect([fresh.aid === old.aid, fresh.rotation]).toEqual([false, 0]);
+  const askedAt = performance.now();
   await robonetOk(cellar, ['join', '--request']);
   await waitFor('the request waits', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
     (await statusOf(laptop)).requests.some((request) => request.aid === fresh.aid),
@@ -309,8 +313,11 @@ test('SECU-05 a node that lost all keys re-enters as new with trust 0, and its o
     expect(shown).toContain(`replaced by cellar (${fresh.fingerprint})`);
     if (name !== 'cellar') {
       const view = await viewOf(name, 'cellar');
-      expect(view).toMatchObject({ aid: fresh.aid, trust: { level: 0 } });
-      expect(view.trust!.score).toBeLessThan(0.05);
+      // The observer's current slot of a minute can end at any moment, and is then credited.
+      const slots = Math.ceil((performance.now() - askedAt) / 60_000);
+      expect(view.aid).toBe(fresh.aid);
+      expect(view.trust!.timeCreditMs).toBeLessThanOrEqual(slots * 60_000);
+      expect(view.trust!.timeCreditMs).toBeLessThan(formerCredit.get(name));
     }
   }
   expect(await lan.host('kitchen').check(['robonet', 'node', old.fingerprint, '--no-color'])).toContain('closed ');

@@ -23,6 +23,8 @@ const PRINT_ERROR = 0.000_11;
 
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 
+let invitedAt = 0;
+
 const lan = useLan(
   () => [
     { name: 'owner', programs: programs() },
@@ -33,6 +35,7 @@ const lan = useLan(
     for (const name of ['owner', 'worker'])
       await lan.host(name).writeFile('/etc/robonet/config.yaml', `clock_rate: ${CLOCK_RATE}\n`);
     await found(lan.host('owner'), { trustProfile: 'lab' });
+    invitedAt = performance.now();
     await adopt(lan.host('owner'), [lan.host('worker')]);
     await waitForMembers(lan.host('owner'), ['owner', 'worker'], lan.evidence);
   },
@@ -53,7 +56,9 @@ async function trustOf(peer: string): Promise<TrustView> {
 
 test('SECU-02 trust grows from 0 along the published formula and never jumps', async () => {
   const samples: TrustView[] = [await trustOf('worker')];
-  expect(samples[0]?.level).toBe(0);
+  // A slot takes three seconds here, so the first may have ended already.
+  const slotsEnded = Math.ceil(((performance.now() - invitedAt) * CLOCK_RATE) / 60_000);
+  expect(samples[0]?.timeCreditMs).toBeLessThanOrEqual(slotsEnded * 60_000);
   const startedAt = performance.now();
   await waitFor(
     'the worker has earned level 2',
