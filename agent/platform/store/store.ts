@@ -46,7 +46,7 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
   readonly #log: Log;
   readonly #schema: z.ZodType<Value> | undefined;
   #hasWarned = false;
-  #decoded: WeakMap<Uint8Array, Value> | undefined;
+  #decoded: WeakMap<Entry, Entry<Value>> | undefined;
 
   readonly local: LocalReads<Value> = {
     get: (key) => {
@@ -58,7 +58,8 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
       let last = after === undefined ? '' : this.#prefix + after;
       for (;;) {
         const page = this.#store.local.list(this.#prefix + prefix, { after: last, limit: limit - entries.length });
-        entries = entries.concat(page.entries.flatMap((entry) => this.#decodeOrSkip(entry) ?? []));
+        const decoded = page.entries.map((entry) => this.#decodeOrSkip(entry));
+        entries = entries.concat(decoded.filter((entry) => entry !== undefined));
         if (!page.more || entries.length >= limit) return { ...page, entries };
         last = page.entries.at(-1)?.key ?? last;
       }
@@ -177,10 +178,13 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
   }
 
   #decode(entry: Entry): Entry<Value> {
+    const known = this.#decoded?.get(entry);
+    if (known !== undefined) return known;
     // A new view, because msgpackr attaches a DataView to what it reads.
-    const value = this.#decoded?.get(entry.value) ?? this.#parse(entry.key, () => unpack(entry.value.subarray()));
-    this.#decoded?.set(entry.value, value);
-    return { ...entry, key: entry.key.slice(this.#prefix.length), value };
+    const value = this.#parse(entry.key, () => unpack(entry.value.subarray()));
+    const decoded = { ...entry, key: entry.key.slice(this.#prefix.length), value };
+    this.#decoded?.set(entry, decoded);
+    return decoded;
   }
 
   #parse(key: string, read: () => unknown): Value {

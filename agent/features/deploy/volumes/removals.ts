@@ -15,6 +15,9 @@ import { serviceOfSet } from './public/node-sets.ts';
 
 type Transaction = Parameters<Parts['platform']['store']['requestApproval']>[0];
 
+const removedSnapshot = z.boolean();
+const removedEpoch = z.int();
+
 export class Removals {
   readonly #parts: Parts;
   /** The store revisions of the removals of single volumes that this agent has carried out. */
@@ -97,7 +100,7 @@ export class Removals {
     const { store } = this.#parts.platform;
     const { copy, disk } = set;
     const prefix = `${folderNameOf(set.service, set.id)}/`;
-    const { entries } = store.at(KEYS.removedSnapshots + prefix, z.boolean()).local.list('');
+    const { entries } = store.at(KEYS.removedSnapshots + prefix, removedSnapshot).local.list('');
     const ranges = store.at(KEYS.removedRanges + prefix, removedRange).local.list('').entries;
     const inRanges = (): readonly string[] =>
       ranges.flatMap(({ key: before, value }) => snapshotsIn(copy.snapshots, { ...value, before }, set.record.forks));
@@ -110,8 +113,9 @@ export class Removals {
       await onFreed?.();
     }
 
-    for (const { key: name, value: epoch, revision } of store.at(KEYS.removedVolumes + prefix, z.int()).local.list('')
-      .entries) {
+    for (const { key: name, value: epoch, revision } of store
+      .at(KEYS.removedVolumes + prefix, removedEpoch)
+      .local.list('').entries) {
       const isDue = (): boolean =>
         set.record.holder === set.self && set.record.epoch === epoch && !Object.hasOwn(set.record.volumes, name);
       if (this.#done.has(revision) || !isDue() || !volumeName.safeParse(name).success) continue;

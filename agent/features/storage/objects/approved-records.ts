@@ -7,8 +7,10 @@ import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 
 export const KEYS = { lists: 'approved/free/', retention: 'approved/retention/' } as const;
 
-const listsOf = ({ store }: Platform) => store.at(KEYS.lists, z.array(z.string()));
-const retentionOf = ({ store }: Platform) => store.at(KEYS.retention, z.int().min(0));
+const digestList = z.array(z.string());
+const retentionMs = z.int().min(0);
+const listsOf = ({ store }: Platform) => store.at(KEYS.lists, digestList);
+const retentionOf = ({ store }: Platform) => store.at(KEYS.retention, retentionMs);
 
 /** Digests of the lists of versions that may be freed. */
 export function approvedLists(platform: Platform): string[] {
