@@ -15,7 +15,7 @@ installOperatingSystem();
 (await import('./worker.ts')).serveJobs({ ${groups.join(', ')} });`;
 }
 
-export function changedSource(path: string, changes: readonly SourceChange[]): string {
+function changedSource(path: string, changes: readonly SourceChange[]): string {
   let text = readFileSync(path, 'utf8');
   for (const { file, from, to } of changes.filter((change) => join(ROOT, change.file) === path)) {
     if (text.split(from).length !== 2) throw new Error(`${file} does not have this exactly once: ${from}`);

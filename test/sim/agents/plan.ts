@@ -51,7 +51,12 @@ interface Step {
   readonly rng: Rng;
 }
 
-export function planOf(seedRng: Rng): { readonly nodes: number; readonly steps: readonly Step[] } {
+export interface Plan {
+  readonly nodes: number;
+  readonly steps: readonly Step[];
+}
+
+export function planOf(seedRng: Rng): Plan {
   const planRng = seedRng.fork('plan');
   const faultShare = pick(planRng, FAULT_SHARES);
   // A run with few kinds repeats them, and so reaches states that a mix of all rarely does.
