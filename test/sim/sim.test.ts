@@ -4,9 +4,10 @@ import { Report } from './report.ts';
 import { runTrace } from './run-trace.ts';
 import { STEPS } from './workload.ts';
 
+const isShort = process.env['ROBONET_SKIP_LONG_TESTS'] === '1';
 /** Per class. `npm run sim` runs as many as one likes. */
-const SEEDS = 9;
-const SEEDS_RUN_TWICE = 2;
+const SEEDS = isShort ? 4 : 9;
+const SEEDS_RUN_TWICE = isShort ? 1 : 2;
 /** One more where something is rare: slander takes something to tell. */
 const MORE: Partial<Record<Profile, readonly number[]>> = { liar: [16] };
 const total = new Report();

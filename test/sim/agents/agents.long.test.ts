@@ -6,7 +6,7 @@ const simulator = await Simulator.build();
 afterAll(() => simulator.close());
 
 const scenarios = (await simulator.scenarios()).filter((name) => name.endsWith('(long)'));
-test.each(scenarios)('%s', { timeout: 900_000 }, async (scenario) => {
+test.each(scenarios)('%s', async (scenario) => {
   const { violation, history } = await simulator.run({ seed: 1, scenario });
   expect(violation, history.join('\n')).toBeUndefined();
 });

@@ -1,22 +1,27 @@
 /** Whole agents in virtual time: the scripted scenarios, and about a minute of random seeds. */
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { Simulator } from './launch.ts';
 
 const SEEDS = Array.from({ length: 30 }, (_, index) => index + 1);
+/** Each needs a process, which optimises the agent's code anew. */
+const SHARDS = [0, 1];
+const REPLAYED = { seed: 1, isVerbose: true };
+
 const simulator = await Simulator.build();
 afterAll(() => simulator.close());
 
-async function expectPass(job) {
-  const { violation, history } = await simulator.run(job);
-  expect(violation, history.join('\n')).toBeUndefined();
-}
-
 const scenarios = (await simulator.scenarios()).filter((name) => !name.endsWith('(long)'));
-test.each(scenarios)('%s', (scenario) => expectPass({ seed: 1, scenario }));
+const jobs = [...scenarios.map((scenario) => ({ seed: 1, scenario })), ...SEEDS.map((seed) => ({ seed }))];
+const inNewProcess = await simulator.run(REPLAYED);
 
-test.each(SEEDS)('seed %i', (seed) => expectPass({ seed }));
+describe.concurrent.each(SHARDS)('shard %i', (shard) => {
+  for (const job of jobs.filter((_, index) => index % SHARDS.length === shard))
+    test(job.scenario ?? `seed ${job.seed}`, { concurrent: false }, async () => {
+      const { violation, history } = await simulator.run(job);
+      expect(violation, history.join('\n')).toBeUndefined();
+    });
+});
 
-test('a seed replays exactly in a new process', async () => {
-  const [used, fresh] = await Promise.all([1, 2].map(() => simulator.run({ seed: 31, isVerbose: true })));
-  expect(fresh).toEqual(used);
+test('a seed replays exactly in a process that has run others', async () => {
+  expect(await simulator.run(REPLAYED)).toEqual(inNewProcess);
 });

@@ -66,7 +66,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(await status(world), /missing/);
   },
 
-  async 'an app follows its stick minutes after its node has died or shut down'(world) {
+  async 'an app follows its stick minutes after its node has died or shut down (long)'(world) {
     const owner = await Owner.setUp(world, 3, 0);
     const [a, b, c] = world.machines;
     let unplug = plug(c, 'mine');
@@ -99,7 +99,7 @@ export const scenarios: Record<string, Scenario> = {
     for (const { runsOn } of apps) await runsOn(a);
   },
 
-  async 'an app restarts if its stick was plugged in again while the agent was down, and only then'(world) {
+  async 'an app restarts if its stick was plugged in again while the agent was down, and only then (long)'(world) {
     const owner = await Owner.setUp(world, 1, 0);
     const [a] = world.machines;
     const unplug = plug(a, 'mine');

@@ -85,7 +85,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(web.ending, 'stopped');
   },
 
-  async 'a side container that never gets healthy keeps neither the name nor the link from working'(world) {
+  async 'a side container that never gets healthy keeps neither the name nor the link from working (long)'(world) {
     await Owner.setUp(world, 1, 0);
     const helper = { ...CONTAINER, healthcheck: { test: 'true', interval: '5s' }, environment: { BUSY: '1' } };
     const deployment = up(world, {}, { helper });
@@ -115,7 +115,7 @@ export const scenarios: Record<string, Scenario> = {
     clearInterval(timer);
   },
 
-  async 'a closed port is reported, and fails no deployment and restarts nothing'(world) {
+  async 'a closed port is reported, and fails no deployment and restarts nothing (long)'(world) {
     await Owner.setUp(world, 1, 0);
     for (const RELEASE of ['1', '2']) {
       const { code, err } = await up(world, { environment: { HTTP_STATUS: 'closed', RELEASE } });

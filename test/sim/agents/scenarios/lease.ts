@@ -32,7 +32,7 @@ function unplug(world: World, machine: SimMachine): () => void {
 }
 
 export const scenarios: Record<string, Scenario> = {
-  async 'a switch that restarts pauses the apps, and restarts none'(world) {
+  async 'a switch that restarts pauses the apps, and restarts none (long)'(world) {
     await Owner.setUp(world, 3, 2);
     await sleep(4_000);
     const starts = () => world.apps.map((app) => app.starts.length);
@@ -126,7 +126,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.match((await world.robonet('status', app.holder)).out, /disk that holds volumes does not respond/);
   },
 
-  async 'the seven apps of a dead node fail over together'(world) {
+  async 'the seven apps of a dead node fail over together (long)'(world) {
     await Owner.setUp(world, 3, 7);
     const [dead] = world.machines;
     for (const app of world.apps)

@@ -13,7 +13,7 @@ const serving = (world: World, service: string) =>
   world.members.filter((machine) => machine.programs(service).some((program) => program.isHealthy()));
 
 export const scenarios: Record<string, Scenario> = {
-  async "a dead node's apps go to both survivors, and one command brings apps back"(world) {
+  async "a dead node's apps go to both survivors, and one command brings apps back (long)"(world) {
     await Owner.setUp(world, 3, 6);
     assert.deepEqual(appsPerNode(world), [2, 2, 2]);
     const outage = inject(world, 'power-cut', world.machines[0], 25_000);

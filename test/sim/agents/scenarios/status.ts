@@ -65,7 +65,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(await world.must('status'), /no alert receiver/);
   },
 
-  async 'a dead node under twenty apps is one entry'(world) {
+  async 'a dead node under twenty apps is one entry (long)'(world) {
     const owner = await household(world, 3);
     assert.match(await statusWithin(world, 15), /and 17 more survives the failure of any one node/);
     const dead = world.apps[0].holder;
@@ -77,7 +77,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(await statusWithin(world, 25), /failed over/);
   },
 
-  async 'a dead node sends one alert, which names its consequences'(world) {
+  async 'a dead node sends one alert, which names its consequences (long)'(world) {
     const owner = await Owner.setUp(world, 3, 1);
     await checkSurvival(world, owner, world.apps[0].holder);
     await sleep(130_000);
