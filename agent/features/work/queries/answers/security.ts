@@ -14,6 +14,7 @@ import { collectEvidence } from '../scan/evidence.ts';
 import { fileFindings } from '../scan/files.ts';
 import { type Finding, SCAN_FILE } from '../scan/finding.ts';
 import { recordOf, rowsOf, type ScanRecord, scanRecord } from '../scan/history.ts';
+import { permissionFindings } from '../scan/permissions.ts';
 import { type SocketJudge, socketJudge } from '../scan/sockets.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';
@@ -60,9 +61,10 @@ export async function scan(
   const facts = openFacts(root);
   const evidence = await collectEvidence(root);
   const hasEnded = evidence('end').length > 0;
-  const isComplete = hasEnded && evidence('shadow').length > 0;
+  const isComplete = hasEnded && evidence('shadow').length > 0 && evidence('mode').length > 0;
   const findings = [
     ...accountFindings(evidence),
+    ...permissionFindings(evidence, process.getuid?.() ?? 0),
     ...sshSettings(facts),
     ...(hasEnded ? [...openPorts(facts, socketJudge(evidence, process.pid)), ...fileFindings(evidence)] : []),
   ];
@@ -99,7 +101,7 @@ export function openPorts(facts: FactsRoot, judge: SocketJudge): readonly Findin
     finding: 'open port',
     what: names.has(port) ? `${port} (${names.get(port) ?? ''})` : port,
     risk: 'none',
-    ...sockets.map(({ inode }) => judge(inode)).find(({ risk }) => risk !== 'none'),
+    ...sockets.map(({ inode }) => judge(inode, port)).find(({ risk }) => risk !== 'none'),
   }));
 }
 

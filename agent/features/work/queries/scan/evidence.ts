@@ -41,6 +41,19 @@ programs=$(
   done
   find usr/lib/*/security/pam_unix.so -type f
 )
+# An error is a line of the section too, unless the file does not exist.
+owners() {
+  find -L "$@" ! -type c ! -type l ! -path "*$newline*" -printf '%m %U %G %p\n' 2>&1 |
+    grep -vE '^find: .*: (No such file or|Not a) directory$' | section mode
+}
+owners . etc root usr/bin usr/sbin usr/local/bin usr/local/sbin var/lib/robonet -maxdepth 0
+owners etc/passwd* etc/group* etc/shadow* etc/gshadow* etc/sudoers* etc/ssh etc/pam.d etc/security etc/cron* \
+  var/spool/cron/crontabs etc/systemd/system etc/rc.local etc/profile* etc/ld.so.* etc/hosts etc/fstab etc/robonet \
+  etc/NetworkManager/system-connections $programs -maxdepth 2
+owners run/docker.sock run/podman/podman.sock run/containerd/containerd.sock -perm -0002
+printf '%s\n' "$homes" | while read -r home; do
+  [ -d ".$home" ] && owners ".$home/.ssh" ".$home"/.ssh/authorized_keys* ".$home"/.ssh/id_* -maxdepth 0
+done
 modes=$(find bin sbin usr etc opt srv var home root tmp dev/shm -xdev \
   \( -path var/lib/containers -o -path var/lib/docker -o -path var/lib/containerd -o -path 'var/lib/robonet*' \
      -o -path var/lib/private -o -path '*/.local/share/containers' -o -name "*$newline*" \) -prune \
@@ -61,6 +74,7 @@ find proc/[0-9]*/fd -lname 'socket:*' -printf '%l %h\n' | section socket
 find proc/[0-9]*/exe -printf '%h %l\n' | section executable
 grep -H robonet proc/[0-9]*/cgroup | section cgroup
 grep -H ^PPid proc/[0-9]*/status | section parent
+grep -zhoE 'tcp:[^" ]*:[0-9]+' proc/[0-9]*/cmdline etc/docker/daemon.json | tr '\0' '\n' | sed 's/.*://' | section api
 echo end .
 `;
 
@@ -70,6 +84,8 @@ type Section =
   | 'group'
   | 'key'
   | 'sudo'
+  | 'mode'
+  | 'api'
   | 'writable'
   | 'startup'
   | 'setting'

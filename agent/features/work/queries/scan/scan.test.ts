@@ -7,6 +7,7 @@ import { anomaliesOf } from '#agent/features/work/queries/public/compare.ts';
 import { questionOf } from '#agent/features/work/queries/public/registry.ts';
 import { DAY } from '#core/time/time.ts';
 import { scan } from '../answers/security.ts';
+import { permissionFindings } from './permissions.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'scan-'));
 const HELPERS = `
@@ -27,6 +28,9 @@ put etc/sudoers 'pi ALL=(ALL) NOPASSWD: ALL'; put etc/ssh/sshd_config 'PasswordA
 put home/pi/.ssh/authorized_keys 'ssh-ed25519 AAAA owner'; put home/pi/.bashrc 'alias l=ls'
 package usr/bin/ps ps; package usr/bin/find find; package usr/bin/su su; chmod u+s usr/bin/su
 package etc/pam.d/sshd auth; package etc/cron.daily/apt apt
+put etc/ssh/ssh_host_rsa_key key; put etc/ssh/ssh_host_rsa_key.pub key; chmod 600 etc/shadow etc/ssh/*_key
+mkdir -p etc/systemd/system; ln -s /dev/null etc/systemd/system/masked.service; ln -s gone etc/systemd/system/old.service
+listen 8080 /usr/bin/dockerd docker.service
 listen 22 /usr/sbin/sshd ssh.service
 `;
 const ROUTINE = `
@@ -57,6 +61,14 @@ const TAMPERING = [
   ['put usr/bin/ps patched', 'high risk: system program /usr/bin/ps', true],
   ['put "tmp/a b" shell; chmod u+s "tmp/a b"', 'high risk: setuid file /tmp/a b', true],
   ['chmod u+s usr/bin/find', 'high risk: setuid file /usr/bin/find', true],
+  ['chmod o+r etc/shadow', 'high risk: permissions of /etc/shadow: mode 604', true],
+  ['chmod o+r etc/ssh/ssh_host_rsa_key', 'high risk: permissions of /etc/ssh/ssh_host_rsa_key', true],
+  ['chmod o+w etc/sudoers.d', 'high risk: permissions of /etc/sudoers.d', true],
+  ['put home/pi/.ssh/id_rsa key', 'high risk: permissions of /home/pi/.ssh/id_rsa', true],
+  ['put run/docker.sock ""; chmod 666 run/docker.sock', 'high risk: permissions of /run/docker.sock', true],
+  ['ln -s gshadow etc/gshadow', 'it could not be checked', true],
+  ['listen 2375 /usr/bin/conmon robonet-container-proxy.web.service', 'high risk: open port tcp 2375', true],
+  ['listen 88 /usr/bin/podman a.service; put proc/88/cmdline tcp://:88', 'high risk: open port tcp 88:', true],
   ['chmod o+w etc/passwd', 'high risk: file that all may change /etc/passwd', true],
 ];
 
@@ -88,6 +100,25 @@ test("package upgrades and the mesh's own ports and images are no anomalies", ()
 test.each(TAMPERING)('finds: %s', (_, finding, needsNoHistory) => {
   expect(anomalies(tampered)).toContainEqual(expect.stringContaining(finding));
   expect(anomalies(first).some((text) => text.includes(finding))).toBe(needsNoHistory);
+});
+
+test.each([
+  ['640 0 42 etc/shadow', undefined],
+  ['1730 0 101 var/spool/cron/crontabs', undefined],
+  ['600 1000 101 var/spool/cron/crontabs/pi', undefined],
+  ['664 1000 1000 ./home/pi/.ssh/authorized_keys', undefined],
+  ['640 0 100 etc/shadow', 'mode 640 lets other users read it'],
+  ['664 0 1000 etc/passwd', 'mode 664 lets other users change it'],
+  ['440 1000 0 etc/sudoers', 'it belongs to pi'],
+  ['600 1000 0 ./root/.ssh/authorized_keys', 'it belongs to pi'],
+  ['755 7 0 .', 'it belongs to no account'],
+])('judges the mode, owner and group %s', (line, warning) => {
+  const sections = {
+    passwd: ['root:x:0:0::/root:/bin/sh', 'pi:x:1000:1000::/home/pi:/bin/sh'],
+    group: ['shadow:x:42:', 'users:x:100:pi', 'crontab:x:101:'],
+    mode: [line],
+  };
+  expect(permissionFindings((name) => sections[name] ?? [], 0)[0]?.warning).toBe(warning);
 });
 
 test('ranks by risk, and then lists what only peers reveal', () => {

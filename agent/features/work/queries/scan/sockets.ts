@@ -7,9 +7,13 @@ const MESH_UNIT = /\/robonet(?:-colonize|-(?:service|container|plugin)-[^/]+)?\.
 const SYSTEM_PROGRAM = /^\/(?:usr\/)?(?:s?bin|lib|libexec)\//;
 /** Podman starts it outside the app's unit, and it listens only on the app's network. */
 const CONTAINER_DNS = /^\/usr\/lib(?:exec)?\/podman\/aardvark-dns$/;
+/** Docker's usual ports count whoever listens, because systemd or a proxy may hold the socket. */
+const ENGINE_PORT = /^tcp 237[56]$/;
+const ENGINE = /\/(?:dockerd|podman|balenad)$/;
+const OPEN_ENGINE = "a container engine's API gives its rights to all who reach it, unless it requires certificates";
 const ANCESTORS_MAX = 16;
 
-export type SocketJudge = (inode: string) => Pick<Finding, 'risk' | 'warning' | 'digest'>;
+export type SocketJudge = (inode: string, port: string) => Pick<Finding, 'risk' | 'warning' | 'digest'>;
 
 const pidIn = (line: string): string => /proc\/(\d+)/.exec(line)?.[1] ?? '';
 
@@ -27,11 +31,13 @@ export function socketJudge(evidence: Evidence, agentPid: number): SocketJudge {
   ]);
   const isOfMesh = (pid: string | undefined, depth = 0): boolean =>
     pid !== undefined && depth < ANCESTORS_MAX && (ofMesh.has(pid) || isOfMesh(parents.get(pid), depth + 1));
-  return (inode) => {
+  return (inode, port) => {
     const pids = (holders.get(inode) ?? []).map(pidIn);
-    if (pids.some((pid) => isOfMesh(pid))) return { risk: 'none' };
     const program = programs.get(pids[0] ?? '') ?? '';
-    if (CONTAINER_DNS.test(program)) return { risk: 'none' };
+    // An engine also holds published ports, so only an address among its options is its API.
+    const isApi = ENGINE.test(program) && evidence('api').some((number) => port === `tcp ${number}`);
+    if (isApi || ENGINE_PORT.test(port)) return { risk: 'high', digest: program, warning: OPEN_ENGINE };
+    if (pids.some((pid) => isOfMesh(pid)) || CONTAINER_DNS.test(program)) return { risk: 'none' };
     // `robonet ui` runs outside the agent.
     if (program !== '' && program === programs.get(String(agentPid))) return { risk: 'none' };
     const isServer = program === '' || (SYSTEM_PROGRAM.test(program) && !GENERAL_PURPOSE.test(program));
