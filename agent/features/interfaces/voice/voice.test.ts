@@ -50,6 +50,12 @@ describe('with pocketsphinx', () => {
     expect(decodeWav(readFileSync(out)).value.length).toBeGreaterThan(16_000);
   });
 
+  test("a short order with a node's short name is understood the first time", async () => {
+    const file = fileOf(encodeWav(speak('reboot attic', { voice: 'flite:awb', snr: 70 })));
+    const { answer } = await json(laptop, 'voice', 'ask', file, '--user', 'short');
+    expect(answer).toMatch(/^Reboot: .*attic.*To confirm/);
+  });
+
   test('unrelated speech is not understood', async () => {
     expect(await json(laptop, 'voice', 'ask', fileOf(encodeWav(speak('what a lovely day'))))).toMatchObject({
       code: 65,

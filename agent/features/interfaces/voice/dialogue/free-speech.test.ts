@@ -57,3 +57,17 @@ test('asks before it answers a question that other words fit far better', async 
   const { effects } = step(INITIAL_STATE, { type: 'heard', ...heard }, { settings, phrasebook });
   expect(effects).toMatchObject([{ type: 'say', reply: { kind: 'question' } }]);
 });
+
+test.each([
+  ['reboot attic', 'repeat attic', 0.7],
+  ['reboot the attic', 'reboot the audit', 0.7],
+  ['reboot the attic', 'clean the attic', 0],
+  ['reboot attic', 'reboot kitchen', 0],
+  ['reboot attic', 'shut down attic', 0],
+  ['reboot attic', 'avoid attic', 0],
+  ['reboot all nodes', 'repeat all nodes', 0],
+])('"%s" against the similar "%s" has the confidence %d', async (text, free, confidence) => {
+  const decoded = { text, confidence: 0.7, free: { text: free, confidence: 0.95 } };
+  const heard = await chooseTranscript(decoded, { settings, phrasebook, isQuestion: async () => false });
+  expect(heard.confidence).toBe(confidence);
+});

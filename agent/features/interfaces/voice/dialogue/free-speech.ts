@@ -9,6 +9,7 @@ const GAINS = {
   misheard: 0.35,
   noOrder: 0.02,
   doubt: { lenient: 0.2, normal: 0.12, strict: 0.08 },
+  nearMiss: { lenient: 0.28, normal: 0.28, strict: 0.08 },
 } as const;
 /** Free word order fits unrelated speech better too, so its confidence is lowered by this much. */
 const PENALTY = 0.2;
@@ -64,7 +65,8 @@ export async function chooseTranscript(
   if (gain >= GAINS.noOrder && (QUESTION_OR_REPORT.test(freeText) || NEGATION.test(freeText)))
     return { text, confidence: 0 };
   const order = JSON.stringify(request);
-  return gain < GAINS.doubt[settings.strictness] || order === dialogue.doubted
+  const limits = phrasebook.isNearMiss(text, freeText) ? GAINS.nearMiss : GAINS.doubt;
+  return gain < limits[settings.strictness] || order === dialogue.doubted
     ? { text, confidence }
     : { text, confidence: 0, doubted: order };
 }

@@ -19,6 +19,7 @@ export type Reaction = 'yes' | 'no' | 1 | 2 | 3;
 
 const HESITATIONS = /\b(?:u+[mh]+|erm?|e+h+m*|please|por favor)\b/g;
 const INTERRUPTIONS: readonly CommandName[] = ['stop', 'repeat', 'slower', 'faster'];
+const SHORT_ORDER_WORDS_MAX = 4;
 const POLITE = 'please | (can | could | would) you [please]';
 
 export class Phrasebook {
@@ -161,6 +162,25 @@ export class Phrasebook {
     return (
       accepts({ templates, lists: this.sentences.lists }, cleaned(text)) && !accepts(this.sentences, cleaned(text))
     );
+  }
+
+  /**
+   * Whether `other` is a short order for a node with one word replaced, and neither a request nor everyday talk. Among
+   * the parser's words, which grow with each feature, some sound like any verb or name: "repeat attic".
+   */
+  isNearMiss(order: string, other: string): boolean {
+    const wordsIn = (text: string): readonly string[] => text.replace('shut down', 'shutdown').split(' ');
+    const said = wordsIn(order);
+    const [word, ...further] = wordsIn(other).filter((one) => !said.includes(one));
+    if (word === undefined || further.length > 0 || wordsIn(other).length !== said.length) return false;
+    if (said.length > SHORT_ORDER_WORDS_MAX || this.#splitNode(order).nodes.every((node) => node === ALL_NODES))
+      return false;
+    const { words, talk } = DECOYS[this.#settings.language];
+    const isEveryday = [words, ...talk]
+      .join(' ')
+      .split(/[^\w']+/)
+      .includes(word);
+    return !isEveryday && !accepts(this.#requestGrammar(), other);
   }
 
   isPersonalPhrase(text: string): boolean {
