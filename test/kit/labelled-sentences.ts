@@ -63,7 +63,7 @@ function fieldsOf(graph: Graph): Readonly<Record<string, string>> {
             .join(' '),
     on: [...new Set(nodes)].join(' then '),
     where: conditions
-      .map(({ question, column, is, value }) => `${question}.${column} ${is.charAt(0)} ${String(value)}`)
+      .map(({ question, column, is, value }) => `${question}.${column} ${is} ${String(value)}`)
       .join(', '),
     rank: rank === undefined ? '' : `${rank.question}.${rank.column} ${rank.order} ${String(rank.count)}`,
     do: acts.map(({ action, words }) => [action, ...words].join(' ')).join(', '),
@@ -85,7 +85,7 @@ function fits(reading: string, got: Readonly<Record<string, string>>): boolean {
     );
   return Object.entries(got).every(([key, value]) => {
     const label = wanted.get(key) ?? '';
-    return label.includes('*') ? label.replaceAll(/\*|\d+/g, '') === value.replaceAll(/\d+/g, '') : label === value;
+    return label.includes('*') ? label.replaceAll(/[*=\d]/g, '') === value.replaceAll(/[=\d]/g, '') : label === value;
   });
 }
 

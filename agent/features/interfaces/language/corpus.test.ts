@@ -105,6 +105,13 @@ describe('a sentence', () => {
     ['reboot the node with the least memory free', 'bottom 1 memory.free'],
     ['reboot the node with the least disk space left', 'bottom 1 disk.free'],
     ['reboot the hottest node with more than 90 % memory', 'memory.used > 90 | top 1 temperature'],
+    ['nodes with no more than 50 % disk used', '| disk.used <= 50 |'],
+    ['nodes with not more than 10 % disk free', '| disk.used >= 90 |'],
+    ['reboot nodes that are not over 90 % full', '| all disk.used <= 90 |'],
+    ['nodes with at most 64.1 % free memory', 'memory.used >= 35.9 |'],
+    ['nodes above 40 degrees but not above 60 degrees', '> 40, temperature.temperature <= 60'],
+    ['nodes below 40 degrees or above 60 degrees', '< 40 or temperature.temperature > 60'],
+    ['nodes at 60 or more degrees', 'temperature >= 60'],
     ['reboot the most idle node', 'bottom 1 load.busy'],
     ['which node has the least free disk space', 'bottom 1 disk.free'],
     ['which node has the least disk usage', 'bottom 1 disk.used'],
@@ -122,6 +129,20 @@ describe('a sentence', () => {
   });
 
   it.each([
+    ['<=', 'no more than #, not more than #, at most #, up to #, max #, # or less, # at most, less than or equal to #'],
+    ['>=', 'no less than #, not less than #, no fewer than #, at least #, # or more, # minimum, not under #'],
+    ['<', 'less than #, not at least #'],
+    ['>', 'more than #, not at most #'],
+  ])('reads the bound %s exactly', (is, forms) => {
+    for (const form of forms.split(', ')) {
+      expect(meaningOf(`reboot nodes with ${form.replace('#', '50 % cpu')}`), form).toContain(`| load.busy ${is} 50 |`);
+      expect(meaningOf(`nodes with ${form.replace('#', '1 KB of free memory')}`), form).toContain(`free ${is} 1024 |`);
+    }
+  });
+
+  it.each([
+    'reboot nodes not between 40 and 60 degrees',
+    'reboot nodes with no more than 10 % memory',
     'shut down nodes with under 2 GB of memory',
     'reboot most nodes in the attic',
     'reboot one node in the attic',

@@ -98,16 +98,20 @@ export const SUPERLATIVES = [
 
 export const COMPARISONS = {
   '>': 'more than, over, above, greater than, higher than, bigger than, larger than, longer than, exceed, exceeding, in excess of, beyond, past, >, rises above, climbs above',
-  '>=': 'at least, >=, minimum of, hits, reaches, reached, at or above, at or over',
+  '>=': `at least, at the least, at the very least, at minimum, >=, minimum of, hits, reaches, reached, at or above, at or over,
+    greater than or equal to, more than or equal to, higher than or equal to, equal to or above, equal to or greater than, equal to or more than`,
   '<': 'less than, under, below, fewer than, lower than, smaller than, shorter than, beneath, <, drops below, drop below, falls below, dips below, drops under, dropped below',
-  '<=': 'at most, <=, up to, maximum of, at or below',
+  '<=': `at most, at the most, at the very most, at maximum, <=, up to, up to and including, maximum of, max of, at or below, at or under, no longer than,
+    less than or equal to, lower than or equal to, equal to or below, equal to or less than, equal to or lower than`,
   '=': 'exactly, equal to, equals, =',
 } as const;
 
+export const NEGATED = { '>': '<=', '>=': '<', '<': '>=', '<=': '>' } as const;
+
 /** Comparisons that follow their number. */
 export const BOUNDS = {
-  '>=': 'or more, or higher, or above, or over, or greater, or longer, or hotter, or warmer, or fuller, and above, +, and up, and over',
-  '<=': 'or less, or lower, or below, or under, or fewer, or cooler, and below, and under',
+  '>=': 'or more, or higher, or above, or over, or greater, or longer, or hotter, or warmer, or fuller, or busier, or bigger, or larger, and higher, and above, +, and up, and over',
+  '<=': 'or less, or lower, or below, or under, or fewer, or cooler, or colder, or smaller, or shorter, and lower, and below, and under',
 } as const;
 
 export interface Scale {

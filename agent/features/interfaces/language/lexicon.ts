@@ -149,7 +149,10 @@ export class Lexicon {
       let candidate = words[at]?.text ?? '';
       for (const [extra, word] of words.slice(at + 1, at + LIMITS.phraseWordsMax).entries()) {
         candidate += ` ${word.text}`;
-        if (this.get(candidate) !== undefined) length = extra + 2;
+        const kind = this.get(candidate)?.kind;
+        // In "hot or below 10 % free", "or below" does not end an amount.
+        const beginsAmount = kind === 'bound' && /^(\d|than$)/.test(words[at + extra + 2]?.text ?? '');
+        if (kind !== undefined && !beginsAmount) length = extra + 2;
       }
       const phrase = words.slice(at, at + length);
       const text = textOf(phrase);

@@ -3,8 +3,8 @@ import type { Condition } from '#agent/features/work/workflows/public/plans/grap
 import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import { QUESTION_LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import type { Column, Comparison, Question, Unit } from '#agent/features/work/queries/public/question.ts';
-import { type Context, has, isAbout, merge, questionOf } from './disambiguate.ts';
-import type { Scale } from './english.ts';
+import { type Context, has, isAbout, merge, questionOf, retag } from './disambiguate.ts';
+import { NEGATED, type Scale } from './english.ts';
 import type { Aspect, Lexicon, Order, Token } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { ask, spanOf } from './reading.ts';
@@ -31,7 +31,18 @@ const OPPOSITE = { top: 'bottom', bottom: 'top' } as const;
 const BY_UNIT: Readonly<Partial<Record<Unit, string>>> = { celsius: 'temperature', ms: 'ping', seconds: 'load' };
 
 export function parseMeasures(tokens: readonly Token[], scope: Scope): readonly Token[] {
-  return ranking(levels(comparisons(tokens, scope), scope), scope);
+  return ranking(levels(comparisons(tokens.map(asLimit), scope), scope), scope);
+}
+
+/** "Max" and "at most" may precede or follow an amount. */
+function asLimit(token: Token, at: number, tokens: readonly Token[]): Token {
+  if (!/^(at .*(most|least)|(at )?(max|min)(imum)?)$/.test(token.text)) return token;
+  const is = /most|max/.test(token.text) ? '<=' : '>=';
+  const isAmount = (index: number): boolean =>
+    tokens[index]?.kind === 'number' && (tokens[index + 1]?.kind === 'unit' || tokens[index + 1]?.text === 'cores');
+  if (isAmount(at + 1)) return retag(token, { kind: 'compare', is });
+  const endsPhrase = tokens.slice(at + 1, at + 2).every((next) => has([next], 'and', 'or', 'but', 'comma'));
+  return endsPhrase && [2, 3, 4, 5].some((back) => isAmount(at - back)) ? retag(token, { kind: 'bound', is }) : token;
 }
 
 function numericColumns({ columns }: Question): readonly Column[] {
@@ -143,8 +154,8 @@ function comparisons(tokens: readonly Token[], scope: Scope): readonly Token[] {
     const unitAt = (index: number): (Token & { readonly scale: Scale }) | undefined =>
       tokens[index]?.kind === 'unit' ? tokens[index] : undefined;
     const before = tokens[at - 1];
-    const unit = unitAt(at + 1);
-    const end = at + (unit === undefined ? 1 : 2);
+    const unit = unitAt(at + (tokens[at + 1]?.kind === 'bound' ? 2 : 1));
+    const end = at + (unitAt(at + 1) === undefined ? 1 : 2);
     const upper = tokens[end + 1];
     if (before?.kind === 'between' && tokens[end]?.kind === 'and' && upper?.kind === 'number') {
       const upperUnit = unitAt(end + 2);
@@ -169,7 +180,7 @@ function comparisons(tokens: readonly Token[], scope: Scope): readonly Token[] {
       );
     }
     const bound = tokens
-      .slice(end, end + 3)
+      .slice(end, end + 4)
       .find(
         (token, index, near) =>
           token.kind === 'bound' && near.slice(0, index).every((other) => has([other], 'topic', 'aspect', 'condition')),
@@ -246,7 +257,10 @@ function comparison(
   }
   const is = amount.is ?? (has(measure.tokens, 'condition') && !scope.isStrict ? '>=' : bare());
   if (measure.isInverse) ask('say how busy or hot, for example "less than 10 % busy".');
-  const column = columnOf(measure, scale?.unit, is, amount, scope);
+  const not = tokens.find((token, at) => token.kind === 'not' && tokens[at + 1] === anchor[0]);
+  const isNegated = not !== undefined && anchor[0]?.kind === 'compare' && is !== '=' && is !== 'exists';
+  const meant = isNegated ? NEGATED[is] : is;
+  const column = columnOf(measure, scale?.unit, said.includes(' than ') ? meant : is, amount, scope);
   if (
     column.unit === 'seconds' &&
     amount.question === undefined &&
@@ -272,13 +286,17 @@ function comparison(
     );
   const isFreeShare = column.unit === 'percent' && aspect === 'free';
   if (isFreeShare && question.speech?.free === undefined) ask(`say how much ${question.name} is in use.`);
+  // "No more than" is "at most", and one disk is enough for a shortage. `negate` applies the rest to all of a node's rows.
+  const isShortage = question.name === 'disk' && meant.startsWith(aspect === 'free' ? '<' : '>');
+  const takesNot = isNegated && (not.text === 'no' || isShortage);
+  const operator = takesNot ? meant : is;
   const condition: Condition = {
     question: question.name,
     column: column.name,
-    is: isFreeShare ? MIRRORED[is] : is,
-    value: isFreeShare ? 100 - value : value,
+    is: isFreeShare ? MIRRORED[operator] : operator,
+    value: isFreeShare ? Number((100 - value).toFixed(3)) : value,
   };
-  return merge(tokens, parts, { kind: 'condition', condition });
+  return merge(tokens, takesNot ? [not, ...parts] : parts, { kind: 'condition', condition });
 }
 
 /** "At least 4 cores" and "8 GB of memory" are needs, which select nodes without asking them. */

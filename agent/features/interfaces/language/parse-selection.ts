@@ -8,6 +8,7 @@ import type {
   Step,
 } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { disambiguate, has, merge, questionOf, retag } from './disambiguate.ts';
+import { NEGATED } from './english.ts';
 import type { Lexicon, Rank, Token } from './lexicon.ts';
 import { parseMeasures, type Scope } from './parse-measures.ts';
 import { ask, ParseError } from './reading.ts';
@@ -32,7 +33,6 @@ export interface Phrase {
   readonly fillers: readonly string[];
 }
 
-const NEGATED = { '>': '<=', '>=': '<', '<': '>=', '<=': '>' } as const;
 const CONJUNCTIONS = ['and', 'or', 'nor', 'comma'] as const;
 /** Fillers that may stand between "not" and what it negates. */
 const AFTER_NOT =
@@ -127,7 +127,7 @@ function negations(tokens: readonly Token[], lexicon: Lexicon): readonly Token[]
   const at = tokens.findIndex(
     (token) =>
       has([token], 'not', 'without', 'nor') ||
-      (token.text === 'but not' && tokens[tokens.indexOf(token) + 1]?.kind !== 'name'),
+      (token.kind === 'except' && token.text === 'but not' && tokens[tokens.indexOf(token) + 1]?.kind !== 'name'),
   );
   const not = tokens[at];
   if (not === undefined) return tokens;
@@ -135,6 +135,7 @@ function negations(tokens: readonly Token[], lexicon: Lexicon): readonly Token[]
   const next = tokens[at + (isAny ? 2 : 1)];
   if (next === undefined || !next.before.every((word) => AFTER_NOT.test(word)))
     return ask(`what does "${not.text}" refer to? Nothing was asked or done.`);
+  if (/\bbetween\b/.test(next.text)) ask('say the two sides, such as "below 40 degrees or above 60 degrees".');
   const previous = tokens[at - 1];
   if (next.kind === 'name' && (not.kind === 'without' || (previous !== undefined && not.text === 'not')))
     return negations(tokens.with(at, retag(not, { kind: 'except' })), lexicon);
