@@ -2,6 +2,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { FORGE_LIMITS } from '#agent/features/work/forge/public/limits.ts';
 import type { Row } from '#agent/features/work/queries/public/question.ts';
 import type { Outcome } from '#agent/features/work/queries/public/outcome.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
@@ -133,6 +134,7 @@ describe('robonet do', () => {
     ['which nodes have problems?', 'None of 3 nodes has problems.'],
     ['report anomalies in the disk usage of nodes with AI capability', 'shed stands out among 3 nodes.'],
     ['is everything ok?', 'All 3 nodes are healthy.'],
+    ['is attic no hotter than 45 degrees?', 'attic has temperature of at most 45 °C (45 °C).'],
     ['is attic hot?', 'attic is not hot (45 °C).'],
     ['temperatures', 'Temperature ranges from 45 °C on attic to 83.2 °C on cellar.'],
     ['temperature everywhere except cellar', 'attic is at 45 °C; shed is at 71 °C.'],
@@ -428,12 +430,7 @@ describe('a language model (K-33)', () => {
     ['answers with an error', (_, response) => response.writeHead(500).end('{}')],
     ['sends elsewhere', (_, response) => response.writeHead(307, { location: 'http://127.0.0.1:1/' }).end()],
     ['breaks off', (_, response) => response.write('{"choices":', () => response.destroy())],
-    [
-      'does not end',
-      (_, response) => {
-        for (let piece = 0; piece < 100; piece += 1) response.write(' '.repeat(1_024));
-      },
-    ],
+    ['does not end', (_, response) => response.write(' '.repeat(FORGE_LIMITS.responseBytesMax + 1))],
   ])('that %s changes nothing', async (_, answer) => {
     const { code, out } = await withModel(answer, 'who is sweating?');
     expect([code, out]).toEqual([65, '']);

@@ -32,11 +32,16 @@ const methods = Object.assign({}, ...(await Promise.all(features.map(contractOf)
 const single = rows
   .filter(([sentence, meaning]) => !sentence.includes(' | ') && !/^(none|query|act|forge.ask)/.test(meaning))
   .map(([sentence]) => sentence);
+const readings = new Map();
+const isQuick = process.env.ROBONET_SKIP_LONG_TESTS === '1';
+/** A refusal costs several parses, so a quick run gives each sentence one variant, in turn. */
+const sampled = (variants, turn) => (isQuick ? [variants[turn % variants.length]] : variants);
 
 test('sentences reach their methods with valid input', async () => {
   const wrong = [];
   for (const [said, meaning] of rows) {
     const reading = await readOnNamedMesh(...said.split(' | ').reverse());
+    readings.set(said, reading);
     const [step] = reading.graph ?? [];
     const kind = step === undefined ? 'none' : (step.method ?? (changesSomething(reading) ? 'act' : 'query'));
     const text = step === undefined ? faultOf(reading).message : JSON.stringify(reading.graph);
@@ -109,21 +114,25 @@ test('no sentence of the blind sets gets a wrong plan', async () => {
 
 test('an unknown word leaves no plan, and a prohibition or a doubt no change', async () => {
   const wrong = [];
-  for (const sentence of single) {
+  const asked = new Set();
+  for (const [turn, sentence] of single.entries()) {
+    const reading = readings.get(sentence) ?? (await readOnNamedMesh(sentence));
+    const isOrder = reading.kind === 'graph' && changesSomething(reading);
+    if (isQuick && !isOrder && asked.has(reading.intent?.frame)) continue;
+    asked.add(reading.intent?.frame);
     // A reason may have any words, so the unknown one goes into each clause.
     const clauses = sentence.split(/(?=, | because | for maintenance)/);
     const variants = [
       clauses.map((clause) => clause.replace(/^(, )?/, '$1xyzzy ')),
       clauses.map((clause) => `${clause} xyzzy`),
     ];
-    for (const said of variants.map((parts) => parts.join(' '))) {
+    for (const said of sampled(variants, turn).map((parts) => parts.join(' '))) {
       const { kind, graph } = await readOnNamedMesh(said);
       const isSearchedFor = sentence.startsWith('is there an app for') && graph?.[0].input.query.includes('xyzzy');
       if (kind === 'graph' && !isSearchedFor) wrong.push(said);
     }
-    const reading = await readOnNamedMesh(sentence);
-    if (reading.kind !== 'graph' || !changesSomething(reading)) continue;
-    for (const said of ["don't #", 'never #', 'should we #', 'maybe #', '#, or not'].map((form) =>
+    if (!isOrder) continue;
+    for (const said of sampled(["don't #", 'never #', 'should we #', 'maybe #', '#, or not'], turn).map((form) =>
       form.replace('#', sentence),
     ))
       if ((await readOnNamedMesh(said)).intent?.isReadOnly === false) wrong.push(said);
@@ -137,7 +146,7 @@ test('any sequence of known words gives a refusal, or a change only if it has a 
     const reading = await readOnNamedMesh(`did ${said.join(' ')}`);
     expect(reading.kind === 'graph' && changesSomething(reading)).toBe(false);
   });
-  await fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: isQuick ? 40 : 200 });
 });
 
 test('frames change no plan of the machine queries on a mesh without names', async () => {

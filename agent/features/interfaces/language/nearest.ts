@@ -69,14 +69,14 @@ export function nearestCommand(
   const isOrder = openings.some((text) => changeVerbsOf(frames).has(text) || said.lexicon.get(text)?.kind === 'change');
   const content = words.filter(({ key }) => !GENERAL_KEYS.has(key));
   const isNode = (text: string): boolean => said.lexicon.get(text)?.kind === 'name';
-  const typesOf = (typed: string): readonly NameType[] =>
-    [...names].flatMap(([type, list]) => (list.includes(typed) ? [type] : []));
+  const types = [...names.keys()];
+  const typesOf = (typed: string): readonly NameType[] => types.filter((type) => names.get(type)?.includes(typed));
   const named = said.grams.flat().filter(({ text, typed }) => isNode(text) || typesOf(typed).length > 0);
   const isWithin = (word: (typeof words)[number], phrases: typeof named): boolean =>
     phrases.some((phrase) => phrase.start <= word.start && phrase.next >= word.next);
   const ofFrames = frames
     .filter(({ verbs }) => (isOrder ? openings.some((text) => verbs.has(text)) : verbs.size === 0))
-    .filter(({ nouns }) => nouns.every((list) => [...said.keys].some((key) => list.has(key))))
+    .filter(({ nouns }) => nouns.every((list) => said.keys.values().some((key) => list.has(key))))
     .map(({ frame, verbs, nouns, also, slots }) => {
       const own = said.grams
         .flat()
@@ -88,7 +88,7 @@ export function nearestCommand(
               ({ type, words }) =>
                 words.has(key) ||
                 (isNameType(type)
-                  ? typesOf(typed).includes(type)
+                  ? names.get(type)?.includes(typed) === true
                   : (type === 'node' || type === 'nodes') && isNode(text)),
             ),
         );
@@ -112,9 +112,9 @@ export function nearestCommand(
     );
     return isApp ? kinds.filter((kind) => kind !== keyOf('service')) : kinds;
   };
-  const meanings = content.map((word) => [word.key, ...kindsOf(word)]);
+  const meanings = new Set(content.flatMap((word) => [word.key, ...kindsOf(word)]));
   const ofCommands = formsOf(commands)
-    .filter(({ words: parts }) => parts.every((forms) => meanings.flat().some((key) => forms.includes(key))))
+    .filter(({ words: parts }) => parts.every((forms) => forms.some((form) => meanings.has(form))))
     .filter(({ words: parts }) => {
       const last = parts.at(-1) ?? [];
       return isOrder
