@@ -78,6 +78,16 @@ export const vocabulary: Vocabulary = {
       command: () => ['invite'],
     }),
     commandFrame({
+      method: 'services.confirm-node',
+      commands: ['node confirm'],
+      examples: ['confirm the node {node}'],
+      verbs: 'confirm',
+      also: `${MACHINE}, new, as mine, is mine`,
+      slots: { node: { type: 'node', isRequired: true, isSingle: true } },
+      warning: ({ node }) => Promise.resolve(`${node} gets the data and passwords of the apps`),
+      command: ({ node }) => ['node', 'confirm', node],
+    }),
+    commandFrame({
       method: 'forget',
       commands: ['node forget'],
       examples: ['remove {node} from the mesh'],

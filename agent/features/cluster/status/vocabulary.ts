@@ -1,11 +1,19 @@
 /** Sentences about the mesh's roles and its diagnosis. */
 import { counted, listing, listOf, momentWords } from '#agent/platform/contract/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
-import { type Answer, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
+import { type Answer, commandFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import { presenceAnswer } from './presence-answer.ts';
 
 const ABSENT =
   'dead, gone, lost, missing, kaput, toast, silent, away, offline, down, off, unreachable, unresponsive, disconnected';
+/** The problems that an owner can accept. */
+const RISKS = {
+  BACKUP_MISSING: 'missing backup, no backup, not having backup',
+  ALERT_RECEIVER_MISSING: 'missing alert receiver, no alert receiver, no alerts',
+  SECURITY_FINDING: 'security finding, scan finding',
+  DISK_UNUSED: 'unused disk',
+  SERVICES_UNEVEN: 'uneven load, uneven apps',
+};
 
 function doctorAnswer({ findings }: OutputOf<Api['doctor']>): Answer {
   const rows = findings
@@ -111,5 +119,16 @@ export const vocabulary: Vocabulary = {
       slots: { nodes: { type: 'nodes', isRequired: true } },
       answer: presenceAnswer,
     }),
+    ...Object.entries(RISKS).map(([code, words]) =>
+      commandFrame({
+        method: 'status.accept',
+        commands: ['status accept'],
+        examples: [`accept the ${words.replace(/,.*/, '')}`],
+        verbs: 'accept, ignore, dismiss, stop reporting, stop warning',
+        nouns: [`${words}, ${code.toLowerCase()}`],
+        also: 'risk, warning, problem, me, about, having, that, there is, i have',
+        command: () => ['status', 'accept', code],
+      }),
+    ),
   ],
 };

@@ -218,9 +218,9 @@ export const vocabulary: Vocabulary = {
       isStream: true,
       commands: ['app spread'],
       examples: ['spread the apps'],
-      verbs: 'spread, spread out, rebalance, balance, redistribute, even out',
-      nouns: [`${APPS}, service`],
-      also: 'again, evenly, over, across, all, node',
+      verbs: 'spread, spread out, rebalance, balance, distribute, redistribute, even out',
+      nouns: [`${APPS}, service, load, workload, mesh, cluster`],
+      also: 'again, evenly, more evenly, over, across, between, among, around, all, node, machine',
       answer: (moves) => {
         const moved = moves.filter(({ state }) => state !== 'moving').map(({ name, to }) => `${name} moves to ${to}.`);
         return { text: moved.join(' ') || 'No move of a healthy app would even out the nodes.' };

@@ -6,6 +6,7 @@ import {
   ABOUT_STATE,
   type Answer,
   type AnswerContext,
+  type AnyFrame,
   commandFrame,
   frame,
   LATEST_WORDS,
@@ -36,6 +37,10 @@ const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, s
         copied, ago, how long ago, at risk, lose, if node dies, if its node dies, if node fails, if it failed over, more than one, survive, belong, has, when, last, was, pi, elsewhere, else, photo, file, page, document`;
 const TO_A_SNAPSHOT =
   'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset, go back, return';
+/** A limit without one of these words may be one of memory. */
+const SPACE = 'volume, disk, disk usage, space, storage, data, size, quota';
+const LIMIT = ['limit, cap, quota, maximum, max', SPACE];
+const SIZE = /^([\d.]+) ?([mgt]i?b?)(?:egabytes?|igabytes?|erabytes?|igs?)?(?: at most| or less)?(?:,? please)?\.?$/i;
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
 
@@ -93,6 +98,53 @@ function restored({ service, at, undo }: OutputOf<Api['volumes.restore']>): Answ
     text: `${service} has its data of ${momentWords(at)}${undo === null ? '' : `; the snapshot ${undo} holds what it had before`}.`,
   };
 }
+
+function restoreToSnapshot(which: string, synonyms: string, skipped: number): AnyFrame {
+  return restatedFrame({
+    method: 'volumes.restore',
+    commands: ['volume restore'],
+    examples: [`restore {volume} to its ${which} snapshot`],
+    verbs: TO_A_SNAPSHOT,
+    nouns: ['snapshot', `${which}, ${synonyms}`],
+    also: 'from, its',
+    slots: { volume },
+    restate: ({ volume }) => ({
+      sentences: async (api) => {
+        const snapshots = await api.call('volumes.snapshots', { volume });
+        const chosen = snapshots.filter(({ isAbandoned }) => isAbandoned !== true).at(-1 - skipped);
+        return chosen === undefined ? [] : [`restore ${volume} to the snapshot "${chosen.id}"`];
+      },
+      ifNone: `${volume} has no reachable snapshot${skipped === 0 ? '' : ' before its latest'}`,
+    }),
+  });
+}
+
+const prune = (verbs: string, ...nouns: readonly string[]): AnyFrame =>
+  commandFrame({
+    method: 'volumes.prune',
+    commands: ['volume prune'],
+    examples: ['prune the snapshots of {volume}'],
+    verbs,
+    nouns,
+    also: '=snapshots, old, space, disk space, from, used by, taken by, held by',
+    slots: { volume },
+    warning: ({ volume }) => Promise.resolve(`only a backup can then bring back files deleted from ${volume}`),
+    command: ({ volume }) => ['volume', 'prune', volume],
+  });
+
+const limit = (verbs: string, nouns: readonly string[]): AnyFrame =>
+  commandFrame({
+    method: 'volumes.set-limit',
+    commands: ['volume limit'],
+    examples: ['limit the volumes of {volume} to {size}'],
+    verbs,
+    nouns,
+    slots: {
+      volume,
+      size: { type: 'text', isRequired: true, after: 'to, at, at most, no more than', startsWith: SIZE },
+    },
+    command: ({ volume, size }) => ['volume', 'limit', volume, size.replace(SIZE, '$1$2')],
+  });
 
 export const vocabulary: Vocabulary = {
   topic: 'volumes',
@@ -226,41 +278,9 @@ export const vocabulary: Vocabulary = {
       input: ({ volume, snapshot }) => ({ volume, snapshot }),
       answer: restored,
     }),
-    restatedFrame({
-      method: 'volumes.restore',
-      commands: ['volume restore'],
-      examples: ['restore {volume} to its latest snapshot'],
-      verbs: TO_A_SNAPSHOT,
-      nouns: ['snapshot', 'last, latest, newest, most recent'],
-      also: 'from, its',
-      slots: { volume },
-      restate: ({ volume }) => ({
-        sentences: async (api) =>
-          (await api.call('volumes.snapshots', { volume }))
-            .filter(({ isAbandoned }) => isAbandoned !== true)
-            .slice(-1)
-            .map(({ id }) => `restore ${volume} to the snapshot "${id}"`),
-        ifNone: `${volume} has no reachable snapshot`,
-      }),
-    }),
-    restatedFrame({
-      method: 'volumes.restore',
-      commands: ['volume restore'],
-      examples: ['restore {volume} to its previous snapshot'],
-      verbs: TO_A_SNAPSHOT,
-      nouns: ['snapshot', 'previous, prior'],
-      also: 'from, its',
-      slots: { volume },
-      restate: ({ volume }) => ({
-        // The latest snapshot has the present data.
-        sentences: async (api) =>
-          (await api.call('volumes.snapshots', { volume }))
-            .filter(({ isAbandoned }) => isAbandoned !== true)
-            .slice(-2, -1)
-            .map(({ id }) => `restore ${volume} to the snapshot "${id}"`),
-        ifNone: `${volume} has no reachable snapshot before its latest`,
-      }),
-    }),
+    restoreToSnapshot('latest', 'last, newest, most recent', 0),
+    // The latest snapshot has the present data.
+    restoreToSnapshot('previous', 'prior', 1),
     frame({
       method: 'volumes.list',
       commands: ['volume snapshots'],
@@ -287,24 +307,20 @@ export const vocabulary: Vocabulary = {
       slots: { volume },
       command: ({ volume }) => ['volume', 'remove', volume],
     }),
-    commandFrame({
-      method: 'volumes.prune',
-      commands: ['volume prune'],
-      examples: ['prune the snapshots of {volume}'],
-      verbs: 'prune',
-      nouns: ['snapshot, volume'],
-      slots: { volume },
-      warning: ({ volume }) => Promise.resolve(`only a backup can then bring back files deleted from ${volume}`),
-      command: ({ volume }) => ['volume', 'prune', volume],
-    }),
+    prune('prune'),
+    prune('delete, remove, clear, clear out, clean up, purge, drop, get rid of', '=old snapshots'),
+    prune('free, free up, reclaim', 'deleted file, =snapshots'),
+    limit('limit, cap, restrict', [SPACE]),
+    limit('set, change, raise, lower, increase, reduce', LIMIT),
     commandFrame({
       method: 'volumes.set-limit',
       commands: ['volume limit'],
-      examples: ['limit the volumes of {volume} to {size}'],
-      verbs: 'limit, cap',
-      nouns: ['volume, disk space, storage'],
-      slots: { volume, size: { type: 'text', isRequired: true, after: 'to, at', startsWith: /^[\d.]+ ?[mgt]i?b?$/i } },
-      command: ({ volume, size }) => ['volume', 'limit', volume, size.replace(' ', '')],
+      examples: ['remove the size limit of {volume}'],
+      verbs: 'remove, lift, clear, drop',
+      nouns: LIMIT,
+      also: 'from',
+      slots: { volume },
+      command: ({ volume }) => ['volume', 'limit', volume, 'none'],
     }),
     commandFrame({
       method: 'volumes.export',

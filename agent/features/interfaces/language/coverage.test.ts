@@ -12,7 +12,7 @@ const EXEMPT = {
   'it is an interface itself':
     'do, verbs, ui *, voice listen, voice ask, voice switch, voice setup, voice settings, voice phrase *',
   'it works on a file that the caller writes or builds': `apply, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev, plugin sign, plugin upgrade,
-    plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get, backup get`,
+    plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get`,
   'it takes a command line or a definition':
     'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
   'it decides where apps come from': 'app catalog add, app catalog remove',
@@ -24,8 +24,8 @@ const EXEMPT = {
   'it cannot be undone, so its own command shows what is lost':
     'node close, leave, secret revoke, store prune, store purged, forge remove, volume retention',
   'it changes who may decide':
-    'policy quorum, policy admission, policy rights, node verify, node prepare, node confirm, node allow, alerts adopt, workflow adopt',
-  'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, status accept, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,
+    'policy quorum, policy admission, policy rights, node verify, node prepare, node allow, alerts adopt, workflow adopt',
+  'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,
     node restore, node take-over, volume recover, store rebuild, drill *`,
   'it sets up the machine that it runs on': 'init, join, agent *, colonize *, store disk',
 };

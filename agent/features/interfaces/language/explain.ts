@@ -14,7 +14,7 @@ const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   [
     [/^(restore|recover|bring|get)\b.* from .*\bbackup\b/],
-    'run `robonet backup restore [APP]`; `robonet backup list` lists the targets. A file that was deleted or replaced recently needs no backup: say "restore NAME"',
+    'run `robonet backup restore [APP]`, or `robonet backup get APP/VOLUME/FILE` for one file; `robonet backup list` lists the targets. A file that was deleted or replaced recently needs no backup: say "restore NAME"',
   ],
   [
     [ENDS, /\bback(ing)? ?ups?\b/, PERIODIC],
@@ -65,6 +65,10 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
       /\b(?:new|another|fifth) (?:raspberry )?(?:pi|node|machine)\b/,
     ],
     '`provision USER@HOST` adds a machine over SSH, and `robonet invite` lets one join by itself',
+  ],
+  [
+    [/^(format|erase|use|move) .*(\/dev\/|\b(usb (disk|drive)|ssd|sd card)\b)|^wh\w+ .*(disks|drives) .*\bplugged\b/],
+    "`robonet store disk --on NODE` lists a node's disks, and formats one or moves the data to it",
   ],
   [
     [/^(search|grep)\b/, /\b(logs?|output)\b/],

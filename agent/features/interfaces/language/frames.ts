@@ -43,7 +43,7 @@ const MISSING: Readonly<Record<string, string>> = {
 const PROHIBITION =
   /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) (?!.* (dies|died|fails|failed|breaks|broke|crashes|(goes|went) (down|offline))$))/;
 /** Verbs of orders that can also ask for something. */
-const ALSO_ASKS = /^(print|open|search|scan|inspect|verify|validate|go|use|hold)$/;
+const ALSO_ASKS = /^(print|open|search|scan|inspect|verify|confirm|validate|go|use|hold)$/;
 /** A sentence is matched several times, with more names each time, and always against the same frames. */
 const prepared = new WeakMap<
   Said,

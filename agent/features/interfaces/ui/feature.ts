@@ -34,6 +34,7 @@ export const ui: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   requestText: () => import('./request-text.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
   background: ({ store, stateDirectory }, wake) => {
     const check = (): void => {

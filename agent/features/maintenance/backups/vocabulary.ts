@@ -52,6 +52,7 @@ const STORED: NameType = {
 };
 /** Any other path may be a local one, which no backup covers. */
 const LISTED: NameType = { nouns: STORED.nouns, list: (api) => STORED.list(api) };
+const IN_VOLUME: NameType = { ...FOLDER, nouns: 'file, folder, photo', unlisted: /^\w[\w-]*\/[\w-]+(?:\/|$)/ };
 const IN_BACKUP =
   'backup, back-up, backed up, in backup, last backup, latest backup, have backup, backup include, backup cover, backup contain, backup of';
 const ABOUT_APPS = `${ABOUT_STATE}, ${LATEST_WORDS}, include, cover, contain, part, missing, left out, data, database, volume, photo, file, was, were, made, saved, nightly, usb, disk, restore, i restore, safe, protected`;
@@ -181,6 +182,8 @@ function toDestinations(prefix: string): Restatement {
 function backUp(asked: { readonly folder: string; readonly node: string | undefined }): readonly string[] {
   return ['backup', 'run', asked.folder, ...optionWords('--on', asked.node)];
 }
+
+const asOf = (time?: number): readonly string[] => (time === undefined ? [] : ['--as-of', new Date(time).toJSON()]);
 
 export const vocabulary: Vocabulary = {
   topic: 'backups',
@@ -388,16 +391,48 @@ export const vocabulary: Vocabulary = {
       slots: { app, folder },
       command: ({ app, folder }) => ['backup', 'restore', '--from', folder, '--app', app],
     }),
-    commandFrame({
+    frame({
       method: 'backups.files',
       commands: ['backup ls'],
-      examples: ['browse the backup [of {app}]'],
-      verbs: 'browse, look inside',
-      nouns: ['backup'],
-      also: 'file, folder, last, latest, newest',
-      slots: { app: { type: APP, isSingle: true } },
-      command: ({ app }) => ['backup', 'ls', ...(app === undefined ? [] : [app])],
+      examples: ['browse the backup [of {app}] [at {path}] [from {time}]'],
+      nouns: [
+        '=backup, in backup, backup of',
+        'browse, look inside, contents, what files, which files, list files, show files, me files',
+      ],
+      also: 'file, folder, last, latest, newest, as of',
+      isUnspoken: true,
+      slots: { app: { type: APP }, path: { type: IN_VOLUME }, time: { type: 'moment' } },
+      input: ({ app, path, time }) => ({ path: path ?? app ?? '', asOf: time }),
+      answer: ({ time, entries, more }) => ({
+        text: `The backup of ${momentWords(time)} has ${counted(entries.length + more, 'item')} there.`,
+        rows: entries.map(({ name, type }) => ({ name, type })),
+      }),
     }),
+    commandFrame({
+      method: 'backups.fetch',
+      commands: ['backup get'],
+      examples: ['get {path} from the backup [of {time}] [to {folder}]'],
+      verbs: 'get, get back, fetch, download, copy, extract, retrieve, recover',
+      nouns: ['=backup', '=from, out of'],
+      also: 'me, last, latest, newest, as of, into',
+      slots: {
+        path: { type: IN_VOLUME, isRequired: true },
+        time: { type: 'moment' },
+        folder: { type: FOLDER, notAfter: /(?<!to)$/ },
+      },
+      command: ({ path, time, folder = '.' }) => ['backup', 'get', path, folder, ...asOf(time)],
+    }),
+    ...Object.entries({ resume: 'resume, continue', cancel: 'cancel, abort, stop' }).map(([action, verbs]) =>
+      commandFrame({
+        method: 'backups.restores',
+        commands: ['backup restore'],
+        examples: [`${action} the restore`],
+        verbs,
+        nouns: ['=restore'],
+        also: 'backup, from, running, interrupted',
+        command: () => ['backup', 'restore', `--${action}`],
+      }),
+    ),
     frame({
       method: 'backups.restore-app',
       commands: ['backup restore'],
