@@ -11,23 +11,19 @@ const HOW_TO = /^(?:how to|(?:how )?(?:do|can|could|should) (?:i|we))(?= )/;
 
 /** Other words for the last word of a command. */
 const SYNONYMS: Readonly<Record<string, string>> = {
-  ...{
-    rm: 'delete remove erase wipe',
-    remove: 'delete uninstall',
-    forget: 'remove evict kick',
-    revoke: 'delete remove',
-    put: 'upload save',
-    get: 'download',
-  },
-  ...{
-    invite: 'add',
-    bar: 'ban block',
-    prune: 'purge clean',
-    deny: 'reject',
-    store: 'file object folder',
-    node: 'machine pi',
-    update: 'upgrade',
-  },
+  rm: 'delete remove erase wipe',
+  remove: 'delete uninstall',
+  forget: 'remove evict kick',
+  revoke: 'delete remove',
+  put: 'upload save',
+  get: 'download',
+  invite: 'add',
+  bar: 'ban block',
+  prune: 'purge clean',
+  deny: 'reject',
+  store: 'file object folder',
+  node: 'machine pi',
+  update: 'upgrade',
 };
 
 interface CommandForms {

@@ -52,13 +52,11 @@ const DEFAULT_TIMES: Readonly<Record<string, string>> = {
 };
 const ADVERBS: Readonly<Record<string, Groups>> = {
   ...{ hourly: { unit: 'hour' }, daily: { unit: 'day' }, everyday: { unit: 'day' }, nightly: { part: 'night' } },
-  ...{
-    'half-hourly': { count: '30', unit: 'minute' },
-    'half hourly': { count: '30', unit: 'minute' },
-    weekly: { unit: 'week' },
-    monthly: { unit: 'month' },
-    yearly: { unit: 'year' },
-  },
+  'half-hourly': { count: '30', unit: 'minute' },
+  'half hourly': { count: '30', unit: 'minute' },
+  weekly: { unit: 'week' },
+  monthly: { unit: 'month' },
+  yearly: { unit: 'year' },
 };
 
 export const TIME_WORDS: readonly string[] = [

@@ -22,21 +22,17 @@ const COMPARISONS = {
   exists: '',
 } as const;
 const MEASURES: Readonly<Record<string, string>> = {
-  ...{
-    'disk.used': 'disk usage',
-    'disk.free': 'free disk space',
-    'disk.size': 'disk size',
-    'memory.used': 'memory usage',
-    'memory.free': 'free memory',
-  },
-  ...{
-    'memory.size': 'memory size',
-    'load.busy': 'load',
-    'load.uptime': 'uptime',
-    'inventory.cores': 'core count',
-    'ping.time': 'latency',
-    'processes.memory': 'process memory',
-  },
+  'disk.used': 'disk usage',
+  'disk.free': 'free disk space',
+  'disk.size': 'disk size',
+  'memory.used': 'memory usage',
+  'memory.free': 'free memory',
+  'memory.size': 'memory size',
+  'load.busy': 'load',
+  'load.uptime': 'uptime',
+  'inventory.cores': 'core count',
+  'ping.time': 'latency',
+  'processes.memory': 'process memory',
 };
 const STATES: Readonly<Record<string, string>> = { disk: 'low on disk space', memory: 'low on memory' };
 const FINDINGS: Readonly<Record<string, string>> = {
@@ -102,17 +98,13 @@ export function filterWords(stage: Graph, verbs: Verbs, isPlural: boolean): stri
 
 function actionWords(action: string, [first = '', second = '']: readonly string[]): string {
   const words: Readonly<Record<string, string>> = {
-    ...{
-      reboot: 'reboot',
-      shutdown: 'shut down',
-      'restart-service': `restart ${first} on`,
-      'update-packages': `update ${first || 'the packages'} on`,
-    },
-    ...{
-      'copy-folder': `copy ${first} from ${second} to`,
-      'push-file': `copy ${first} to ${second} on`,
-      'fetch-file': `fetch ${first} from`,
-    },
+    reboot: 'reboot',
+    shutdown: 'shut down',
+    'restart-service': `restart ${first} on`,
+    'update-packages': `update ${first || 'the packages'} on`,
+    'copy-folder': `copy ${first} from ${second} to`,
+    'push-file': `copy ${first} to ${second} on`,
+    'fetch-file': `fetch ${first} from`,
   };
   return words[action] ?? `run ${first} on`;
 }
