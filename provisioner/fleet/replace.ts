@@ -122,8 +122,10 @@ export function createReplacer(
     ) {
       const { name = own.name } = (await sponsor.sees(own.fingerprint)) ?? {};
       if (name === own.name) continue;
-      await restore(own.aid);
-      note(`it replaced ${whom}; run \`robonet apply\` with your file to restore packages and files`);
+      // A script goes on with `robonet apply`, and its services must not start before their packages and files are there.
+      if (!isRequested) await restore(own.aid);
+      const rest = isRequested ? `, then \`robonet node restore ${name}\` for its vote, secrets and other apps` : '';
+      note(`it replaced ${whom}; run \`robonet apply\` with your file to restore packages and files${rest}`);
       return name;
     }
     throw refusal(`replaced ${whom}, but is still named ${own.name}`, 'Check `robonet nodes` in a minute.');
