@@ -278,13 +278,11 @@ async function readWithNames(
 ): Promise<Reading> {
   const { lexicon, now } = mesh;
   const { frames, intents: unloaded } = await loadVocabularies(features);
+  const utterance = utteranceOf(sentence, lexicon);
   const intents = await Promise.all(
-    unloaded.map(async (intent) => {
-      const utterance = utteranceOf(sentence, lexicon);
-      return utterance !== undefined && needsLists(intent, utterance, sentence, lexicon)
-        ? withLists(intent, api)
-        : intent;
-    }),
+    unloaded.map(async (intent) =>
+      utterance !== undefined && needsLists(intent, utterance, sentence, lexicon) ? withLists(intent, api) : intent,
+    ),
   );
   const loading = new Loading();
   let names: Names = new Map();
@@ -320,7 +318,6 @@ async function readWithNames(
     const plan = await readWithNames(named, mesh, features, api, undefined);
     return plan.kind === 'graph' ? { ...plan, sentence: plan.sentence ?? named } : plan;
   }
-  const utterance = utteranceOf(sentence, lexicon);
   const said = utterance && saidOf(sentence, { start: 0, end: sentence.length }, utterance, lexicon, now);
   return { ...reading, command: said && nearestCommand(said, frames, names, commandsOf(features)) };
 }
