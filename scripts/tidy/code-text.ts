@@ -7,8 +7,17 @@ type Mode = 'code' | 'template';
 
 const wordBeforeRegex = /(?:^|[^\w$.])(?:return|typeof|case|in|of|delete|void|throw|new|else|do|yield|await)$/;
 
+/** Several checks read each file. */
+const scanned = new Map<string, string>();
+
 /** The text with everything blanked that is not code. */
 export function codeOnly(text: string): string {
+  const code = scanned.get(text) ?? scan(text);
+  scanned.set(text, code);
+  return code;
+}
+
+function scan(text: string): string {
   // By UTF-16 unit, as all positions are.
   const out = text.split('');
   const blank = (from: number, to: number): void => {
