@@ -47,7 +47,7 @@ const lan = { experimental, globalSetup: ['test/lan/global-setup.ts'], testTimeo
 
 const unitFiles = ['{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts', 'test/*.test.ts'];
 const simulatorFiles = ['test/sim/**/*.test.ts'];
-const CHANGES_PROCESS = /\bvi\.(?:mock|doMock|stubEnv|stubGlobal|useFakeTimers)\(|process\.chdir\(|process\.env\S+ = /;
+const CHANGES_PROCESS = /\bvi\.(?:mock|doMock)\(|process\.env\S+ = |new Coverage\(|heap-care\.ts/;
 /** These get a process each. The other unit files share processes, so that modules are loaded and optimised once. */
 const isolated = globSync([...unitFiles, ...simulatorFiles], { cwd: import.meta.dirname }).filter((path) =>
   CHANGES_PROCESS.test(readFileSync(new URL(path, import.meta.url), 'utf8')),
@@ -84,14 +84,27 @@ function interleave<Item>(lists: readonly (readonly Item[])[]): Item[] {
     .map(({ item }) => item);
 }
 
+/**
+ * Shared files run together, because their process ends when the next file belongs to another project. Those that start programs come first: a fork
+ * takes longer as the process grows. Whole agents follow, and the many short files fill the end.
+ */
+function phaseOf({ project, moduleId }: TestSpecification): number {
+  if (project.name !== 'unit') return 0;
+  const text = readFileSync(moduleId, 'utf8');
+  const startsPrograms = /node:child_process|kit\/sshd|\.linux\(|spawnConfined/.test(text);
+  const isHeavy = text.includes('kit/agents') || moduleId.endsWith('.long.test.ts');
+  if (startsPrograms) return isHeavy ? 2 : 1;
+  return isHeavy ? 3 : 4;
+}
+
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const group = ({ project }: TestSpecification): number => project.config.sequence.groupOrder;
     const isFast = ({ moduleId }: TestSpecification): number => Number(!SLOW.some((slow) => slow.test(moduleId)));
-    // A shared process ends when the next file belongs to another project.
-    const isShared = ({ project }: TestSpecification): number => Number(project.name === 'unit');
-    const sorted = (await super.sort(files)).sort((a, b) => isFast(a) - isFast(b) || isShared(a) - isShared(b));
+    const phases = new Map(files.map((file) => [file, phaseOf(file)]));
+    const phase = (file: TestSpecification): number => phases.get(file) ?? 0;
+    const sorted = (await super.sort(files)).sort((a, b) => phase(a) - phase(b) || isFast(a) - isFast(b));
     const useCases = files.filter(({ project }) => project.name === 'lan');
     const listed = (names: readonly string[]): TestSpecification[] =>
       names.flatMap((name) => useCases.filter(({ moduleId }) => moduleId.endsWith(`/${name}.test.ts`)));
@@ -111,6 +124,10 @@ export default defineConfig({
           ...unit,
           experimental,
           name: 'unit',
+          setupFiles: ['test/kit/unit-setup.ts'],
+          env: { ...unit.env, ROBONET_VIRTUAL_TIME: process.env['ROBONET_VIRTUAL_TIME'] ?? '1' },
+          // Later files run the same code again, and the other processors are busy.
+          execArgv: ['--no-flush-bytecode', '--min-semi-space-size=16', '--single-threaded-gc'],
           include: unitFiles,
           exclude: [...isolated, ...skipped],
           isolate: false,

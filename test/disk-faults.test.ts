@@ -13,6 +13,7 @@ import { type DiskFault, FaultyDisk } from '#test/power-cut/faulty-disk.ts';
 import { judgeRestart, materialise, owedAfter } from '#test/power-cut/judge.ts';
 import { Recording } from '#test/power-cut/recording.ts';
 import { nodeOptions } from '#test/power-cut/workloads.ts';
+import { IS_FULL_RUN } from '#test/kit/effort.ts';
 
 let folder = '';
 beforeAll(() => {
@@ -81,7 +82,8 @@ describe('a disk that fails', () => {
     async (name, fault) => {
       const failures: string[] = [];
       let happened = 0;
-      for (let nth = 1; nth < 200; nth += 1) {
+      const stride = IS_FULL_RUN || fault.call !== 'openSync' ? 1 : 4;
+      for (let nth = 1; nth < 200; nth += stride) {
         const { recording, disk, ended } = await live(`${fault.call}-${fault.code}-${name.length}-${nth}`, {
           ...fault,
           nth,

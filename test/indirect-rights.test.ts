@@ -21,12 +21,10 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { addOperator } from '#test/kit/operators.ts';
+import { hideFromAgents } from '#test/kit/builtins.ts';
 
 // Volumes are then plain folders.
-vi.mock('#agent/features/deploy/volumes/public/support.ts', async (original) => ({
-  ...(await original()),
-  missingSupport: () => 'no btrfs',
-}));
+hideFromAgents('btrfs');
 
 const blobs = new Map();
 function imageOf(content) {

@@ -12,6 +12,7 @@ import { contractOf } from '#agent/runtime/declarations.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { addOperator, growVoters } from '#test/kit/operators.ts';
 import { DEVICE_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';
+import { IS_FULL_RUN } from '#test/kit/effort.ts';
 
 const PROBE = { probe: true };
 const STEPS_PER_RUN = 150;
@@ -48,6 +49,15 @@ const needs = new Map(
 const methods = [...specs.keys()].filter((method) => needs.has(method));
 const allowed = (role: string | null) =>
   methods.filter((method) => ROLES.indexOf(role) >= ROLES.indexOf(needs.get(method)));
+
+/** Methods that workflows and sentences have no reason to tell apart. */
+function kindOf(method: string) {
+  const { role, risk, streams } = specs.get(method);
+  return [role, risk, streams, ...Object.values(DEVICE_METHODS).map((listed) => listed.includes(method))].join();
+}
+const examples = [...Map.groupBy(methods, kindOf).values()].flatMap((alike) => alike.slice(0, 3));
+/** Those that are also tried through workflows and sentences. */
+const indirect = methods.filter((method) => IS_FULL_RUN || examples.includes(method));
 
 it.each(declared)('test/rights/$name.txt has a row for each method', ({ rows, expected }) => {
   expect(rows.toSorted()).toEqual(expected.toSorted());
@@ -115,7 +125,7 @@ describe('with real agents', { timeout: 240_000 }, () => {
 
   /** The steps that the principal may submit, each tried alone. */
   async function acceptedSteps(api, stepOf) {
-    const verdicts = methods.map((method, index) => {
+    const verdicts = indirect.map((method, index) => {
       const steps = { [`s${index}`]: stepOf({ call: method, with: PROBE }) };
       return api
         .call('workflows.apply', { definition: { name: 'one', steps }, dryRun: true })
@@ -127,6 +137,7 @@ describe('with real agents', { timeout: 240_000 }, () => {
   const callable = (role: string) =>
     allowed(role).filter(
       (method) =>
+        indirect.includes(method) &&
         specs.get(method).risk !== 'high' &&
         specs.get(method).role !== 'local' &&
         specs.get(method).streams !== 'bytes',
@@ -189,7 +200,7 @@ describe('with real agents', { timeout: 240_000 }, () => {
       waitMs: 10_000,
     };
     const found = await reachedBy(async () => {
-      for (const call of methods)
+      for (const call of indirect)
         await platform(1).rpc.call('attic', 'workflows.attempt', {
           ...request,
           key: call,
@@ -222,7 +233,7 @@ describe('with real agents', { timeout: 240_000 }, () => {
         expect(await tryAll(api)).toEqual(expected);
 
         // Sentences are slow, so each number of voters takes a third of them.
-        const said = methods.filter(
+        const said = indirect.filter(
           (method, index) => specs.get(method).streams === undefined && index % 3 === voters - 1,
         );
         const say = async (sentence: string) => {

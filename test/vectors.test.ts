@@ -41,6 +41,7 @@ import snapshots from '#test/vectors/consensus/snapshots.json' with { type: 'jso
 import letters from '#test/vectors/federation/letters.json' with { type: 'json' };
 import { verifySession } from '#agent/platform/authority/session.ts';
 import { createCredentials } from '#mesh/driver/credentials.ts';
+import { IS_FULL_RUN } from '#test/kit/effort.ts';
 import byHand from '#test/vectors/hcth/by-hand.json' with { type: 'json' };
 import linkChain from '#test/vectors/hcth/link-chain.json' with { type: 'json' };
 import proofs from '#test/vectors/hcth/proofs.json' with { type: 'json' };
@@ -444,7 +445,7 @@ describe('objects written byte by byte from the protocol pages', () => {
     'H-1, H-2: a $name with any byte changed, or signed under any other label, is not taken',
     ({ label }) => {
       const { body, sig, signer } = hand(label);
-      for (let at = 0; at < body.length; at += 1)
+      for (let at = 0; at < body.length; at += IS_FULL_RUN ? 1 : 7)
         expect(
           taken(label, { body: body.map((byte, index) => (index === at ? byte ^ 0x01 : byte)), sig }),
           `byte ${at}`,

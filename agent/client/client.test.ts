@@ -9,6 +9,7 @@ import { updateContexts } from '#mesh/driver/operator/contexts.ts';
 import { packClient } from '#scripts/packages/npm-client.ts';
 import { eventually } from '#test/kit/agents.ts';
 import { followApiGuide, startOperatedAgent } from '#test/kit/api-guide.ts';
+import { IS_FULL_RUN } from '#test/kit/effort.ts';
 import { connect } from './index.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -22,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => agent.remove());
 
 // test/bin/npm-install.long.test.ts does the same with the package `robonet`.
-test('the examples of the guide work outside the checkout', { timeout: 240_000 }, async () => {
+test.runIf(IS_FULL_RUN)('the examples of the guide work outside the checkout', { timeout: 240_000 }, async () => {
   const project = mkdtempSync(join(tmpdir(), 'api-guide-'));
   onTestFinished(() => rmSync(project, { recursive: true }));
   const installed = join(project, 'node_modules/robonet-client');

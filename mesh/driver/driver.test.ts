@@ -2,9 +2,10 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { isFault } from '#core/errors/fault.ts';
 import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
+import { useVirtualTime } from '#test/kit/virtual-time.ts';
 import { createMeshNode } from './create-mesh-node.ts';
 import type { MeshNodeOptions } from './mesh-node-options.ts';
 import type { MeshNode } from './mesh-node.ts';
@@ -62,6 +63,7 @@ async function pair(
   return { founder, device, deviceFolder };
 }
 
+beforeAll(useVirtualTime);
 afterEach(async () => {
   for (const node of nodes.splice(0)) await node.stop();
   for (const path of folders.splice(0)) rmSync(path, { recursive: true, force: true });
@@ -183,11 +185,10 @@ describe('a node on TCP and disk', () => {
     `;
     const child = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: 'ignore' });
     const liveness = (): string | undefined => founder.status().nodes.find((node) => !node.self)?.liveness;
-    await until(() => liveness() === 'up', 10_000);
-    child.kill('SIGKILL');
-    await expect.poll(liveness, { timeout: 30_000, interval: 5 }).toBe('suspect');
-    await expect.poll(liveness, { timeout: 30_000 }).toBe('down');
-  }, 40_000);
+    await until(() => liveness() === 'up', 120_000).finally(() => child.kill('SIGKILL'));
+    await until(() => liveness() === 'suspect', 30_000);
+    await until(() => liveness() === 'down', 30_000);
+  });
 
   it('a machine that is approved in the moment it enters the lobby is let in', async () => {
     const founder = await start('founder');

@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { useVirtualTime } from '#test/kit/virtual-time.ts';
 import { createMeshNode } from './create-mesh-node.ts';
 import type { MeshNode } from './mesh-node.ts';
 import { SiteSigner } from './site-signer.ts';
@@ -30,6 +31,7 @@ async function until(condition: () => Promise<boolean> | boolean, limitMs: numbe
   }
 }
 
+beforeAll(useVirtualTime);
 afterEach(async () => {
   for (const node of nodes.splice(0)) await node.stop();
   for (const path of folders.splice(0)) rmSync(path, { recursive: true, force: true });

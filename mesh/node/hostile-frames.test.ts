@@ -14,7 +14,9 @@ import type { SessionMessage } from '#mesh/wire/message.ts';
 import { encodeAddresses, encodeCapabilities, encodeConditions } from './links/facts-codec.ts';
 import { Outlaw } from '#test/kit/outlaw.ts';
 import { SOME_CAPABILITIES, World, type WorldNode } from '#test/kit/small-world.ts';
+import { IS_FULL_RUN } from '#test/kit/effort.ts';
 
+const RUNS = IS_FULL_RUN ? 150 : 45;
 const crypto = createNodeCrypto();
 
 /** One of nearly every message there is, all of them well-formed. */
@@ -271,9 +273,9 @@ describe('frames of an authenticated peer, spoiled in every way', () => {
           outlaw.run(10);
           unharmed(founder, honest);
         }),
-        { numRuns: 150 },
+        { numRuns: RUNS },
       );
-      expect(opened).toBeGreaterThan(50);
+      expect(opened).toBeGreaterThan(RUNS / 3);
       world.run(120_000);
       unharmed(founder, honest);
       for (const event of [...founder.events, ...honest.events]) expect(event.text).not.toMatch(/[\u0000-\u001f]/);

@@ -5,6 +5,7 @@ import { LEVEL_RATES } from '#mesh/session/limits.ts';
 import { checkTrustExport } from '#mesh/trust/export/check-export.ts';
 import type { Invitation } from './state/views.ts';
 import { World, type WorldNode, type WorldNodeOptions } from '#test/kit/small-world.ts';
+import { IS_FULL_RUN } from '#test/kit/effort.ts';
 
 const crypto = createNodeCrypto();
 
@@ -561,7 +562,7 @@ describe('links live on', () => {
     linked(totals);
     const bytes = totals.delivered;
     let broken = 0;
-    for (let at = 1; at < bytes; at += 37) {
+    for (let at = 1; at < bytes; at += IS_FULL_RUN ? 37 : Math.floor(bytes / 25)) {
       const world = new World(crypto);
       const founder = found(world);
       const { token } = invite(world, founder);

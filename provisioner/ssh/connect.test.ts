@@ -14,6 +14,7 @@ import type { NewHostKey } from './host-keys.ts';
 import { openSsh } from './connect.ts';
 import type { SshOptions } from './transport.ts';
 import { sshdProblem, startSshd, type TestSshd } from '#test/kit/sshd.ts';
+import { IS_FULL_RUN } from '#test/kit/effort.ts';
 
 let sshd: TestSshd;
 let knownHosts = '';
@@ -211,20 +212,25 @@ describe.skipIf(problem !== null)(
       }
     });
 
-    it('where the sudo password never arrives, the command ends on the host by itself', async () => {
-      const session = await openSsh(route('pi'), options({ password: () => 'raspberry' }));
-      const cut: Session = {
-        where: session.where,
-        close: () => session.close(),
-        run: (command) => session.run({ ...command, stdin: new PassThrough() }),
-      };
-      const result = await asRoot(cut, { kind: 'sudo-password', password: 'raspberry' }).run({
-        argv: ['id', '-u'],
-        timeoutMs: 40_000,
-      });
-      expect(result).toMatchObject({ exitCode: 124, stdout: '' });
-      await session.close();
-    }, 50_000);
+    // The host waits 25 s.
+    it.runIf(IS_FULL_RUN)(
+      'where the sudo password never arrives, the command ends on the host by itself',
+      async () => {
+        const session = await openSsh(route('pi'), options({ password: () => 'raspberry' }));
+        const cut: Session = {
+          where: session.where,
+          close: () => session.close(),
+          run: (command) => session.run({ ...command, stdin: new PassThrough() }),
+        };
+        const result = await asRoot(cut, { kind: 'sudo-password', password: 'raspberry' }).run({
+          argv: ['id', '-u'],
+          timeoutMs: 40_000,
+        });
+        expect(result).toMatchObject({ exitCode: 124, stdout: '' });
+        await session.close();
+      },
+      50_000,
+    );
 
     it('tells a wrong sudo password from a user who may not use sudo', async () => {
       const pi = await openSsh(route('pi'), options({ password: () => 'raspberry' }));

@@ -2,19 +2,21 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '#agent/api/client.ts';
 import { features as builtIn } from '#agent/features.ts';
 import { type Settings, settingsSchema } from '#agent/platform/config/settings.ts';
-import type { Feature } from '#agent/platform/feature.ts';
+import type { AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { createMemoryNetwork, type MemoryNetwork } from '#mesh/transport/memory.ts';
-import { waitFor } from '#test/lan/lab/wait-for.ts';
-import { vi } from 'vitest';
 import { withCheckedOutputs } from './checked-outputs.ts';
 import { runRobonet } from './command-line.ts';
+import { useVirtualTime } from './virtual-time.ts';
+
+const EVENTUALLY_MS = 45_000;
 
 interface Options {
   /** With a token, the others are invited members, not verified ones. */
@@ -34,9 +36,28 @@ export type TestAgents = Awaited<ReturnType<typeof startAgents>>;
 
 /** Retries until `check` stops throwing. */
 export async function eventually<Value>(check: () => Value | Promise<Value>): Promise<Value> {
-  if (process.env['VITEST'] !== undefined) return vi.waitFor(check, { timeout: 45_000, interval: 50 });
-  // Benchmarks run outside vitest.
-  return (await waitFor('the condition', { withinMs: 45_000 }, async () => ({ result: await check() }))).value.result;
+  const startedAt = performance.now();
+  for (;;) {
+    try {
+      return await check();
+    } catch (error) {
+      const waitedMs = performance.now() - startedAt;
+      if (waitedMs > EVENTUALLY_MS) throw error;
+      // A check often costs more than the agents' own work.
+      await sleep(Math.min(50 + waitedMs / 10, 250));
+    }
+  }
+}
+
+/** The built-in features, with parts of one service replaced. */
+export function featuresWith(name: string, replace: (service: AnyService) => Partial<AnyService>): Feature[] {
+  return builtIn.map((feature) => {
+    const start = async (platform: Platform) => {
+      const service = await (await feature.service!()).start(platform);
+      return { ...service, ...replace(service) };
+    };
+    return feature.name === name ? { ...feature, service: async () => ({ start }) } : feature;
+  });
 }
 
 function agentIn(
@@ -84,6 +105,7 @@ function agentIn(
 
 /** The first agent creates the mesh; the others join it as verified members. `stop` fails if an API method returned what its schema does not describe. */
 export async function startAgents(names: readonly string[], options: Options = {}) {
+  useVirtualTime();
   const folder = mkdtempSync(join(tmpdir(), 'agents-'));
   const network = options.beside?.network ?? createMemoryNetwork();
   const subnet = options.beside === undefined ? 1 : 2;

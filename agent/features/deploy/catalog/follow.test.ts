@@ -1,21 +1,21 @@
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
 import { Permissions } from '#agent/features/deploy/services/permissions.ts';
 import { Records } from '#agent/features/deploy/services/records.ts';
-import { inventoryOf } from '#agent/features/deploy/volumes/views.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
-import { eventually, startAgents } from '#test/kit/agents.ts';
+import { eventually, featuresWith, startAgents } from '#test/kit/agents.ts';
+import { hideFromAgents } from '#test/kit/builtins.ts';
 import { readEntry } from './casaos.ts';
 import { followCatalog, originSection } from './follow.ts';
 import { Template } from './template.ts';
 
 // Volumes are then plain folders.
-vi.mock('#agent/features/deploy/volumes/public/support.ts', async (original) => ({
-  ...(await original()),
-  missingSupport: () => 'no btrfs',
+hideFromAgents('btrfs');
+let stagedInventory;
+const features = featuresWith('volumes', ({ api }) => ({
+  api: { ...api, 'volumes.inventory': (...input) => stagedInventory ?? api['volumes.inventory'](...input) },
 }));
-vi.mock('#agent/features/deploy/volumes/views.ts', { spy: true });
 
 const WIKI = `services:
   web:
@@ -96,7 +96,7 @@ describe('on agents', () => {
   }
 
   beforeAll(async () => {
-    mesh = await startAgents(['a', 'b']);
+    mesh = await startAgents(['a', 'b'], { features });
     [a, b] = mesh.agents;
     a.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
     const config = await put(JSON.stringify({ os: 'linux', architecture: process.arch }));
@@ -151,10 +151,10 @@ describe('on agents', () => {
 
   test("a removed app's data gets its passwords back, and only an admin sees them", async () => {
     const env = await envOf();
-    vi.mocked(inventoryOf).mockResolvedValue({
+    stagedInventory = {
       volumes: [{ service: name, name: 'db', kind: 'local', isInUse: false, isOrphaned: false }],
       removed: [],
-    });
+    };
     await call('services.stop', { name });
     expect(await render(a)).toMatchObject({ env, compose: expect.stringContaining(':${DB_PASS}@') });
     await eventually(() => expect(render(b)).rejects.toThrow('only an admin'));

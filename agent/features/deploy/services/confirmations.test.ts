@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isConfirmedByRole } from '#agent/features/cluster/onboarding/contract.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { hideFromAgents } from '#test/kit/builtins.ts';
 
 // Nothing is installed on the machine that runs the tests.
-vi.mock('#agent/service/service.ts', async (original) => ({ ...(await original()), hasSystemd: () => false }));
+hideFromAgents('systemd');
 
 let mesh, a, card, guest, waiting, thief, owner;
 const peers = () => [`${a.host}:7411`];

@@ -10,6 +10,7 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 import { addOperator } from '#test/kit/operators.ts';
+import { hideFromAgents } from '#test/kit/builtins.ts';
 import { Nodes } from './nodes.ts';
 import { Permissions } from './permissions.ts';
 import { Records } from './records.ts';
@@ -17,10 +18,7 @@ import { Registry } from './registry.ts';
 import { loadSource, unsealHere } from './stored-source.ts';
 
 // Volumes are then plain folders.
-vi.mock('#agent/features/deploy/volumes/public/support.ts', async (original) => ({
-  ...(await original()),
-  missingSupport: () => 'no btrfs',
-}));
+hideFromAgents('btrfs');
 
 /** `a` is the only voter, and so acts as an admin. `b` is a member without a key. */
 let mesh, a, b, client;

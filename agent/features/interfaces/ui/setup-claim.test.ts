@@ -2,27 +2,24 @@ import { createHmac, hash } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { leaveSeedReport } from '#agent/platform/host/seed-report.ts';
 import { NO_SETUP_CODE, offerSetup, setupCodeDigest, setupOffer } from '#agent/platform/host/setup-offer.ts';
-import { eventually, startAgents } from '#test/kit/agents.ts';
+import { eventually, featuresWith, startAgents } from '#test/kit/agents.ts';
+import { hideFromAgents } from '#test/kit/builtins.ts';
 import { Devices } from './devices.ts';
 import { recoveryKeyOf } from './pairing.ts';
 import { setupApplication } from './setup-application.ts';
 import { Claims } from './setup-claim.ts';
 
 // Nothing is installed or published on the machine that runs the tests.
-vi.mock('#agent/service/service.ts', async (original) => ({ ...(await original()), hasSystemd: () => false }));
-vi.mock('#agent/features/deploy/ingress/service.ts', async (original) => ({
-  async start(platform) {
-    const service = await (await original()).start(platform);
-    return { ...service, provides: { ...service.provides, setPage: () => undefined } };
-  },
-}));
+hideFromAgents('systemd');
+const features = featuresWith('ingress', ({ provides }) => ({ provides: { ...provides, setPage: () => undefined } }));
 
 let mesh, card, second;
 beforeAll(async () => {
   mesh = await startAgents(['a'], {
+    features,
     outsiders: ['card', 'second'],
     settings: (name) => (name === 'second' ? { peers: ['127.0.1.1'] } : {}),
   });

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import fs, { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
@@ -12,6 +12,7 @@ import { serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { tinyImage } from '#test/lan/stage/container-image.ts';
+import { replaceBuiltins } from '#test/kit/builtins.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { checkNeeds } from './drill-needs.ts';
 import { findApp, substitutesOf } from './restore-plan.ts';
@@ -20,11 +21,8 @@ import { Scheduler } from './scheduler.ts';
 import { LocalStorage } from './storage/local-storage.ts';
 import { VolumeBackup } from './volume-backup.ts';
 
-const machine = vi.hoisted(() => ({ arch: process.arch }));
-vi.mock('#agent/lib/facts/machine.ts', async (original) => {
-  const real = await original();
-  return { ...real, readRecord: (root) => ({ ...real.readRecord(root), ...machine }) };
-});
+const stagedFiles = new Map();
+replaceBuiltins(fs, (real) => ({ openSync: (name, ...rest) => real.openSync(stagedFiles.get(name) ?? name, ...rest) }));
 
 const KIM = `rnop1.${Buffer.from('d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a', 'hex').toString('base64url')}`;
 const WIKI = `services: {web: {image: localhost/wiki, ports: ['80:80'], environment: {UMASK: 022}}}
@@ -331,8 +329,8 @@ test('on another architecture, an app returns with its source once its image is 
   await expect(checkImage()).rejects.toThrow('does not match its digest');
 
   const other = process.arch === 'x64' ? 'arm64' : 'x64';
-  machine.arch = other;
-  onTestFinished(() => void Object.assign(machine, { arch: process.arch }));
+  stagedFiles.set('/proc/sys/kernel/arch', file('arch', other === 'x64' ? 'x86_64' : 'aarch64'));
+  onTestFinished(() => stagedFiles.clear());
   const node = await blankNode();
   const restoreApp = () => restore(node, key, '--app', 'notes', '--yes');
   expect(await restoreApp()).toMatchObject({ code: 2, err: expect.stringContaining(`push it for ${other}`) });

@@ -1,18 +1,19 @@
 /** Folders through `store put`, `get` and `restore`. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, promises, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
+import { replaceBuiltins } from '#test/kit/builtins.ts';
+import { sample } from '#test/kit/effort.ts';
 import { objectName } from './contract.ts';
 import { hasContentOf } from './etag.ts';
 
 // Below a folder named exfat, a path finds an existing entry whatever its case, and a name cannot contain a colon.
-vi.mock('node:fs/promises', async (original) => {
-  const real = await original();
+replaceBuiltins(promises, (real) => {
   const find = (folder, part) =>
     (existsSync(folder) && readdirSync(folder).find((name) => name.toLowerCase() === part.toLowerCase())) || part;
   const resolve = (given) => {
@@ -29,10 +30,10 @@ vi.mock('node:fs/promises', async (original) => {
     /\/exfat\/.*:/.test(String(to))
       ? Promise.reject(Object.assign(new Error('EINVAL'), { code: 'EINVAL' }))
       : real.rename(resolve(from), resolve(to));
-  const calls = { ...real, ...Object.fromEntries(onePath), rename };
+  const calls = { ...Object.fromEntries(onePath), rename };
   // Below a folder named strict, a read-only folder binds root too.
   for (const name of ['unlink', 'rmdir', 'mkdir', 'rename', 'symlink']) {
-    const call = calls[name];
+    const call = calls[name] ?? real[name];
     calls[name] = (...given) => {
       const changed = String(given[['rename', 'symlink'].includes(name) ? 1 : 0]);
       const isRefused =
@@ -338,7 +339,7 @@ test('a copy whose times were rounded is neither downloaded again nor left out o
   });
 });
 
-test.each([1, 2, 3])(
+test.each(sample([1, 2, 3], 3))(
   'after random edits, both mirrors give the same tree and do what their dry runs said (seed %i)',
   async (first) => {
     let seed = first * 7_919;

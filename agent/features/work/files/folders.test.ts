@@ -11,12 +11,10 @@ import {
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
+import { hideFromAgents } from '#test/kit/builtins.ts';
 
 // The agents under test must not start units on this machine.
-vi.mock('#agent/features/work/actions/machine.ts', async (original) => {
-  const real = await original();
-  return { ...real, thisMachine: () => ({ ...real.thisMachine(), hasSystemd: false }) };
-});
+hideFromAgents('systemd');
 vi.setConfig({ testTimeout: 60_000 });
 
 const FILES = { 'a.log': 'a\nend\n', 'b.log': '', " it's $x \\ ü ": 'odd', 'bin/run': 'x'.repeat(200_000) };

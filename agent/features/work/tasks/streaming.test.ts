@@ -3,22 +3,25 @@ import { createHash, randomBytes } from 'node:crypto';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { spawnConfined } from '#agent/platform/sandbox/execution.ts';
+import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { TASK_LIMITS } from './public/limits.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
-vi.mock('#agent/platform/sandbox/this-machine.ts', () => ({
-  openSandbox:
-    async () =>
-    ({ command }) => ({
+const launch = ({ command, hasInput }) =>
+  spawnConfined(
+    {
       argv: command,
       cwd: '/',
       environment: { PATH: '/usr/bin:/bin' },
       stop: (group) => process.kill(-group),
       cleanUp: () => undefined,
-    }),
-}));
+    },
+    hasInput,
+  );
+beforeEach(() => void vi.spyOn(WorkloadRegistry.prototype, 'launcher').mockResolvedValue(launch));
 
 let mesh, attic, shed;
 beforeAll(async () => {

@@ -18,6 +18,7 @@ import { type Stream, TranscriptReader } from './public/transcript.ts';
 import { spawnConfined } from '#agent/platform/sandbox/execution.ts';
 import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 import { statusReaders } from '#test/kit/status-readers.ts';
+import { sample } from '#test/kit/effort.ts';
 
 const bare: Sandbox = ({ command, environment }) => ({
   argv: ['/bin/sh', '-c', '"$@"; exit $?', 'sh', ...command],
@@ -514,13 +515,18 @@ describe('a node that is lost while it runs something', () => {
     },
   );
 
-  it.each([
-    ['before', 'attic', false],
-    ['before', 'attic', true],
-    ['before', 'shed', true],
-    ['after', 'attic', false],
-    ['after', 'attic', true],
-  ] as const)(
+  it.each(
+    sample(
+      [
+        ['before', 'attic', false],
+        ['before', 'attic', true],
+        ['before', 'shed', true],
+        ['after', 'attic', false],
+        ['after', 'attic', true],
+      ] as const,
+      2,
+    ),
+  )(
     'dies %s it confirms the end to %s (repeatable: %s): it is cancelled, keeps its output, and begins nowhere again (K-23)',
     async (when, name, repeatable) => {
       const { task } = await at('attic').run({
