@@ -49,7 +49,7 @@ export const checks: readonly Check[] = [
 ];
 
 /** The type checker and the linter are Go programs. Each further thread resolves the same types again. */
-const GO_RUNTIME = { GOMAXPROCS: '1', GOGC: '300' };
+const GO_RUNTIME = { GOMAXPROCS: '1', GOGC: '300', GOMEMLIMIT: '3GiB' };
 
 /** How a check ended. */
 export interface CheckResult {
