@@ -115,7 +115,7 @@ export const scenarios: Record<string, Scenario> = {
     clearInterval(timer);
   },
 
-  async 'a closed port is reported, and fails no deployment and restarts nothing (long)'(world) {
+  async 'a closed port is reported, and fails no deployment and restarts nothing'(world) {
     await Owner.setUp(world, 1, 0);
     for (const RELEASE of ['1', '2']) {
       const { code, err } = await up(world, { environment: { HTTP_STATUS: 'closed', RELEASE } });
