@@ -155,6 +155,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
         meshName: verdict.meshName,
         upgrade,
         replaced,
+        warnings: run.warnings,
       };
     }
     if (image instanceof Fault) throw image;

@@ -21,6 +21,7 @@ export type HostOutcome = { readonly label: string; readonly address: string | n
       readonly upgrade: UpgradeState | null;
       /** The member whose name it took over in this run. */
       readonly replaced?: string | undefined;
+      readonly warnings: readonly string[];
     }
   | { readonly kind: 'planned'; readonly steps: readonly Step[]; readonly warnings: readonly string[] }
   | { readonly kind: 'undo-planned'; readonly leaves: string | null; readonly paths: readonly string[] }
@@ -63,7 +64,7 @@ export function outcomeDocument(outcome: HostOutcome): object {
         fingerprint: outcome.fingerprint,
         mesh: outcome.meshName,
         upgrade: outcome.upgrade,
-        ...(outcome.replaced !== undefined && { replaced: outcome.replaced }),
+        ...(outcome.replaced !== undefined && { replaced: outcome.replaced, warnings: outcome.warnings }),
       };
     case 'planned':
       return { ...common, steps: outcome.steps.map((step) => ({ kind: step.kind })), warnings: outcome.warnings };

@@ -39,7 +39,7 @@ async function run({
 test.each([{ flag: true }, { agrees: true }])(
   'with %o, a host takes the name of an offline member',
   async (options) => {
-    expect(await run(options)).toMatchObject({ result: 'attic', closed: [['old', 'new']] });
+    expect(await run(options)).toMatchObject({ result: 'attic', closed: [['old', 'new']], restored: ['new'] });
     expect(await run({ ...options, ...SAME_BOARD })).toMatchObject({ result: 'attic', restored: ['new'] });
   },
 );
@@ -67,14 +67,8 @@ test('a replacement that was asked for and did not happen is an error', async ()
   await expect(run({ agrees: true, refusal: 'no quorum' })).rejects.toThrow('was not confirmed: no quorum');
 });
 
-test('--replace leaves the apps of a namesake to apply, and an answer in the terminal restores them', async () => {
-  expect(await run({ flag: true })).toMatchObject({
-    restored: [],
-    note: expect.stringContaining('node restore attic'),
-  });
-  expect(await run({ agrees: true })).toMatchObject({ restored: ['new'] });
-});
-
-test.each([{}, SAME_BOARD])('a partial restore is an error', async (options) => {
-  await expect(run({ ...options, agrees: true, failures: ['Not restored: notes'] })).rejects.toThrow('partly restored');
+test('a partial restore is an error, but only a warning where 0.3 succeeded', async () => {
+  const partial = { flag: true, failures: ['Not restored: notes'] };
+  await expect(run({ ...partial, ...SAME_BOARD })).rejects.toThrow('partly restored');
+  expect(await run(partial)).toMatchObject({ result: 'attic', note: expect.stringContaining('Not restored: notes') });
 });

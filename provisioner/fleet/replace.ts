@@ -51,11 +51,7 @@ export function createReplacer(
         names.includes(name.toLowerCase()) &&
         (fingerprint === null || own?.name.toLowerCase().startsWith(`${name.toLowerCase()}-`) === true),
     );
-    const restore = async (aid: string): Promise<void> => {
-      const failures = await inTurn(() => sponsor.restore(aid, signal));
-      const details = { effect: 'It is a member.', next: printable(failures.join(' ')) };
-      if (failures.length > 0) throw new Fault('RN-PROV-090', `${label} is only partly restored`, details);
-    };
+    const restore = (aid: string): Promise<readonly string[]> => inTurn(() => sponsor.restore(aid, signal));
     const hasOfflineNamesake = old !== undefined && isOffline(old);
     const isKnownBoard = own?.capabilities?.macs?.some((mac) => offlineMemberWith(mac, nodes) !== undefined) === true;
     const steps = isKnownBoard && !hasOfflineNamesake ? await sponsor.planRestore(own.aid, signal) : null;
@@ -65,7 +61,9 @@ export function createReplacer(
         note(`${question} If you have re-flashed it, run \`robonet node restore ${own.name}\``);
         return undefined;
       }
-      await restore(own.aid);
+      const failures = await restore(own.aid);
+      const details = { effect: 'It is a member.', next: printable(failures.join(' ')) };
+      if (failures.length > 0) throw new Fault('RN-PROV-090', `${label} is only partly restored`, details);
       return (await sponsor.sees(own.fingerprint))?.name;
     }
     if (old === undefined) {
@@ -122,10 +120,9 @@ export function createReplacer(
     ) {
       const { name = own.name } = (await sponsor.sees(own.fingerprint)) ?? {};
       if (name === own.name) continue;
-      // A script goes on with `robonet apply`, and its services must not start before their packages and files are there.
-      if (!isRequested) await restore(own.aid);
-      const rest = isRequested ? `, then \`robonet node restore ${name}\` for its vote, secrets and other apps` : '';
-      note(`it replaced ${whom}; run \`robonet apply\` with your file to restore packages and files${rest}`);
+      // Scripts written for 0.3 expect success here, and then bring the apps back with `robonet apply`.
+      for (const failure of await restore(own.aid)) note(printable(failure));
+      note(`it replaced ${whom}; run \`robonet apply\` with your file to restore packages and files`);
       return name;
     }
     throw refusal(`replaced ${whom}, but is still named ${own.name}`, 'Check `robonet nodes` in a minute.');

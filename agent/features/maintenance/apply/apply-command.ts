@@ -29,7 +29,7 @@ import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
 import { errors } from '#agent/features/cluster/config/public/errors.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
-import { planMachines, provideMachines } from './machines.ts';
+import { newReplacements, planMachines, provideMachines } from './machines.ts';
 import { type MeshFile, readMeshFile } from './mesh-file.ts';
 import { planWorkflows, readWorkflows } from './workflows.ts';
 
@@ -66,11 +66,14 @@ export async function apply(
   const running = await client.call('services.list', {}, { signal });
   const removed = prune ? running.filter(({ name }) => !file.services.has(name) && !file.apps.has(name)) : [];
   const removals = removed.map(({ name }) => name);
+  const replacements = await newReplacements(client, machines.plans);
   const deployments = [];
   const unchanged: string[] = [];
   for (const [name, { spec, envFiles }] of file.services) {
     const env = { ...readEnvFiles(envFiles.map((each) => resolve(folder, each))), ...spec.env };
-    const generation = running.find((service) => service.name === name)?.spec.generation;
+    const current = running.find((service) => service.name === name)?.spec;
+    const mustRestart = current?.on.some((node) => replacements.includes(node)) === true;
+    const generation = mustRestart ? (current.generation ?? 0) + 1 : current?.generation;
     const request = { name, target: { kind: 'spec', spec: { ...spec, env, generation } }, reason } as const;
     // A removal may free its port.
     const displaced = removed

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import * as z from 'zod';
 import { startAgents } from '#test/kit/agents.ts';
+import { newReplacements } from './machines.ts';
 import { readMeshFile } from './mesh-file.ts';
 
 let mesh;
@@ -120,6 +121,13 @@ test('an update schedule is neither pruned, nor removed by a user', async () => 
   const user = agent.platform('workflows').as({ kind: 'node', name: 'guest', node: '', role: 'user' });
   await expect(user.api.call('workflows.remove', { name })).rejects.toThrow('the role admin');
   await agent.client.call('autoupdate.schedule-nodes', { isOff: true });
+});
+
+test('services restart for packages and files only on a new replacement', async () => {
+  const joined = { replacement: Date.now(), added: Date.now(), settled: 1 };
+  const plans = Object.entries(joined).map(([name, joinedAt]) => ({ node: { aid: name, name, joinedAt } }));
+  const client = { call: () => Promise.resolve([{ aid: 'replacement' }, { aid: 'settled' }]) };
+  expect(await newReplacements(client, plans)).toEqual(['replacement']);
 });
 
 test('packages and files are read in their short and long forms', () => {

@@ -17,7 +17,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { SECOND } from '#core/time/time.ts';
+import { DAY, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import type { MachineSections, Selection } from './machine-sections.ts';
@@ -96,6 +96,13 @@ export async function planMachines(
     plans: plans.sort((a, b) => a.node.name.localeCompare(b.node.name)),
     unchecked: unchecked.sort().map((line) => printable(line)),
   };
+}
+
+/** The names of the planned nodes that have just replaced another. Their services started without the packages and files. */
+export async function newReplacements(client: AgentClient, plans: readonly MachinePlan[]): Promise<readonly string[]> {
+  const recent = plans.map(({ node }) => node).filter(({ joinedAt }) => systemClock.wall() - (joinedAt ?? 0) < DAY);
+  const replacements = recent.length === 0 ? [] : await client.call('config.reflashed', {});
+  return recent.filter((node) => replacements.some(({ aid }) => aid === node.aid)).map(({ name }) => name);
 }
 
 /** One approval for each node, which receives only its own files. Throws at the first failure. */
