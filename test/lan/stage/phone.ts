@@ -16,6 +16,8 @@ const FIREFOX_PREFERENCES = {
   'network.captive-portal-service.enabled': false,
   'network.connectivity-service.enabled': false,
   'network.dns.native_https_query': false,
+  // The panel takes the focus, and the keyboard then presses no button of the page.
+  'browser.download.alwaysOpenPanel': false,
 };
 
 /** `authority` is the PEM certificate that the owner has installed. */
