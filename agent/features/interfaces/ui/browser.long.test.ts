@@ -102,7 +102,7 @@ test('a request is approved by keyboard alone, and focus is never lost', async (
   await tabTo(page, /^Approvals/);
   await page.keyboard.press('Enter');
   await shows('Request from');
-  await tabTo(page, /^Approve$/);
+  await tabTo(page, /^Approve the request from /);
   await page.keyboard.press('Enter');
   await page.getByRole('dialog').getByText('admission: token').waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
