@@ -75,6 +75,11 @@ class Timer {
   }
 }
 
+function starter(repeats: boolean) {
+  return (work: (...input: unknown[]) => void, delayMs: number, ...input: unknown[]): Timer =>
+    new Timer(() => work(...input), delayMs, repeats);
+}
+
 function clear(timer?: Timer | NodeJS.Timeout): void {
   if (timer instanceof Timer) timer.close();
   else timers.clearTimeout(timer);
@@ -142,8 +147,8 @@ export function useVirtualTime(): void {
   const own = { skippedBeforeMs: skippedMs };
   session = own;
   Object.assign(globalThis, {
-    setTimeout: (work, delayMs, ...input) => new Timer(() => work(...input), delayMs, false),
-    setInterval: (work, delayMs, ...input) => new Timer(() => work(...input), delayMs, true),
+    setTimeout: starter(false),
+    setInterval: starter(true),
     clearTimeout: clear,
     clearInterval: clear,
   });
