@@ -19,11 +19,23 @@ export function launchBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath: '/usr/bin/chromium', args });
 }
 
-/** Presses Tab until the control with this name has the focus. */
+const hasControl = (side: 'FOLLOWING' | 'PRECEDING'): string => `
+  [...(document.querySelector(':modal') ?? document).querySelectorAll('a[href], button, input, select, textarea, summary')]
+    .filter((e) => e.checkVisibility({ visibilityProperty: true }) && e.tabIndex >= 0 && !e.matches(':disabled'))
+    .some((e) => document.activeElement.compareDocumentPosition(e) & Node.DOCUMENT_POSITION_${side})`;
+
+/**
+ * Presses Tab until the control with this name has the focus. In Firefox it turns back at each end of the page,
+ * because an automated Firefox never returns the focus from its toolbar.
+ */
 export async function tabTo(page: Page, name: RegExp): Promise<void> {
   const focused = '((e) => e.ariaLabel ?? (e.labels?.[0] ?? e).innerText)(document.activeElement).trim()';
+  const wrapsAround = page.context().browser()?.browserType().name() === 'chromium';
+  let isForward = true;
   for (let presses = 0; presses < 120; presses += 1) {
-    await page.keyboard.press('Tab');
+    if (!wrapsAround && !(await page.evaluate(hasControl(isForward ? 'FOLLOWING' : 'PRECEDING'))))
+      isForward = !isForward;
+    await page.keyboard.press(isForward ? 'Tab' : 'Shift+Tab');
     if (name.test(await page.evaluate<string>(focused))) return;
   }
   throw new Error(`the keyboard does not reach ${name}`);
