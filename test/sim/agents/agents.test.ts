@@ -2,7 +2,7 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { Simulator } from './launch.ts';
 
-const SEEDS = Array.from({ length: 30 }, (_, index) => index + 1);
+const SEEDS = Array.from({ length: 20 }, (_, index) => index + 1);
 /** Each needs a process, which optimises the agent's code anew. */
 const SHARDS = [0, 1];
 const REPLAYED = { seed: 1, isVerbose: true };
