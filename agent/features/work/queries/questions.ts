@@ -133,9 +133,11 @@ export class Questions {
 
   #own({ name }: Question & { readonly name: QuestionName }, wanted: string | undefined): Promise<readonly Row[]> {
     const subject = questionOf(name)?.subjects?.find((known) => known === wanted);
-    return this.#fresh.get(`${name} ${subject ?? ''}`, async () =>
-      ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, health: this.#health, state: this.#state, subject }),
-    );
+    const key = `${name} ${subject ?? ''}`;
+    const look = async (): Promise<readonly Row[]> =>
+      ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, health: this.#health, state: this.#state, subject });
+    // People repeat a scan to check a change that they have just made.
+    return name === 'security' ? this.#fresh.getUncached(key, look) : this.#fresh.get(key, look);
   }
 
   async #askOne(

@@ -8,15 +8,29 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 export class SingleFlight<Value> {
   /** Running and recently finished computations. */
   readonly #known = new Map<string, Promise<Value>>();
+  /** Finished computations. Each promise resolves when that result leaves the cache. */
+  readonly #expiries = new Map<string, Promise<void>>();
+
+  /** Like `get`, but waits for a cached result to expire instead of returning it. */
+  async getUncached(what: string, look: () => Promise<Value>): Promise<Value> {
+    await this.#expiries.get(what);
+    return this.get(what, look);
+  }
 
   get(what: string, look: () => Promise<Value>): Promise<Value> {
     const known = this.#known.get(what);
     if (known !== undefined) return known;
     const beganAt = systemClock.mono();
     const found = look().finally(() => {
-      systemClock
-        .after(Math.max(LIMITS.freshMsMin, systemClock.mono() - beganAt), () => this.#known.delete(what))
-        .unref();
+      const cachedMs = Math.max(LIMITS.freshMsMin, systemClock.mono() - beganAt);
+      const expired = new Promise<void>((resolve) => {
+        systemClock.after(cachedMs, resolve).unref();
+      });
+      const forget = (): void => {
+        this.#known.delete(what);
+        this.#expiries.delete(what);
+      };
+      this.#expiries.set(what, expired.then(forget));
     });
     this.#known.set(what, found);
     return found;

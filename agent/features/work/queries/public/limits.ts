@@ -22,7 +22,7 @@ export const QUESTION_LIMITS = {
   searchMsMax: 45 * SECOND,
   /** With package lists older than this, a node is not called up to date. */
   packageListsMsMax: 7 * DAY,
-  /** An answer is cached for as long as it took to compute, and at least this long. */
+  /** An answer is cached for as long as it took to compute, and at least this long. A security scan waits for that time to pass instead. */
   freshMsMin: SECOND / 2,
   /** How long CPU use is measured. */
   cpuSampleMs: SECOND / 5,
