@@ -192,7 +192,7 @@ export async function resume(invocation: Invocation, context: VerbContext): Prom
     operations.find(({ request }) => subjectOf(request) === app) ?? (app === undefined ? operations[0] : undefined);
   if (operation === undefined)
     throw new Fault(errors['RN-BACKUP-004'], 'no such restore is running or has stopped', {
-      next: 'If you left one running, it has succeeded, unless somebody has cancelled it.',
+      next: 'If one has ended and left something out, `robonet status` names that. Then repeat its whole command.',
     });
   if (invocation.flag('dryRun')) return sayWould(context, `resume ${describeRestore(operation.request)}`);
   return resumeOne(operation, { request: operation.request, spelling: 'backup restore', invocation, context });
