@@ -53,6 +53,7 @@ export const good = z.object({
   omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
   sample: z.string().max(32).optional().describe('the version of one of its objects'),
   lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
+  sealedTo: z.string().max(100).nullish().describe('the public recovery key of its secrets; null without secrets'),
   withoutRestic: z
     .object({ cause: z.string(), next: z.string() })
     .optional()
@@ -133,7 +134,9 @@ export const destination = z.strictObject({
       ended: z.string().nullable().describe('why its author may no longer run it'),
     })
     .nullable(),
-  lastGood: good.extend({ at: time }).nullable(),
+  lastGood: good
+    .extend({ at: time, needsFormerKey: z.boolean().optional().describe('the recovery key was replaced since') })
+    .nullable(),
   lastFailure: failure.extend({ at: time }).nullable().describe('null if the last run was good'),
 });
 export type Destination = z.infer<typeof destination>;
@@ -176,7 +179,8 @@ export const contract = {
       'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
     BACKUP_DAMAGED: 'The newest generation of a backup is complete, but its disk has lost or damaged files.',
     BACKUP_MISSING: 'Data is in no scheduled backup, and in none that was made by hand in the last 35 days.',
-    BACKUP_INCOMPLETE: 'A backup holds no secrets, because the mesh has no recovery key.',
+    BACKUP_INCOMPLETE:
+      'No current key opens the secrets of a backup: the mesh has no recovery key, or has replaced it since the last run.',
     BACKUP_WITHOUT_RESTIC: 'A node cannot run restic, so a backup reads all of its files after any change.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',

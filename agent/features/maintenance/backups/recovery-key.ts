@@ -105,7 +105,8 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
     : (name ?? saveRecoveryFile(own, context.env, PLAIN_RESTIC));
   context.output.document('store-recovery-key', { path, isNew });
   context.output.line(printable(`${path} is the mesh's recovery key. ${ADVICE}`));
-  if (isNew) context.output.note('It opens the secrets of the generations that are made from now on.');
+  if (isNew)
+    context.output.note('It opens the secrets of the generations that are made from now on, so run each backup again.');
 }
 
 function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {

@@ -40,3 +40,20 @@ test('a failed run keeps the record of the last good one', async () => {
   await a.client.call('backups.record', { ...place, outcome: { failure } });
   expect(await a.client.call('backups.list', {})).toMatchObject([{ lastGood: good, lastFailure: failure }]);
 });
+
+test.each([
+  ['began before the key was replaced', { sealedTo: 'B'.repeat(43) }, [true, true]],
+  ['has no secrets', { sealedTo: null }, [undefined, undefined]],
+  ['was made by release 0.3', {}, [true, undefined]],
+])('the key of a run that %s', async (_case, fields, expected) => {
+  const mesh = await startAgents(['a']);
+  onTestFinished(() => mesh.stop());
+  const [a] = mesh.agents;
+  const outcome = { good: { ...good, lacksSecrets: false, ...fields } };
+  const needsFormerKey = async () => (await a.client.call('backups.find', place)).lastGood.needsFormerKey;
+  await a.client.call('backups.record', { ...place, outcome });
+  expect((await a.robonet(['backup', 'key', '--new'])).code).toBe(0);
+  const before = await needsFormerKey();
+  await a.client.call('backups.record', { ...place, outcome });
+  expect([before, await needsFormerKey()]).toEqual(expected);
+});

@@ -56,6 +56,7 @@ export class Registry {
   /** The restores that run or have stopped, by app, or under `*` the whole one. */
   readonly operations: FeatureStore<RestoreOperation>;
   readonly #platform: Platform;
+  readonly #recoveryKey: FeatureStore<string>;
   readonly #schedules: FeatureStore<Schedule>;
   readonly #results: FeatureStore<z.infer<typeof result>>;
 
@@ -64,6 +65,7 @@ export class Registry {
     this.drills = platform.store.at('trusted/drills/', drill);
     this.restore = platform.store.at('trusted/restore', restore);
     this.operations = platform.store.at('trusted/operations/', restoreOperation);
+    this.#recoveryKey = platform.store.at(RECOVERY_KEY, z.string());
     this.#schedules = platform.store.at(SCHEDULES, schedule).cached();
     this.#results = platform.store.at(RESULTS, result).cached();
   }
@@ -85,7 +87,7 @@ export class Registry {
   }
 
   recoveryKey(): string | null {
-    return this.#platform.store.at(RECOVERY_KEY, z.string()).local.get('')?.value ?? null;
+    return this.#recoveryKey.local.get('')?.value ?? null;
   }
 
   /** The last drill, unless that of a scheduled target has failed. */
@@ -125,6 +127,7 @@ export class Registry {
     const planned = this.#schedules.local.get(keyOf(where))?.value;
     const last = this.#results.local.get(keyOf(where))?.value;
     if (planned === undefined && last === undefined) return undefined;
+    const lastGood = last?.lastGood ?? null;
     return {
       host: this.#platform.members.list().find(({ aid }) => aid === where.host)?.name ?? where.hostName,
       path: where.path,
@@ -139,7 +142,7 @@ export class Registry {
               since: planned.author.at,
               ended: this.whyEnded(planned),
             },
-      lastGood: last?.lastGood ?? null,
+      lastGood: lastGood !== null && this.#needsFormerKey(where) ? { ...lastGood, needsFormerKey: true } : lastGood,
       lastFailure: last?.lastFailure ?? null,
     };
   }
@@ -246,6 +249,16 @@ export class Registry {
         .then(() => null);
     const reason = `end the backups to ${where.path} on ${where.hostName}`;
     return (await this.#platform.store.requestApproval({ writes: deletionOf(key) }, reason)).request;
+  }
+
+  #needsFormerKey(where: Location): boolean {
+    const key = this.#recoveryKey.local.get('');
+    const last = this.#results.local.get(keyOf(where));
+    if (key === undefined || last?.value.lastGood == null) return false;
+    const { sealedTo, lacksSecrets } = last.value.lastGood;
+    // Release 0.3 does not record the key of a run.
+    if (sealedTo === undefined) return lacksSecrets === false && last.revision < key.revision;
+    return sealedTo !== null && sealedTo !== key.value;
   }
 
   #isScheduled(target: string): boolean {

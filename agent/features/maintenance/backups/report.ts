@@ -132,6 +132,14 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       text: `${what} holds no secrets and no sources of apps`,
       ...advise`On your own computer, run ${remedy('repairs', 'backup key', null, { role: 'admin-key' })}. Then back up again with ${run}.`,
     };
+  if (lastGood?.needsFormerKey === true)
+    return {
+      ...base,
+      code: 'BACKUP_INCOMPLETE',
+      severity: 'warning',
+      text: `${what} needs another run: the new recovery key does not open its secrets and sources of apps`,
+      ...advise`Run ${run}.`,
+    };
   const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
   const found = findingOf(backup);
   if (lostGenerations + lostVersions === 0) {

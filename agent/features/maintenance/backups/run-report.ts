@@ -59,6 +59,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
       .map(({ name }) => name),
     omitted,
     lacksSecrets: state?.lacksSecrets,
+    sealedTo: state?.sealedTo,
     withoutRestic: volumes?.withoutRestic ?? state?.withoutRestic,
     generation: generation.number,
     objects: generation.entries.length,

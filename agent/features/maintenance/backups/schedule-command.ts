@@ -207,7 +207,9 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
   }
   const { generation, objects, bytes, apps = [], omitted = [] } = result.lastGood;
   const files = objects === 0 ? '' : `: ${counted(objects, 'object')}`;
-  output.line(`generation ${generation} is complete${files} (${formatBytes(bytes)})`);
+  // The number is that of the file store. Volumes and settings count their own generations.
+  const subject = objects > 0 && apps.length === 0 ? `generation ${generation}` : 'the backup';
+  output.line(`${subject} is complete${files} (${formatBytes(bytes)})`);
   if (apps.length > 0) output.line(printable(`apps and services: ${apps.join(', ')}`));
   for (const text of [...omitted, ALWAYS_OMITTED]) output.line(printable(`not in the backup: ${text}`));
   return undefined;

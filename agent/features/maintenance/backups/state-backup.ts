@@ -36,6 +36,8 @@ export interface StateResult extends SeriesResult {
   readonly omitted: readonly string[];
   /** The mesh has secrets, and no recovery key to seal them to. */
   readonly lacksSecrets: boolean;
+  /** The public recovery key. Null if nothing is sealed. */
+  readonly sealedTo: string | null;
   /** The backup keeps its earlier copy of each. */
   readonly failed: readonly { readonly name: string; readonly error: string }[];
 }
@@ -164,7 +166,8 @@ export class StateBackup {
     };
     const written = await this.#series.copy(MANIFEST, '', [Buffer.from(JSON.stringify(manifest))]);
     const entries = [...written, ...[...this.#blobs.values()].flat()];
-    const lacksSecrets = key === null && items.some(({ blobs }) => blobs.some(({ access }) => access === 'private'));
+    const hasSecrets = items.some(({ blobs }) => blobs.some(({ access }) => access === 'private'));
+    const lacksSecrets = key === null && hasSecrets;
     const secrets = lacksSecrets ? ["secrets and apps' sources (run `robonet backup key`)"] : [];
     return {
       ...(await this.#series.finish(entries, failed.length > 0)),
@@ -172,6 +175,7 @@ export class StateBackup {
       bytes: totalBytes(entries),
       omitted: [...secrets, ...omissionsOf(manifest)],
       lacksSecrets,
+      sealedTo: hasSecrets ? key : null,
       failed,
     };
   }

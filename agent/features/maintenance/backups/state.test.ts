@@ -165,10 +165,17 @@ test('an unchanged mesh adds no generation, and a new recovery key seals the sec
   const generations = () => readdirSync(path('backup/mesh/generations')).length / 2;
   await must(a, `store backup ${path('backup')}`);
   expect(generations()).toBe(1);
-  await must(a, 'store recovery-key --new');
+  expect(await problemsOf(a)).not.toContain('BACKUP_INCOMPLETE');
+  const replaced = JSON.parse((await must(a, 'store recovery-key --new --json')).out).path;
+  expect(readRecoveryFile(replaced).secretsKeys).toEqual([
+    ...readRecoveryFile(path('key')).secretsKeys,
+    expect.any(String),
+  ]);
+  expect(await problemsOf(a)).toContain('needs another run');
   expect((await a.robonet(['store', 'recovery-key', '--key-file', path('key')])).code).toBe(1);
   await must(a, `store backup ${path('backup')}`);
   expect(generations()).toBe(2);
+  expect(await problemsOf(a)).not.toContain('BACKUP_INCOMPLETE');
   expect((await must(a, 'status')).out).toMatch(/idle: backed up .* ago, never restored in a drill/);
 });
 
