@@ -12,7 +12,7 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import type { Restore, RestoreStep } from '#agent/platform/contract/backup.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -293,7 +293,8 @@ function requireNeeds({ needs }: SavedItem, lost: readonly SavedItem[]): void {
 function failureOf(item: SavedItem, error: unknown, { signal }: VerbContext): RestorePlan['failed'][number] {
   signal.throwIfAborted();
   if (isTargetFault(error)) throw error;
-  return { name: titleOf(item), error: messageOf(error) };
+  const next = isFault(error, 'RN-VOLUME-002') ? `. ${error.next}` : '';
+  return { name: titleOf(item), error: messageOf(error) + next };
 }
 
 export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
