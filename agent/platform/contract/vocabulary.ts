@@ -8,7 +8,10 @@ export interface Answer {
   readonly text: string;
   /** Details, shown as a table with the keys as headings. */
   readonly rows?: readonly Readonly<Record<string, Cell>>[];
+  /** The conditions that a list can answer, without function words: "not running". It declines all others. */
+  readonly subsets?: readonly Subset[];
 }
+export type Subset = readonly [condition: RegExp, label: string, names: readonly string[]];
 
 /**
  * - `node`: a member's name.

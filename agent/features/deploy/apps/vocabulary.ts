@@ -1,6 +1,6 @@
 /** Sentences about apps. An app is also a service, so the services' sentences cover its state, logs, restart and rollback. */
 import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { stateWord, stoppedServices } from '#agent/features/deploy/services/public/state-words.ts';
+import { byState, stateWord, stoppedServices } from '#agent/features/deploy/services/public/state-words.ts';
 import { listing, listOf, momentWords, troubleIn, unknownFor, withLead } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import {
@@ -67,6 +67,7 @@ async function overview(
       ) +
       rest +
       (stopped.length === 0 ? '' : ` Stopped apps and services: ${listOf(stopped)}.`),
+    subsets: byState(apps, stopped, node),
     rows: apps.map((one) => ({
       app: one.name,
       state: stateWord(one),

@@ -43,7 +43,7 @@ import { dependantsOf, nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
 import { portsOf, portWords } from './port-answer.ts';
-import { stateWord, stoppedServices, replicasWanted } from './public/state-words.ts';
+import { byState, stateWord, stoppedServices, replicasWanted } from './public/state-words.ts';
 import { usageAnswer } from './usage-answer.ts';
 
 const SERVICE: NameType = {
@@ -148,8 +148,8 @@ async function overviewWithStopped(
   slots: { readonly node?: string | undefined },
   { api }: AnswerContext,
 ): Promise<Answer> {
-  const { text, ...table } = overview(all, slots);
   const names = slots.node === undefined ? await STOPPED.list(api) : [];
+  const { text, ...table } = { ...overview(all, slots), subsets: byState(all, names, slots.node) };
   return { text: names.length === 0 ? text : `${text} ${listing('stopped service', names)}`, ...table };
 }
 

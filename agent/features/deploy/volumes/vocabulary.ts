@@ -60,7 +60,15 @@ function overview(
   const losses = new Set(
     volumes.flatMap((volume) => lossesOf(volume).map((loss) => `${volume.service} ${describeLoss(loss)}.`)),
   );
+  const hasCopy = ({ copies }: VolumeView): boolean =>
+    copies.some((copy) => copy.isOnline && copy.isDamaged !== true && (copy.ageMs ?? copy.snapshotAt) !== null);
+  const uncopied = volumes.filter((one) => !hasCopy(one));
+  const subsets = [
+    [/^(copy|copies|standbys?|replicas?|replicated)$/, 'With an online copy', volumes.filter(hasCopy).map(stateOf)],
+    [/^(not? |without |un)(copy|copies|standbys?|replica(s|ted)?)$/, 'Without an online copy', uncopied.map(stateOf)],
+  ] as const;
   return {
+    subsets: node === undefined ? subsets : [],
     text:
       volumes.length === 0 && node !== undefined
         ? `${node} has no volume.`
@@ -90,7 +98,8 @@ async function sizeAnswer(volumes: readonly VolumeView[], _: unknown, { api }: A
       ? `The size of ${service}/${name} is unknown: ${holder} has not reported it yet. Ask again in a minute.`
       : `${service}/${name} takes ${formatBytes(bytes)} on ${holder}, as last measured.`;
   });
-  return { ...overview(volumes, {}), text: (await Promise.all(sentences)).join(' ') || 'There are no volumes.' };
+  const text = (await Promise.all(sentences)).join(' ') || 'There are no volumes.';
+  return { rows: overview(volumes, {}).rows ?? [], text };
 }
 
 function restored({ service, at, undo }: OutputOf<Api['volumes.restore']>): Answer {

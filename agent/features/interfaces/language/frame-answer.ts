@@ -6,6 +6,7 @@ import { missingFrom } from './answer-type.ts';
 import { withProblems } from './feature-problems.ts';
 import type { Fill, Said } from './fill-frame.ts';
 import { type CompiledFrame, isNameType } from './frame-words.ts';
+import { withSubset } from './subset.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast, ONLY_PRESENT } from './tense.ts';
 import { rangeOf } from './time-range.ts';
 import { textOf } from './tokenize.ts';
@@ -35,8 +36,10 @@ export async function answerOfFrame(
   const past = isAboutPast(said.utterance.words) ? rangeOf(IMPLIED_PERIOD, said.now) : undefined;
   frame.input(watched, said.now);
   const names = fills.flatMap(({ slot, values }) => (isNameType(slot.type) ? values.map(String) : []));
+  const isFilled = (i: number): boolean => fills.some(({ start = 0, typed }) => i >= start && i < start + typed.length);
+  const unfilled = said.utterance.words.filter(({ start }) => !isFilled(start)).map(({ text }) => text);
   const answer = await withProblems(
-    await frame.answer(output, watched, { ...context, past }),
+    withSubset(await frame.answer(output, watched, { ...context, past }), unfilled),
     frame.method,
     names,
     context.api,

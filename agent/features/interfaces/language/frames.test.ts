@@ -410,6 +410,35 @@ describe('an answer', () => {
     ).toMatch(text),
   );
 
+  test.each([
+    ['which apps are not running?', /^Not running: none\./],
+    ["which apps aren't healthy", /^Not healthy: none\./],
+    ['which apps are running on nas', /^Running: wiki \(healthy\)\./],
+    ['which services are down', /^Not running: web \(scaled to 0\)\./],
+    ['which volumes have no copy?', /^Without an online copy: wiki.new [^.]*yet\)\)\. Unfiltered/],
+    ['are any volumes unreplicated', /^Without an online copy: wiki.new/],
+    ['which volumes have a copy', /^With an online copy: wiki.data [^.]*old\)\)\. Unfiltered/],
+    ['which volumes are not pinned', /^That condition cannot be checked/],
+    ['which apps have no volume', /^That condition cannot be checked/],
+    ['which apps are slow', /^That condition cannot be checked/],
+    ['which apps are down?', /^Not running: none/],
+    ['which apps are unhealthy?', /^Not healthy: none/],
+    ['which node holds the wiki volume', /^2 volumes/],
+    ['what apps have I got', /^1 app/],
+    ['show me all the volumes', /^2 volumes/],
+  ])('to "%s" applies any condition, or declines it', async (said, text) => {
+    const volume = { service: 'wiki', holder: 'nas', state: 'ready', detail: null, pinned: null, loss: null };
+    const outputs = {
+      'services.list': [...idle, { name: 'wiki', state: 'healthy', spec: { replicas: 1, containers: {} }, replicas }],
+      'services.history': [],
+      'volumes.list': [
+        { ...volume, name: 'new', copies },
+        { ...volume, name: 'data', copies: [{ ...copies[0], ageMs: 3_000 }] },
+      ],
+    };
+    expect(await answerTo(said, outputs)).toMatch(text);
+  });
+
   test('about a service finds an ordered restart, and the crashes before a stop', async () => {
     const change = (action, spec) => ({ action, spec, at: NOW - 1_000, author: 'ada' });
     const crash = {

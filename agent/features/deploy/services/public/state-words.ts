@@ -1,11 +1,27 @@
 /** The state of a service, as people read it in lists, sentences and on the web page. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Subset } from '#agent/platform/contract/vocabulary.ts';
 import type { ServiceView } from './view.ts';
 
 /** The API calls a service that wants and has no replica healthy, although nothing runs. */
 export function stateWord({ state, spec, replicas }: ServiceView): string {
   if (spec.replicas > 0 || replicas.length > 0) return state;
   return spec.containers === undefined ? 'scaled to 0' : 'stopped';
+}
+
+export function byState(services: readonly ServiceView[], stopped: readonly string[], node?: string): Subset[] {
+  const isHere = (replica: { node: string }): boolean => node === undefined || replica.node === node;
+  const all = services.filter(({ replicas }) => node === undefined || replicas.some(isHere));
+  const running = all.filter(({ replicas }) => replicas.some((one) => isHere(one) && one.state === 'healthy'));
+  const healthy = all.filter((service) => stateWord(service) === 'healthy');
+  const named = (service: ServiceView): string => `${service.name} (${stateWord(service)})`;
+  const except = (some: typeof all): string[] => [...all.filter((one) => !some.includes(one)).map(named), ...stopped];
+  return [
+    [/^(running|runs?|up|online)$/, 'Running', running.map(named)],
+    [/^(not? (running|run|up|online)|down|offline)$/, 'Not running', except(running)],
+    [/^(healthy|ok|okay|working)$/, 'Healthy', healthy.map(named)],
+    [/^(not? (healthy|ok|okay|working)|unhealthy|broken|failing|problems?|wrong)$/, 'Not healthy', except(healthy)],
+  ];
 }
 
 /** A stopped service is in no list and on no node. */
