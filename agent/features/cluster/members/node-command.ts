@@ -215,8 +215,9 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
   context.output.line(
     `${printable(forgotten.name)} (${forgotten.fingerprint}) is no longer a member; a reinstalled machine may take its name.`,
   );
-  if (folders.length > 0)
-    context.output.line('This data stays on it. Copy what you need before you erase it:', ...folders.map(holdingLine));
+  // The next step of a holding works only on a member.
+  const left = folders.map(({ next: _next, ...holding }) => holdingLine(holding));
+  if (left.length > 0) context.output.line('This data stays on it. Copy what you need before you erase it:', ...left);
   noteDependants(dependants, context);
   return undefined;
 }

@@ -236,7 +236,7 @@ export function start(platform: Platform): Service<'objects'> {
       },
       'objects.dependants': ({ node }) => {
         const next =
-          'It can still read the data stored so far, if it gets a copy. New data gets a new key: save the output of `robonet store key` again.';
+          'It can still read the data stored so far, if it gets a copy. New data gets a new key, which `robonet store key` prints. Your recovery key still opens the backups.';
         return lifecycle.engine?.node.contacts.keyHolders().has(node ?? '') === true
           ? [{ what: "its copy of the store's key", ends: false, next }]
           : [];
