@@ -50,7 +50,8 @@ export const WATCH_QUESTIONS = [
     isJudged: true,
     subjects: [OUTDATED],
     isPrivate: true,
-    tookMsMax: 60 * SECOND,
+    // A repeated scan first waits as long as the last one took.
+    tookMsMax: 2 * 60 * SECOND,
     speech: {
       nouns:
         phrases(`security, secure, securely, insecure, hardened, security hole, security risk, weakness, vulnerability, vulnerabilities, vulnerable, failed login, failed login attempt, failed ssh login, failed ssh login attempt,
