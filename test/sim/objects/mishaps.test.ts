@@ -390,3 +390,32 @@ test('while a node is offline, a draining one keeps its chunks, and is needed un
   expect(a.node.soleHoldings()).toEqual({ bytes: 0, hasRecords: false, hasKey: false });
   expect(fileCounts()).toEqual([chunks, chunks, chunks]);
 });
+
+test('an acknowledged write survives a power cut of every node', async () => {
+  const machines = await mesh(true, true);
+  await put(machines[0], 'kept', 'one');
+  for (const machine of machines) {
+    // Nothing survives that was not synced.
+    machine.database.exec('ROLLBACK; BEGIN');
+    machine.journal = machine.journal.subarray(0, machine.journalSyncedBytes);
+    world.cutPower(machine);
+  }
+  for (const machine of machines) world.boot(machine);
+  await world.run(5_000);
+  expect(machines.map(names)).toEqual([['kept'], ['kept']]);
+  expect(await read(machines[1], 'kept')).toBe('one');
+});
+
+test('a write fails if its record reaches only one node', async () => {
+  const [a, b] = await mesh(true, true);
+  world.cutPower(b);
+  const write = a.node.unlocked.writer.put('inline', [Buffer.from('x')]);
+  await expect(world.finish(write)).rejects.toThrow('the write needs 2 nodes');
+});
+
+test('a write fails if its chunks reach only one node', async () => {
+  const [a, b] = await mesh(true, true);
+  b.isFull = true;
+  await expect(put(a, 'large', 'one')).rejects.toThrow('the write needs 2 nodes');
+  expect(names(a)).toEqual([]);
+});

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { DAY } from '#core/time/time.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { Registry } from './registry.ts';
 
 const place = { computer: 'laptop', path: '/mnt/backup' };
 const good = { mountPoint: '/mnt', generation: 1, objects: 1, bytes: 1 };
@@ -56,4 +57,12 @@ test.each([
   const before = await needsFormerKey();
   await a.client.call('backups.record', { ...place, outcome });
   expect([before, await needsFormerKey()]).toEqual(expected);
+});
+
+test('without a good run, a restore reads the scheduled backup that failed, which may have some apps', () => {
+  const failed = { schedule: {}, lastGood: null, lastFailure: {} };
+  const proven = { ...failed, lastGood: good };
+  const readable = (...all) => Registry.prototype.readable.call({ list: () => all }, undefined);
+  expect(readable(failed, { ...failed, lastFailure: null })).toEqual([failed]);
+  expect(readable(failed, proven)).toEqual([proven]);
 });

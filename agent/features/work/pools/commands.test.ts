@@ -109,6 +109,16 @@ test('map sends each file, returns the results of successes, and resumes', async
   expect(await map()).toMatchObject({ code: 65, err: expect.stringContaining('would both return') });
 });
 
+test('a resumed map repeats only the item that failed', async () => {
+  const map = (broken) => {
+    pipeIn('a\nb\n');
+    const options = ['--resume', join(mesh.folder, 'failed.done'), '--env', `BROKEN=${broken}`];
+    return attic.robonet(['map', ...options, '--', 'sh', '-c', 'test $1 != $BROKEN && echo $1', 'sh']);
+  };
+  expect(await map('b')).toMatchObject({ code: 2, out: 'a\n' });
+  expect(await map('a')).toMatchObject({ code: 0, out: 'a\nb\n' });
+});
+
 test('map numbers its items, and resumes one whose file changed while it ran', async () => {
   pipeIn('a\nb\n');
   expect(await attic.robonet(['map', '--', 'echo', '{#}', '{1}'])).toMatchObject({ code: 0, out: '1 a\n2 b\n' });

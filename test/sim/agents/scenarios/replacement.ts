@@ -223,9 +223,7 @@ export const scenarios: Record<string, Scenario> = {
     await assert.rejects(press(world, pasteAction, values), /already installed/);
   },
 
-  async 'an app that failed over is offered the old copy, and a lost certificate authority is no failure (long)'(
-    world,
-  ) {
+  async 'an app that failed over is offered the old copy, and a lost certificate authority is no failure'(world) {
     const owner = await Owner.setUp(world, 3, 1);
     const [a, machine] = world.machines;
     assert(await owner.changeDisk(machine));
@@ -245,7 +243,18 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch((await world.robonet('status')).out, /volume recover app1 --on b/);
   },
 
-  async 'the plan names what does not follow (long)'(world) {
+  async 'node restore exits with 1 if its rollout is reverted'(world) {
+    await Owner.setUp(world, 2, 0);
+    const line = await reflash(world, world.machines[1]);
+    await world.must('config set interfaces nosuch0 --node b');
+    const { code, out, err } = await world.robonet(line);
+    assert.equal(code, 1, err);
+    assert.match(err, /RN-CONFIG-003/);
+    assert.match(err, /Restoring its packages and secrets/);
+    assert.doesNotMatch(out, /has its place back/);
+  },
+
+  async 'the plan names what does not follow'(world) {
     await Owner.setUp(world, 2, 0);
     await world.must('service run probe --mode global --volume data -- serve');
     await world.must('name add printer --port 631 --on b');

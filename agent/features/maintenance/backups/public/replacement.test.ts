@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { replace } from './replacement.ts';
-import { returnApp } from './replacement-apps.ts';
+import { endRecovery, returnApp } from './replacement-apps.ts';
 
 const BOARD = { aid: 'new', formerAid: 'old', name: 'attic' };
 const spec = { on: ['old'], grant: { write: ['/srv/photos'] } };
@@ -54,4 +54,18 @@ test('a node that has returned since the plan is not replaced', async () => {
     'config.reflashed': [{ ...BOARD, former: { name: 'attic', mayBeRunning: true } }],
   });
   await expect(replace(performer, { board: BOARD, apps: [] })).rejects.toThrow('may still be running');
+});
+
+test.each([
+  ['stays on offer while it has data that the mesh lacks', null, false, false],
+  ['stays on offer while a volume has no holder', 'recovered', true, false],
+  ['is no longer offered once the mesh has all of it', 'recovered', false, true],
+])('the old folder %s', async (_, skipped, isOrphaned, isEnded) => {
+  const { api } = performerWith({
+    'volumes.recover': [{ skipped }],
+    'volumes.inventory': { volumes: [{ isOrphaned }] },
+  });
+  const call = vi.spyOn(api, 'call');
+  await endRecovery(api, BOARD);
+  expect(call.mock.calls.some(([name, { dryRun }]) => name === 'volumes.recover' && !dryRun)).toBe(isEnded);
 });
