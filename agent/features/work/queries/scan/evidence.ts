@@ -27,10 +27,13 @@ section group < etc/group
 in_homes .ssh/authorized_keys .ssh/authorized_keys2 | each grep -aH . | section key
 files etc/sudoers etc/sudoers.d | each grep -ah . | section sudo
 
+# The agent's drop-in for a data disk is left out while it has only these lines.
+disk_lines='# [A-Za-z .]*|\[Service\]|ReadWritePaths="-/(mnt|media|srv)(/[A-Za-z0-9_ -]+)+"'
 startup=$(
   files etc/crontab etc/cron.* var/spool/cron etc/rc.local etc/init.d etc/profile etc/profile.d etc/bash.bashrc \
     etc/update-motd.d etc/udev/rules.d etc/xdg/autostart etc/ssh/sshrc etc/modules etc/modules-load.d
-  find etc/systemd/system etc/systemd/user usr/lib/systemd/system usr/local/lib/systemd -type f
+  find etc/systemd/system etc/systemd/user usr/lib/systemd/system usr/local/lib/systemd -type f \
+    \( ! -path '*/robonet.service.d/disk-*.conf' -o -exec grep -aqvxE "$disk_lines" {} \; \) -print
   in_homes .bashrc .profile .bash_profile .zshrc .ssh/rc .config/systemd/user .config/autostart
 )
 settings=$(files etc/ssh/sshd_config etc/ssh/sshd_config.d etc/pam.d etc/hosts etc/ld.so.conf.d etc/environment \
