@@ -160,7 +160,7 @@ export const meshFaults = {
     title: 'the mesh has no quorum',
     why: 'Admissions, removals and invitations are written to the mesh log, which needs a quorum of voters. Too few are reachable.',
     ...NOTHING_CHANGED,
-    next: 'Bring a voter online (`robonet voters` lists them), then try again.',
+    next: 'Bring a voter online (`robonet voters` lists them), then try again. If one is gone for good, `robonet status` says how to go on without it.',
     retry: 'later',
     exit: EXIT.tryAgain,
   },

@@ -79,10 +79,11 @@ async function handOver(client: AgentClient, status: StatusView, context: VerbCo
 }
 
 export function removeVote(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
-  context.output.note(`Removing the vote of ${printable(node.name)}.`);
-  return awaitVoteRemoval(client, node, context, async () =>
-    approved(client, await client.call('remove-voter', { node: node.aid }), context),
-  );
+  return awaitVoteRemoval(client, node, context, async () => {
+    const requested = await client.call('remove-voter', { node: node.aid });
+    context.output.note(`Removing the vote of ${printable(node.name)}.`);
+    return approved(client, requested, context);
+  });
 }
 
 /** Calls `remove`, and resolves once the log's configuration no longer counts the node and another voter leads. */
