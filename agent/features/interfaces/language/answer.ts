@@ -11,7 +11,10 @@ import { OUTDATED } from '#agent/features/work/queries/public/watch.ts';
 import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { describeNodes } from './describe.ts';
+import { problemSentences } from './feature-problems.ts';
 import { filterWords, measureWords, predicateOf, valueWords } from './wording.ts';
+
+const DISK_CODES = /DISK|^STORAGE_|_DAMAGED$|^VOLUME_UNAVAILABLE$|^HEALTH_UNKNOWN$/;
 
 type Answers = Conclusion['answered'][number]['answers'];
 
@@ -27,7 +30,6 @@ export function answerOf(
   problems: readonly ListedProblem[] = [],
   caveats: readonly string[] = [],
 ): string {
-  if (caveats.length > 0) return [...caveats, answerOf(stage, conclusion, verbs, problems)].join(' ');
   const names = [...new Set(conclusion.answered.flatMap(({ answers }) => answers.map(({ name }) => name)))];
   const offline = conclusion.silent.filter(({ why }) => why === 'offline').map(({ name }) => name);
   const mute = [...conclusion.silent, ...conclusion.failed]
@@ -42,7 +44,22 @@ export function answerOf(
   ];
   const text = clauses.join('; ');
   // A node's name keeps its case.
-  return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.${coverageOf(stage, conclusion)}`;
+  const answer = `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.${coverageOf(stage, conclusion)}`;
+  return [...caveats, isAboutDisks(stage) ? withDiskHealth(answer, stage, conclusion, problems) : answer].join(' ');
+}
+
+export const isAboutDisks = (stage: Graph): boolean => stepOf(stage, 'scatter')?.questions.includes('disk') === true;
+
+/** The disk query measures only the usage of what is mounted, so a missing or failing disk does not show in it. */
+function withDiskHealth(usage: string, stage: Graph, result: Conclusion, problems: readonly ListedProblem[]): string {
+  const on = stepOf(stage, 'query')?.on ?? [];
+  const warnings = problems.filter(({ severity }) => severity !== 'notice');
+  const ofDisks = warnings
+    .filter(({ code }) => DISK_CODES.test(code))
+    .filter(({ nodes }) => on.length === 0 || nodes.length === 0 || nodes.some((node) => on.includes(node)));
+  const isSearch = result.found !== null || result.anomalies !== null;
+  if (ofDisks.length > 0 || isSearch) return [...problemSentences(ofDisks), usage].join(' ');
+  return `${usage} \`robonet status\` has ${warnings.length === 0 ? 'no' : 'other'} warnings.`;
 }
 
 /** Packages, processes and systemd units are easily taken for the mesh's services. */

@@ -1,12 +1,13 @@
 /** An answer about a feature includes what `robonet status` reports about that feature, and about the things that the sentence names. */
 import { isWorthSaying, withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
+import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
 import { mentions } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 
 const NAMED_MAX = 3;
-const DATA = /^(?:OBJECT|BACKUP|VOLUME)_/;
+const DATA = /^(?:OBJECT|BACKUP|VOLUME|DATA_DISK)_/;
 const WORKFLOWS = /^(?:WORKFLOW|SCHEDULE)S?_/;
 /** The codes of the problems, by the first part of the method's name. */
 const CODES: Readonly<Record<string, RegExp>> = {
@@ -14,7 +15,7 @@ const CODES: Readonly<Record<string, RegExp>> = {
   alerts: /./,
   objects: DATA,
   backups: DATA,
-  volumes: /^(?:BACKUP|VOLUME)_/,
+  volumes: /^(?:BACKUP|VOLUME|DATA_DISK)_/,
   services: /^(?:SERVICE|VOLUME|OBLIGATION)_/,
   pools: /^POOL_/,
   plugins: /^PLUGIN_/,
@@ -41,9 +42,12 @@ export async function withProblems(
     (problem) =>
       (isWorthSaying(problem) || problem.code === 'BACKUP_UNFINISHED') && !answer.text.includes(problem.text),
   );
-  const sentences = untold
+  return { ...answer, text: [answer.text, ...problemSentences(untold)].join(' ') };
+}
+
+export function problemSentences(problems: readonly ListedProblem[]): readonly string[] {
+  const sentences = problems
     .slice(0, NAMED_MAX)
     .map(({ severity, text }) => `${severity === 'critical' ? 'Critical' : 'Warning'}: ${text.replace(/\.$/, '')}.`);
-  const more = untold.length > NAMED_MAX ? ['`robonet status` lists more problems.'] : [];
-  return { ...answer, text: [answer.text, ...sentences, ...more].join(' ') };
+  return problems.length > NAMED_MAX ? [...sentences, '`robonet status` lists more problems.'] : sentences;
 }

@@ -296,6 +296,7 @@ function negatesValue({ text, next }: Gram, { grams, lexicon }: Said): boolean {
   const after = grams[next]?.[0]?.text ?? '';
   return (
     /^(not|no|without)$/.test(text) &&
+    grams[next]?.[1]?.text !== 'in sync' &&
     (lexicon.isName(after) ||
       UNLISTED.test(after) ||
       /^(on|in|at|from|for|of|since|today|yesterday|last|this)$/.test(after))

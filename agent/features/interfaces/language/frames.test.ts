@@ -422,6 +422,9 @@ describe('an answer', () => {
     ['which apps have no volume', /^That condition cannot be checked/],
     ['which apps are slow', /^That condition cannot be checked/],
     ['which apps are down?', /^Not running: none/],
+    ['how many apps are down?', /^Not running: none/],
+    ['which apps are not down?', /^Running: wiki/],
+    ['which volumes are not in sync?', /^That condition cannot be checked.*no copy yet.*3 s old/],
     ['which apps are unhealthy?', /^Not healthy: none/],
     ['which node holds the wiki volume', /^2 volumes/],
     ['what apps have I got', /^1 app/],
@@ -437,6 +440,22 @@ describe('an answer', () => {
       ],
     };
     expect(await answerTo(said, outputs)).toMatch(text);
+  });
+
+  test.each([
+    [[{ backedUpAt: NOW }], /^Apps without a complete backup: none/],
+    [[{ backedUpAt: null }], /^Apps without a complete backup: wiki/],
+    [[{ backedUpAt: NOW, isPartial: true }], /^Apps without a complete backup: wiki/],
+    [[], /^No backup of an app is known/],
+  ])('names the apps without a backup: %j', async (backups, text) => {
+    const apps = backups.map((one) => ({ name: 'wiki', target: null, drill: null, ...one }));
+    expect(await answerTo('which apps have no backup?', { 'backups.apps': apps, 'backups.list': [] })).toMatch(text);
+  });
+
+  test('about volumes names a missing data disk', async () => {
+    const problems = [{ code: 'DATA_DISK_MISSING', severity: 'critical', text: 'no disk' }];
+    const outputs = { 'volumes.list': [], 'status.checked': { problems } };
+    expect(await answerTo('are my volumes ok?', outputs)).toContain('Critical: no disk.');
   });
 
   test('about a service finds an ordered restart, and the crashes before a stop', async () => {

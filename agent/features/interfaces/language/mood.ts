@@ -29,9 +29,10 @@ export function rejectChange(
   const activity = /^(?:stop|cancel|quit) \w+ing(?: up)?\b/.exec(text)?.[0];
   if (activity?.startsWith(change.word) === true)
     throw new ParseError('refused', `"${activity}" is no known order, so nothing was done`, [], true);
-  if (PROHIBITION.test(text))
+  const isQuestion = QUESTION.test(text) && !text.startsWith('do not ');
+  if (PROHIBITION.test(text) && !isQuestion)
     throw new ParseError('refused', `this says not to ${change.word}, so nothing was done`, [], true);
-  if (QUESTION.test(text) || change.text !== change.word) rejectQuestion(change.word);
+  if (isQuestion || change.text !== change.word) rejectQuestion(change.word);
   const isNamed =
     tokens.some(({ kind }) => kind === 'name' || kind === 'rank' || kind === 'superlative') ||
     (tokens.some(({ kind }) => kind === 'all') && !tokens.some(({ kind }) => kind === 'unknown'));

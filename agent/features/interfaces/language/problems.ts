@@ -4,8 +4,8 @@ import type { ListedProblem } from '#agent/features/cluster/status/public/verdic
 import { withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { scopeOf } from './answer.ts';
+import { isAboutDisks, scopeOf } from './answer.ts';
 
 export async function problemsFor(stage: Graph, api: ApiCaller): Promise<readonly ListedProblem[]> {
-  return scopeOf(stage).namesProblems ? withUnconfirmed(await readCheckedStatus(api)) : [];
+  return scopeOf(stage).namesProblems || isAboutDisks(stage) ? withUnconfirmed(await readCheckedStatus(api)) : [];
 }

@@ -4,7 +4,8 @@ import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 import { ARTICLE, FILLER_KEYS, stemOf } from './frame-words.ts';
 
 const PICKS = /\b(which|what|any|many|list|show)( me| all| of| the)*( \w+)? (app|service|volume)|\b(not?|without)\b/;
-const NEUTRAL = /^((app|application|service|volume|link|url)s?|status|data|use|deployed|installed|longer|why|should)$/;
+const NEUTRAL =
+  /^((app(lication)?|service|volume|link|url)s?|many|status|data|use|deployed|installed|longer|why|should)$/;
 const QUALIFIER = /^(one|everywhere|every|properly|correctly)$/;
 
 /** `words` are those of the question that fill no slot. */

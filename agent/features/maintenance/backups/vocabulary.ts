@@ -317,7 +317,9 @@ export const vocabulary: Vocabulary = {
           const omitted = [...(lastGood?.omitted ?? []), ...(lastGood?.lacksSecrets === true ? ['the secrets'] : [])];
           return omitted.length === 0 ? [] : [`The backup in ${path} leaves out ${listOf(omitted)}.`];
         });
-        return withLead(appsAnswer(all, { app: undefined }), ...gaps, ...files);
+        const lacking = all.filter((one) => one.backedUpAt === null || one.isPartial).map(({ name }) => name);
+        const summary = all.length === 0 ? '' : `Apps without a complete backup: ${listOf(lacking) || 'none'}.`;
+        return withLead(appsAnswer(all, { app: undefined }), summary, ...gaps, ...files);
       },
     }),
     frame({

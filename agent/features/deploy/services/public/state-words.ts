@@ -17,7 +17,7 @@ export function byState(services: readonly ServiceView[], stopped: readonly stri
   const named = (service: ServiceView): string => `${service.name} (${stateWord(service)})`;
   const except = (some: typeof all): string[] => [...all.filter((one) => !some.includes(one)).map(named), ...stopped];
   return [
-    [/^(running|runs?|up|online)$/, 'Running', running.map(named)],
+    [/^(running|runs?|up|online|not (down|offline))$/, 'Running', running.map(named)],
     [/^(not? (running|run|up|online)|down|offline)$/, 'Not running', except(running)],
     [/^(healthy|ok|okay|working)$/, 'Healthy', healthy.map(named)],
     [/^(not? (healthy|ok|okay|working)|unhealthy|broken|failing|problems?|wrong)$/, 'Not healthy', except(healthy)],
