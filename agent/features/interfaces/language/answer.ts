@@ -16,11 +16,9 @@ import { filterWords, measureWords, predicateOf, valueWords } from './wording.ts
 
 const DISK_CODES = /DISK|^STORAGE_|_DAMAGED$|^VOLUME_UNAVAILABLE$|^HEALTH_UNKNOWN$/;
 
-type Answers = Conclusion['answered'][number]['answers'];
-
 export interface Details {
   readonly question: Question;
-  readonly answers: Answers;
+  readonly answers: Conclusion['answered'][number]['answers'];
 }
 
 export function answerOf(
