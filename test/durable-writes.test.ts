@@ -2,28 +2,39 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { callbackify } from 'node:util';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { writeSecretFile } from '#agent/features/cluster/identity/secret-file.ts';
+import { exportVolume } from '#agent/features/deploy/volumes/archive-command.ts';
 import { linuxLogs } from '#agent/features/deploy/volumes/disk/linux-logs.ts';
 import { LocalStorage } from '#agent/features/maintenance/backups/storage/local-storage.ts';
 import { LocalJournalFile } from '#agent/features/storage/objects/journal-file.ts';
 import { LocalDisk } from '#agent/features/storage/objects/local-disk.ts';
+import { saveRecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { StoreCopy, WRITE_AHEAD_LOG } from '#agent/features/storage/objects/store-files.ts';
 import { writeLocalFile } from '#agent/features/work/files/public/local-file.ts';
+import { Invocation } from '#core/node/command-line/invocation.ts';
+
+vi.mock('#agent/cli/connection.ts', () => ({ clientFor: () => ({ call: () => [], stream: () => [DATA] }) }));
 
 const DATA = Buffer.from('data');
 let top;
 /** Each finished sync, as the path and the content or entries that it had at the start. */
 let synced;
 
-async function recordSync(descriptor) {
+function stateOf(descriptor) {
   const path = fs.readlinkSync(`/proc/self/fd/${descriptor}`);
-  if (!path.startsWith(top)) return;
+  if (!path.startsWith(top)) return [];
   const content = fs.statSync(path).isDirectory() ? fs.readdirSync(path).join() : fs.readFileSync(path, 'utf8');
+  return [`/${relative(top, path)}: ${content}`];
+}
+
+async function recordSync(descriptor) {
+  const state = stateOf(descriptor);
   await setImmediate();
-  synced.push(`/${relative(top, path)}: ${content}`);
+  synced.push(...state);
 }
 
 beforeEach(async () => {
@@ -37,6 +48,7 @@ beforeEach(async () => {
       return recordSync(this.fd);
     });
   vi.spyOn(fs, 'fdatasync').mockImplementation(callbackify(recordSync));
+  vi.spyOn(fs, 'fsyncSync').mockImplementation((descriptor) => synced.push(...stateOf(descriptor)));
   syncBuiltinESMExports();
 });
 afterEach(() => {
@@ -95,4 +107,24 @@ test('a download is synced before its rename', async () => {
   const target = { path: join(top, 'a'), mode: 0o600, signal: new AbortController().signal };
   await writeLocalFile(target, async (write) => write(DATA));
   expect(synced).toContainEqual(expect.stringMatching(/\.part: data$/));
+});
+
+test('the recovery key is synced before its rename, and its folder after it', () => {
+  const path = saveRecoveryFile({ storeKey: 'ab'.repeat(32), secretsKeys: [], targets: {} }, { HOME: top }, []);
+  const name = basename(path);
+  expect(synced).toEqual([
+    `/.config/robonet/${name}.new: ${fs.readFileSync(path, 'utf8')}`,
+    `/.config/robonet: ${name}`,
+  ]);
+});
+
+test('a secret file is synced', () => {
+  writeSecretFile(join(top, 'a'), 'data');
+  expect(synced).toContain('/a: data');
+});
+
+test("a volume's export is synced before its rename", async () => {
+  const output = { document: vi.fn(), line: vi.fn() };
+  await exportVolume(new Invocation(['wiki/data', join(top, 'a')], {}, {}), { output });
+  expect(synced).toContain('/a.partial: data');
 });

@@ -2,9 +2,10 @@
  * The one file that opens a mesh's backups. Its first line of digits is the store's key, as in a `store.key`. The rest
  * is in comments, so that everything that reads such a file also reads this one.
  */
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
+import { moveAside } from '#core/node/disk.ts';
 import { asInvokingUser, type Environment } from '#mesh/driver/operator/user-folder.ts';
 import { errors } from './errors.ts';
 import { digitsOf, KEY_DIGITS, parseKey, readText } from './read-key.ts';
@@ -100,7 +101,7 @@ export function saveRecoveryFile(file: RecoveryFile, env: Environment, instructi
     const path = pathIn(folder, file.storeKey);
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeFileSync(`${path}.new`, recoveryText(file, instructions), { mode: 0o600, flush: true });
-    renameSync(`${path}.new`, path);
+    moveAside(`${path}.new`, path);
     return path;
   });
 }
