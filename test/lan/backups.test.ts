@@ -67,3 +67,13 @@ test('a scheduled backup waits for its disk, and another node reports it', async
   expect(await sh('b', 'robonet store backups usb/backup')).toContain('complete');
   await expectNobodyQuarantined(lan);
 }, 300_000);
+
+test('a restore whose disk is unmounted stops, and resumes once that is mounted', async () => {
+  await sh('a', 'mkdir disk drive; mount -t tmpfs disk disk; mount --bind disk drive');
+  await sh('a', 'robonet backup run drive; robonet store rm -r --purge photos');
+  const unmountAndConfirm = `until grep -qs 'Stored files' screen; do sleep 1; done; umount drive; echo yes`;
+  const restore = `(${unmountAndConfirm}) | script -qfec 'robonet backup restore --from /srv/drive' screen`;
+  const resume = 'robonet backup restore --resume --yes';
+  for (const command of [restore, resume]) expect(await attempt('a', command)).toMatch(/no longer in.*exit 1$/s);
+  expect(await sh('a', `mount --bind disk drive; ${resume}`)).toContain('restored 12 objects');
+}, 300_000);

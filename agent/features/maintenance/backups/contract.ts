@@ -46,6 +46,7 @@ export const good = z.object({
   mountPoint: path,
   generation: count,
   objects: count,
+  volumes: count.optional(),
   bytes: count,
   keep: count.optional().describe('the generations that the backup keeps'),
   apps: z.array(z.string()).readonly().optional().describe('the apps and services that can be restored from it'),

@@ -17,6 +17,7 @@ import { keyOfBackups } from './recovery-key.ts';
 import { apply, pin, prepare, verify } from './restoration.ts';
 import type { RestoreReport, WorkerEvent, WorkerInput } from './public/restore.ts';
 import type { Approve } from './restore-plan.ts';
+import { backupGone } from './storage/errors.ts';
 import { openTarget } from './target.ts';
 
 const POLL_MS = 100;
@@ -42,6 +43,7 @@ export async function work(
     const isForeign = keys.storeKey !== (await keyOfBackups(client, context));
     const target = await openTarget(request.from, keys, invocation, context);
     try {
+      if (attempt !== undefined && target.found !== 'ours') throw backupGone(request.from);
       requireBackup(target, request.from, isForeign ? 'the given key' : undefined);
       const backup = { folder: target.folder, keys, isForeign };
       const job = await prepare({

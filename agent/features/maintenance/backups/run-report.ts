@@ -63,6 +63,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
     withoutRestic: volumes?.withoutRestic ?? state?.withoutRestic,
     generation: generation.number,
     objects: generation.entries.length,
+    volumes: volumes?.names.length,
     sample: generation.entries[0]?.version,
     bytes,
     keep: generation.keep,

@@ -205,11 +205,12 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
     output.line(printable(`${runner} has not finished the run yet; \`robonet backup list\` will show its result`));
     return undefined;
   }
-  const { generation, objects, bytes, apps = [], omitted = [] } = result.lastGood;
-  const files = objects === 0 ? '' : `: ${counted(objects, 'object')}`;
+  const { generation, objects, volumes = 0, bytes, apps = [], omitted = [] } = result.lastGood;
+  const kinds = Object.entries({ object: objects, volume: volumes }).filter(([, count]) => count > 0);
+  const contents = kinds.map(([noun, count]) => counted(count, noun)).join(' and ');
   // The number is that of the file store. Volumes and settings count their own generations.
   const subject = objects > 0 && apps.length === 0 ? `generation ${generation}` : 'the backup';
-  output.line(`${subject} is complete${files} (${formatBytes(bytes)})`);
+  output.line(`${subject} is complete${contents === '' ? '' : `: ${contents}`} (${formatBytes(bytes)} in all)`);
   if (apps.length > 0) output.line(printable(`apps and services: ${apps.join(', ')}`));
   for (const text of [...omitted, ALWAYS_OMITTED]) output.line(printable(`not in the backup: ${text}`));
   return undefined;

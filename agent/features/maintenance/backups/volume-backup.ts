@@ -105,7 +105,7 @@ export class VolumeBackup {
       if (volumes.some((volume) => referenceOf(volume) === name)) continue;
       if (options.allowsShrink || removed.some((volume) => referenceOf(volume) === name)) next.delete(name);
       else {
-        const advice = `Restore it with \`robonet backup restore --from FOLDER --volume ${name}\`, or let it go with \`robonet backup run FOLDER --allow-shrink\`.`;
+        const advice = `That may be its only copy. Restore it with \`robonet backup restore --from FOLDER --volume ${name}\`. Only if you no longer want its data, run \`robonet backup run FOLDER --allow-shrink\`.`;
         failed.push({
           name,
           cause: `the mesh has no record of the volume ${name}, so the backup keeps it`,

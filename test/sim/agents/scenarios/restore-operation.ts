@@ -1,7 +1,8 @@
 /** Restores that outlast their client or their node, and meshes that were restored from another. */
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { RestoreRunner } from '#agent/features/maintenance/backups/restore-runner.ts';
+import { LocalStorage } from '#agent/features/maintenance/backups/storage/local-storage.ts';
 import { objects } from '#agent/features/storage/objects/feature.ts';
 import { App } from '../app.ts';
 import { resolveName } from '../browser.ts';
@@ -129,6 +130,40 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => world.serves(app)));
     assert.match(await world.must('kv get later'), /yes/);
     await world.must(`backup key --key-file ${KEY}`);
+  },
+
+  async 'a stored restore stops without its disk, starts no backup, and resumes once that is mounted'(world) {
+    const { owner, app } = await backedUp(world, 1);
+    await world.must(`${BACK_UP} --on a --every 1d`);
+    await printKey(world);
+    const second = await replaceMesh(world, owner);
+    const resume = 'backup restore --resume --yes';
+    const assertStopped = async ({ err }) => {
+      assert.match(err, /its disk is not mounted/);
+      assert.deepEqual(await second.api('backups.list'), []);
+      assert.match((await world.robonet('status')).out, /has stopped.*\n.*--resume/);
+    };
+
+    const { read } = LocalStorage.prototype;
+    LocalStorage.prototype.read = function (path, ...range) {
+      if (path.startsWith('restic/volumes/data/') && existsSync(BACKUP)) renameSync(BACKUP, `${BACKUP}.unmounted`);
+      return read.call(this, path, ...range);
+    };
+    try {
+      await assertStopped(await world.robonet(RESTORE_ALL));
+    } finally {
+      LocalStorage.prototype.read = read;
+    }
+    second.powerCut();
+    second.powerOn();
+    await sleep(10_000);
+    await assertStopped(await world.robonet(resume));
+
+    renameSync(`${BACKUP}.unmounted`, BACKUP);
+    assert(await owner.rewind(app, resume));
+    assert(await world.until(() => world.serves(app)));
+    assert.match(await world.must('backup run'), /is complete: 2 volumes \(.* in all\)/);
+    assert.doesNotMatch((await world.robonet('status --json')).out, /RESTORE_/);
   },
 
   async 'a stored restore on trial leaves the backup to its mesh'(world) {

@@ -7,7 +7,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary } from './restore.ts';
-import { errors } from '../storage/errors.ts';
+import { errors, isTargetFault } from '../storage/errors.ts';
 
 const RECONNECT_MS = 2 * MINUTE;
 /** The restore is gone, a request was not the planned one, or the browser that signs has left. */
@@ -88,9 +88,9 @@ export async function runRestore(
       await systemClock.sleep(SECOND / 2);
     }
   }
-  // The person sees the failure now. `status` repeats it if the backup is damaged, or if this call fails.
+  // The person sees the failure now. The record stays if the backup is damaged, or for --resume if it is unreachable.
   const hasFailed = found.end !== null || found.report.failed.length > 0;
-  if (hasFailed && found.report.damaged.length === 0)
+  if (hasFailed && found.report.damaged.length === 0 && !isTargetFault(found.end))
     await api.call('backups.cancel-restore', { id: job.id }).catch(() => null);
   if (found.end !== null) throw found.end;
   return found.report;

@@ -1,5 +1,5 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { defineErrors, isFault } from '#core/errors/fault.ts';
+import { defineErrors, Fault, isFault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-BACKUP-001': {
@@ -56,7 +56,7 @@ export const errors = defineErrors({
   },
   'RN-BACKUP-007': {
     title: 'the target cannot be reached',
-    why: 'The network or the server is down, or the address is wrong.',
+    why: 'The network or the server is down, the address is wrong, or the disk was unmounted.',
     effect: 'Earlier generations can be restored, and the next run reuses what this one has uploaded.',
     next: 'Check the address and the connection, and run the command again to resume.',
     retry: 'later',
@@ -112,7 +112,13 @@ export const errors = defineErrors({
   },
 });
 
-/** A failure of a remote target ends a run, because it would repeat for every file. */
+export const backupGone = (path: string): Fault =>
+  new Fault(errors['RN-BACKUP-007'], `the backup is no longer in ${path}: its disk is not mounted, or it was moved`, {
+    effect: 'What was copied until then stays.',
+    next: 'Mount the disk, and run the command again.',
+  });
+
+/** A failure of the whole target ends a run, because it would repeat for every file. */
 export function isTargetFault(error: unknown): boolean {
   return isFault(error) && ['RN-BACKUP-005', 'RN-BACKUP-007', 'RN-BACKUP-008'].includes(error.code);
 }

@@ -4,8 +4,10 @@ import { dirname, join, posix } from 'node:path';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { syncFolder } from '#agent/features/storage/objects/public/sync-folder.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { backupGone } from './errors.ts';
 import type { Content, Storage } from './storage.ts';
 
+const MARKER = 'backup.json';
 const READ_BYTES = 256 * 1024;
 /** These are created when they get their first file. */
 const ON_DEMAND = /(?:^|\/)(?:restic|overflow)(?:\/|$)/;
@@ -19,6 +21,7 @@ export class LocalStorage implements Storage {
   readonly isRemote: boolean = false;
   readonly hasAtomicUploads: boolean = false;
   readonly #prepared = new Map<string, Promise<void>>();
+  #hasSeenMarker = false;
 
   constructor(path: string) {
     this.name = path;
@@ -27,7 +30,7 @@ export class LocalStorage implements Storage {
   async prepare(folder: string): Promise<void> {
     const path = join(this.name, folder);
     // After its disk was unmounted, the backup's own folder must not be made again.
-    if (ON_DEMAND.test(folder)) await lstat(join(this.name, 'backup.json'));
+    if (ON_DEMAND.test(folder)) await lstat(join(this.name, MARKER));
     await mkdir(path, { recursive: true });
     if (!(await lstat(path)).isDirectory()) throw new Fault(errors['RN-OBJECT-008'], `${path} is a link, not a folder`);
     for (const name of await this.list(folder))
@@ -36,13 +39,13 @@ export class LocalStorage implements Storage {
   }
 
   async list(folder: string): Promise<string[]> {
-    return (await ifExists(readdir(join(this.name, folder)))) ?? [];
+    return (await this.#ifPresent(readdir(join(this.name, folder)))) ?? [];
   }
 
   async sizes(folder: string): Promise<Map<string, number>> {
     const sizes = new Map<string, number>();
     const names = await this.list(folder);
-    const all = await Promise.all(names.map((name) => ifExists(lstat(join(this.name, folder, name)))));
+    const all = await Promise.all(names.map((name) => this.#ifPresent(lstat(join(this.name, folder, name)))));
     for (const [index, name] of names.entries()) {
       const found = all[index];
       if (found?.isFile() === true) sizes.set(name, found.size);
@@ -52,7 +55,7 @@ export class LocalStorage implements Storage {
   }
 
   async read(path: string, offset: number, length: number): Promise<Buffer> {
-    const file = await ifExists(open(join(this.name, path)));
+    const file = await this.#ifPresent(open(join(this.name, path)));
     const bytes = Buffer.allocUnsafe(length);
     let filled = 0;
     try {
@@ -70,11 +73,12 @@ export class LocalStorage implements Storage {
   }
 
   async size(path: string): Promise<number | undefined> {
-    return (await ifExists(lstat(join(this.name, path))))?.size;
+    return (await this.#ifPresent(lstat(join(this.name, path))))?.size;
   }
 
   async get(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {
-    const file = await ifExists(open(join(this.name, path)));
+    const file = await this.#ifPresent(open(join(this.name, path)));
+    if (path === MARKER && file !== undefined) this.#hasSeenMarker = true;
     return file?.createReadStream({ highWaterMark: READ_BYTES });
   }
 
@@ -116,6 +120,14 @@ export class LocalStorage implements Storage {
 
   close(): Promise<void> {
     return Promise.resolve();
+  }
+
+  /** Throws if the marker has vanished too, so that an unmounted disk does not pass for a damaged backup. */
+  async #ifPresent<Value>(reading: Promise<Value>): Promise<Value | undefined> {
+    const value = await ifExists(reading);
+    if (value !== undefined || !this.#hasSeenMarker) return value;
+    if ((await ifExists(lstat(join(this.name, MARKER)))) === undefined) throw backupGone(this.name);
+    return undefined;
   }
 
   async #prepareParent(path: string): Promise<void> {
