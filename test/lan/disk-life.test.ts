@@ -32,7 +32,7 @@ describe.each([
     disks.push(await UsbDisk.make(lan.host(node), name, megabytes));
     return disks.at(-1);
   };
-  const volume = async () => JSON.parse(await sh('robonet volume show notes --json')).volumes[0];
+  const volume = async (name = 'notes') => JSON.parse(await sh(`robonet volume show ${name} --json`)).volumes[0];
   const expectAllOn = async ({ device }) => {
     const image = '"$(losetup -nO BACK-FILE $(findmnt -nvo SOURCE /run/robonet-volumes/pool))"';
     for (const path of [image, '/var/lib/containers/storage', '/mnt/robonet-*/robonet/*/objects/*/chunks'])
@@ -84,6 +84,14 @@ describe.each([
     await until('its volume is removed', () => sh('robonet volume remove hog --yes').then(() => true));
   });
 
+  test.runIf(isAlone)('pruning finds a file that was just deleted', async () => {
+    const data = `cd ${COPY}/live-*/data`;
+    await sh(`${data} && head -c 30M /dev/urandom >dump && robonet volume export notes/data /root/dump.tar`);
+    expect(await sh(`${data} && rm dump /root/dump.tar && robonet volume prune notes --yes`)).toMatch(
+      /about 3[\d.]+ MiB/,
+    );
+  });
+
   test('the move to a larger disk survives a power cut', async () => {
     const disk = await plugIn('larger', 3_000);
     const command = follow(`store disk ${disk.device} --erase`).catch(() => 'cut off');
@@ -105,6 +113,14 @@ describe.each([
       await sh(
         `robonet service run memo --volume data -- sh -c 'cat data/note; echo kept >data/note; sync data/note; exec sleep 999'`,
       );
+    else {
+      await sh('robonet service run idle --volume data -- sleep 999');
+      await sh(`robonet volume move idle --to ${node} && robonet service stop idle`);
+      const stoppedBy = Date.now() + 10_000;
+      await until('the stopped service is copied', async () =>
+        (await volume('idle')).copies.some(({ ageMs }) => (ageMs ?? Infinity) < Date.now() - stoppedBy),
+      );
+    }
     await dead.unplug();
     await until('the disk is named', async () => /disk .*\(2.9\d* GiB\) is missing/.test(await status()));
     const disk = await plugIn('spare', 2_500);
@@ -113,7 +129,11 @@ describe.each([
       await follow('store rebuild');
       await follow('backup restore[^`]* --missing');
       await follow('(?:app|backup) restore[^`]* notes');
-    }
+    } else
+      await until('the stopped service has moved without a loss', async () => {
+        const { holder, loss } = await volume('idle');
+        return holder !== node && loss === null;
+      });
     const lost = await app.lost();
     expect(lost.filter(({ atMs }) => atMs < safeAt)).toEqual([]);
 

@@ -38,7 +38,7 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   const culprit = view.replicas.find(({ failedVersion }) => failedVersion === version);
   const isHealthy = isComplete === true || isRolledOut(view);
   const unhealthy = (text: string, effect: string = errors['RN-SERVICE-003'].effect): Fault =>
-    new Fault(errors['RN-SERVICE-003'], text, { effect, next: adviceFor(deployment, view, failing?.exitCode) });
+    new Fault(errors['RN-SERVICE-003'], text, { effect, next: adviceFor(deployment, view, failing) });
 
   if (undo !== undefined) {
     const cause = `version ${version.slice(0, 7)} of ${name} failed: ${undo.reason}`;
@@ -77,8 +77,9 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
 function adviceFor(
   { kind, undo }: Deployment,
   { name, spec, previous }: ServiceView,
-  exitCode: number | undefined,
+  failing: ServiceView['replicas'][number] | undefined,
 ): string {
+  if (failing?.isBlocked === true) return 'Remove that cause; `robonet status` has the next step.';
   const isApp = spec.containers !== undefined && !(MAIN_CONTAINER in spec.containers);
   const canRollBack = previous !== null && kind !== 'rollback';
   const otherwise = (command: string): string => (undo === undefined ? `, or run \`robonet ${command}\`.` : '.');
@@ -87,7 +88,7 @@ function adviceFor(
   if (isApp)
     return `Read \`robonet app logs ${name}\`. Then correct the file and run \`robonet app up\`${otherwise(`app ${canRollBack ? 'rollback' : 'down'} ${name}`)}`;
   const hint =
-    exitCode === 0
+    failing?.exitCode === 0
       ? 'A service must stay in the foreground; for a command that ends, use `robonet run`.'
       : `Read \`robonet service logs ${name}\`.`;
   return `${hint} Correct it with \`robonet service update ${name}\`${otherwise(canRollBack ? `service update ${name} --rollback` : `service stop ${name}`)}`;

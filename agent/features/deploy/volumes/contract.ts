@@ -137,6 +137,7 @@ const renewalRequest = z.object({
   ageMs,
   wall,
   isBroken: z.boolean(),
+  finalSnapshot: snapshotId.optional().describe('it has all changes of a stopped service whose disk has failed'),
   windowMs,
 });
 export type RenewalRequest = z.infer<typeof renewalRequest>;

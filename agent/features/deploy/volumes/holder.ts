@@ -49,23 +49,26 @@ export class Holder {
   }
 
   async replicate(): Promise<void> {
-    const { record, disk } = this.#set;
+    const { record, disk, parts, service } = this.#set;
     if (!isReplicated(record) || record.waitMs > 0) return;
     try {
       await disk.run(async () => {
         if (this.#set.record.epoch !== this.epoch) return;
         await openLive(this.#set);
-        await this.replicator.round();
+        const isIdle = !this.#mayHaveFence && parts.plans.get(service)?.use !== 'running' && record.standbys.length > 0;
+        // Unlike a round, this syncs, and does not wait for the budget of a card.
+        if (isIdle && this.#set.finalSnapshot === undefined) await this.replicator.snapshot();
+        const current = await this.replicator.round();
+        this.#set.finalSnapshot = isIdle ? current : undefined;
         this.#requireNewest();
         // After the transfer, so that the standby that takes over has all that could be written.
-        if (this.#set.parts.pool.isDiskFull)
-          throw unavailable('the disk that holds volumes is full', 'Free space on it.');
+        if (parts.pool.isDiskFull) throw unavailable('the disk that holds volumes is full', 'Free space on it.');
       });
       this.replicator.brokenSince = undefined;
       this.failure = undefined;
     } catch (error) {
       this.failure = { text: messageOf(error), next: isFault(error) ? error.next : undefined };
-      const isDiskFailure = isFault(error, 'RN-VOLUME-003') || this.#set.parts.pool.isDiskFull;
+      const isDiskFailure = isFault(error, 'RN-VOLUME-003') || parts.pool.isDiskFull;
       if (isDiskFailure) this.replicator.brokenSince ??= sinceBoot();
       throw error;
     }
@@ -137,6 +140,7 @@ export class Holder {
           return new Wait('standby', 'comparing its volumes with their copies');
         this.#set.applyLease();
         this.#mayHaveFence = true;
+        this.#set.finalSnapshot = undefined;
         await this.#set.fence.start(POOL);
         return this.#obstacle() ?? { paths, fence: this.#set.fence.unit };
       })

@@ -38,3 +38,11 @@ test.each([
 ])('a disk that has lost data passes nothing on: %o', async (state, message) => {
   await expect(sealLastChanges(formerHolder(state), 'b', 2)).rejects.toThrow(message);
 });
+
+test("a failed disk confirms a stopped service's final snapshot only to a successor that began from it", async () => {
+  const seal = (finalSnapshot, epoch) =>
+    sealLastChanges({ ...formerHolder({ damage: ['./file'] }), finalSnapshot }, 'b', epoch);
+  expect(await seal('1-5-0', 2)).toBe('1-5-0');
+  await expect(seal('1-6-0', 2)).rejects.toThrow('has failed');
+  await expect(seal('1-5-0', 3)).rejects.toThrow('has failed');
+});

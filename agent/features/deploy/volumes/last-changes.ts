@@ -25,8 +25,10 @@ export async function fetchLastChanges(set: LocalSet, from: string): Promise<str
 export async function sealLastChanges(set: LocalSet, successor: string, epoch: number): Promise<string> {
   const { parts, copy, service } = set;
   const name = nameOf(parts, set.self);
-  if (isDiskHung(parts) || set.damage.length > 0) throw refused(`the disk of ${name} has failed`);
   await set.read();
+  // This needs no disk. The service cannot start here in the successor's epoch.
+  if (set.record.epoch === epoch && set.record.base === set.finalSnapshot) return set.finalSnapshot;
+  if (isDiskHung(parts) || set.damage.length > 0) throw refused(`the disk of ${name} has failed`);
   return set.disk.run(async () => {
     const { record } = set;
     if (record.holder !== successor || record.epoch !== epoch || record.waitMs === 0)

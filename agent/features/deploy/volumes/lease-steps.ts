@@ -55,7 +55,7 @@ export interface StandbyFacts {
   readonly revision: number;
   /** This agent has read the record with a quorum, so it can promise. */
   readonly isCurrent: boolean;
-  /** The service is meant to run. */
+  /** The service is meant to run, or its holder's disk has failed and this copy lacks nothing. */
   readonly isWanted: boolean;
   /** `failed`: it has left the mesh, or says that its disk has failed. Otherwise as the failure detector finds it. */
   readonly holder: 'up' | 'down' | 'failed';

@@ -84,6 +84,8 @@ export const VOLUME_LIMITS = {
   smallTransferBytes: MIB,
   /** Snapshots that hold less than this are not deleted for their space. */
   freedBytesMin: 16 * MIB,
+  /** The same for `volume prune` without a file. */
+  prunedBytesMin: MIB,
   /** Free space below a tenth of the disk is reported, unless it is more than this. */
   ampleBytes: 5_120 * MIB,
   /** Snapshots that each node keeps: the latest, and one for each of the last minutes, hours and days with changes. */

@@ -62,6 +62,8 @@ export class LocalSet {
   isClosed = false;
   /** Files of this node's copy that cannot be read. */
   damage: readonly string[] = [];
+  /** Has all that the stopped service wrote here. It stays known when the disk fails, and is cleared before a start. */
+  finalSnapshot: string | undefined;
   /** This agent's last automatic takeover. */
   succession: Succession | undefined;
   /** The last snapshot that was added to the copy, and a time on this node's wall clock by which it was complete. */

@@ -50,7 +50,8 @@ export class LeaseRenewal {
     const { fields, onResponse } = this.#replicator.announce(node);
     const isBroken =
       isDiskHung(parts) || sinceBoot() - (this.#replicator.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
-    const request = { ...fields, service, revision, epoch: this.#epoch, isBroken };
+    const finalSnapshot = isBroken && !parts.pool.isDiskFull ? this.#set.finalSnapshot : undefined;
+    const request = { ...fields, service, revision, epoch: this.#epoch, isBroken, finalSnapshot };
     const response = await parts.leases.renew(node, request);
     const { record } = this.#set;
     if (record.epoch === this.#epoch) guard.onResponse(record, node, response.isSuperseded === true);

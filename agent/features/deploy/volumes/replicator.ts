@@ -127,10 +127,12 @@ export class Replicator {
     return id;
   }
 
-  /** Takes a snapshot and starts the transfers, as far as they are due. Call in every round, on the disk queue. */
-  async round(): Promise<void> {
+  /** Takes a snapshot and starts the transfers, as far as they are due. Call in every round, on the disk queue. Returns the snapshot that has every change, if one does. */
+  async round(): Promise<string | undefined> {
+    const startedAt = sinceBoot();
     await this.#refresh();
     this.sendAll();
+    return this.#newest !== undefined && this.#newest.at >= startedAt ? this.#newest.id : undefined;
   }
 
   async #refresh(): Promise<void> {

@@ -8,7 +8,7 @@ import { folderNameOf } from './local-set.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { isOnline, type Parts } from './parts.ts';
 import { notFound, refused } from './public/errors.ts';
-import { KEYS } from './records.ts';
+import { KEYS, volumesOfKind } from './records.ts';
 import { checkMayDeleteFiles } from './rights.ts';
 import { find, findAll } from './views.ts';
 
@@ -53,8 +53,14 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
         );
       return { service, snapshot };
     },
-    'volumes.prune': async ({ volume, before, reason, dryRun }) => {
+    'volumes.prune': async ({ volume, before, reason, dryRun }, { principal }) => {
       const { service, record } = find(parts, volume);
+      // The newest snapshot stays, and may still have the deleted files. A full disk is pruned without a new one.
+      if (before === undefined && volumesOfKind(record, 'replicated').length > 0)
+        await platform
+          .as(principal)
+          .rpc.call(record.holder, 'volumes.snapshot', { service }, { timeoutMs: LIMITS.usageMsMax })
+          .catch((error: unknown) => platform.log('warning', `${service} got no new snapshot: ${messageOf(error)}`));
       const nodes = [record.holder, ...record.standbys].filter(
         (node) => node === record.holder || isOnline(parts, node),
       );
@@ -63,7 +69,8 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
         return node === record.holder ? response : response.catch(noneIfFault);
       });
       const [range] = (await Promise.all(responses)).flat().sort((a, b) => b.bytes - a.bytes);
-      if (range === undefined) return { service, bytes: 0, description: null, request: null };
+      if (range === undefined || (before === undefined && range.bytes < LIMITS.prunedBytesMin))
+        return { service, bytes: 0, description: null, request: null };
       const description = describeRange(service, range);
       const key = `${KEYS.removedRanges}${folderNameOf(service, record.id)}/${range.before}`;
       const writes = [{ kind: 'put', key, value: { after: range.after } }] as const;

@@ -20,6 +20,7 @@ export class Standby {
   readonly #set: LocalSet;
   /** The epoch whose holder says that its disk has failed. */
   #brokenEpoch: number | undefined;
+  #finalSnapshot: string | undefined;
 
   constructor(set: LocalSet) {
     this.#set = set;
@@ -38,6 +39,7 @@ export class Standby {
     const { entry, lease, parts, guard, service } = this.#set;
     const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
     if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
+    if (isFromHolder) this.#finalSnapshot = request.finalSnapshot;
     const terms = termsOf(entry.value);
     const promiseToFence = (): boolean => {
       const own = parts.sets.local.get(service);
@@ -94,13 +96,14 @@ export class Standby {
     const now = sinceBoot();
     const hasFailed = this.#brokenEpoch === record.epoch || memberOf(parts, record.holder) === undefined;
     const liveness = parts.platform.members.hasFailed(record.holder) ? 'down' : 'up';
+    const isComplete = hasFailed && this.receiver.report().snapshots.some((id) => id === this.#finalSnapshot);
     return {
       self,
       now,
       record,
       revision,
       isCurrent: lease.isCurrent,
-      isWanted: parts.plans.get(this.#set.service)?.use === 'running',
+      isWanted: parts.plans.get(this.#set.service)?.use === 'running' || isComplete,
       holder: hasFailed ? 'failed' : liveness,
       silenceMs: lease.silenceMs(now),
       isReconnecting: parts.leases.isReconnecting,

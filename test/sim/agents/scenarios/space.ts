@@ -119,4 +119,28 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('volume prune app2 --yes');
     assert(await world.until(() => !keeps(other, 'photo'), 5_000));
   },
+
+  async 'pruning frees a file that was just deleted, spares history that holds little, and needs no new snapshot'(
+    world,
+  ) {
+    await Owner.setUp(world, 1, 1);
+    const [app] = world.apps;
+    const checkpoint = () => app.holder.api('volumes.checkpoint', { volume: app.name });
+    const writeAndDelete = async (file: string, bytes: number) => {
+      volumeOf(app).write(file, largeFile(bytes));
+      await checkpoint();
+      volumeOf(app).remove(file);
+    };
+    await writeAndDelete('note', 1_000);
+    await checkpoint();
+    assert.match(await world.must('volume prune app1 --yes'), /No snapshot/);
+    await writeAndDelete('dump', 30 * 2 ** 20);
+    assert.match(await world.must('volume prune app1 --dry-run'), /about 30 MiB/);
+    app.holder.callFaults.add((name) =>
+      name === 'volumeDisk.snapshot' ? Promise.reject(new Error('No space left on device')) : undefined,
+    );
+    assert.match(await world.must('volume prune app1 --yes'), /frees about 30 MiB/);
+    assert(await world.until(() => !keeps(app, 'dump'), 70_000));
+    assert(keeps(app, 'note'));
+  },
 };

@@ -39,7 +39,9 @@ export function describeContents({ contents, abandoned }: Device): string {
 }
 
 function describeHeld(services: readonly string[] = []): string {
-  return services.length === 0 ? '' : ` (with volumes of ${services.join(', ')} that may exist nowhere else)`;
+  return services.length === 0
+    ? ''
+    : ` (with volumes of ${services.join(', ')}, whose newest data may exist nowhere else)`;
 }
 
 /** The request for the usual case, which erases only a disk that cannot be used as it is. */
