@@ -434,7 +434,7 @@ export const meshFaults = {
     why: 'The command needs more approvals than there are reachable voters. A voter cannot approve a command against itself.',
     effect: 'Nothing was run. No approval was requested.',
     changedNothing: true,
-    next: 'Bring voters online (`robonet voters` lists them), then try again.',
+    next: 'Bring voters online (`robonet voters` lists them), then try again. If one is gone for good, `robonet status` says how to go on without it.',
     retry: 'later',
     exit: EXIT.tryAgain,
   },
