@@ -38,6 +38,7 @@ export class Holder {
   #target: string | undefined;
   #isStopped = false;
   #mayHaveFence = true;
+  #isSyncedSinceStop = false;
   #moveFailedAt = -Infinity;
   readonly #createdAt = sinceBoot();
 
@@ -57,7 +58,8 @@ export class Holder {
         await openLive(this.#set);
         const isIdle = !this.#mayHaveFence && parts.plans.get(service)?.use !== 'running' && record.standbys.length > 0;
         // Unlike a round, this syncs, and does not wait for the budget of a card.
-        if (isIdle && this.#set.finalSnapshot === undefined) await this.replicator.snapshot();
+        if (isIdle && !this.#isSyncedSinceStop) await this.replicator.snapshot();
+        this.#isSyncedSinceStop = isIdle;
         const current = await this.replicator.round();
         this.#set.finalSnapshot = isIdle ? current : undefined;
         this.#requireNewest();
@@ -140,6 +142,7 @@ export class Holder {
           return new Wait('standby', 'comparing its volumes with their copies');
         this.#set.applyLease();
         this.#mayHaveFence = true;
+        this.#isSyncedSinceStop = false;
         this.#set.finalSnapshot = undefined;
         await this.#set.fence.start(POOL);
         return this.#obstacle() ?? { paths, fence: this.#set.fence.unit };
