@@ -114,6 +114,8 @@ function readReject(map: RmpMap): Reject | undefined {
   const evidence = map.has('ev') ? signedListOf(map.get('ev'), EVIDENCE_ITEMS_MAX) : [];
   const retryAfterMs = map.has('ra') ? intField(map, 'ra') : null;
   if (code === undefined || evidence === undefined || retryAfterMs === undefined) return undefined;
+  // Without evidence the field is omitted, so that a message has one encoding.
+  if (map.has('ev') && evidence.length === 0) return undefined;
   return { kind: 'reject', code, evidence, retryAfterMs };
 }
 
