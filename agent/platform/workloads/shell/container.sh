@@ -70,6 +70,8 @@ on_launch() {
 # The unit's command. A stopped container starts again with its own files, if its label shows the same settings.
 on_run() {
   exec >/dev/null 2>"$NAME.error"
+  # systemd also restarts a container of a frozen service, and fence.sh would notice only in its next round.
+  while grep -qsx 999999999999999999 "../../fence/${FOLDER##*/}.frozen"; do sleep 0.25; done
   # Podman would start the owner of the network inside this unit.
   until [ -z "$NETWORK_OWNER" ] || systemctl -q is-active "$NETWORK_OWNER"; do sleep 0.5; done
   # They would stay in the network namespace of its last run.

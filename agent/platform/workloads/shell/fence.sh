@@ -4,7 +4,7 @@
 #
 #   fence/leases           the agent's process ID, then each service and its deadline
 #   fence/SERVICE.guarded  exists from the start of the service's fence unit; any content orders its end
-#   fence/SERVICE.frozen   until when it was last frozen
+#   fence/SERVICE.frozen   until when it was last frozen; container.sh waits while that is `never`
 mode=$1 run=$2 proc=${3:-/proc} cgroups=${4:-/sys/fs/cgroup}
 LC_ALL=C
 shopt -s nullglob globstar

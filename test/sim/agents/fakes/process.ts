@@ -8,12 +8,15 @@ import type { FakeHost } from './host.ts';
 import type { Program, ProgramContext, ProgramFactory } from './programs.ts';
 
 const UPTIME_MS_MIN = 2_000;
+/** As in shell/container.sh. */
+const THAW_POLL_MS = 250;
 
 export interface ProcessHost<Running extends Program> extends Pick<FakeHost, 'after'> {
   readonly createProgram: ProgramFactory<Running>;
   /** Throws if a folder is missing. */
   mount(workload: ServiceWorkload, spec: ContainerSpec | undefined): ProgramContext['volumes'];
   onChange(service: string): void;
+  isFrozen(service: string): boolean;
 }
 
 export class FakeProcess<Running extends Program> {
@@ -109,15 +112,19 @@ export class FakeProcess<Running extends Program> {
     this.exit = { ...exit, container: this.spec && this.name };
     const isRestarted = restart === 'always' || (restart === 'on-failure' && hasFailed);
     if (!isRestarted || this.restarts >= restartsMax) return this.#enter(hasFailed ? 'failed' : 'completed');
-    this.#after(this.workload.restartMs, () => {
-      this.restarts += 1;
-      try {
-        this.launch();
-      } catch {
-        this.#onExit({ kind: 'exited', code: 125 });
-      }
-    });
+    this.#after(this.workload.restartMs, () => this.#restart());
     this.#enter('restarting');
+  }
+
+  #restart(): void {
+    const waitsForThaw = this.spec !== undefined && this.#host.isFrozen(this.workload.name);
+    if (waitsForThaw) return void this.#after(THAW_POLL_MS, () => this.#restart());
+    this.restarts += 1;
+    try {
+      this.launch();
+    } catch {
+      this.#onExit({ kind: 'exited', code: 125 });
+    }
   }
 
   #enter(state: ContainerStatus['state']): void {

@@ -42,6 +42,7 @@ export class FakeServiceManager<Running extends Program> {
       createProgram: surroundings.createProgram,
       mount: (workload, spec) => this.#mount(workload, spec),
       onChange: (service) => this.#notify(service),
+      isFrozen: surroundings.isFrozen,
     };
   }
 
