@@ -1,15 +1,17 @@
 /** The simulator runs as one file: an `import()` that read the disk would end at a time that no seed decides. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import type { SourceChange } from '../broken-source.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
+const SCENARIOS = join(import.meta.dirname, 'scenarios');
 
-function entryText(): string {
-  const files = readdirSync(join(import.meta.dirname, 'scenarios'));
-  const groups = files.map((file) => `'${file.replace('.ts', '')}': (await import('./scenarios/${file}')).scenarios`);
+function entryText(scenarioFiles: readonly string[]): string {
+  const groups = scenarioFiles.map(
+    (path) => `'${basename(path, '.ts')}': (await import(${JSON.stringify(path)})).scenarios`,
+  );
   return `import { installOperatingSystem } from './os/install.ts';
 installOperatingSystem();
 (await import('./worker.ts')).serveJobs({ ${groups.join(', ')} });`;
@@ -24,7 +26,11 @@ function changedSource(path: string, changes: readonly SourceChange[]): string {
   return text;
 }
 
-export async function bundleSimulator(outfile: string, changes: readonly SourceChange[]): Promise<void> {
+export async function bundleSimulator(
+  outfile: string,
+  changes: readonly SourceChange[],
+  scenarioFiles: readonly string[] = readdirSync(SCENARIOS).map((file) => join(SCENARIOS, file)),
+): Promise<void> {
   const load = ({ path }: { readonly path: string }): { contents: string; loader: 'ts' } => ({
     loader: 'ts',
     contents: changedSource(path, changes)
@@ -32,7 +38,7 @@ export async function bundleSimulator(outfile: string, changes: readonly SourceC
       .replaceAll('import.meta.dirname', JSON.stringify(dirname(path))),
   });
   await build({
-    stdin: { contents: entryText(), resolveDir: import.meta.dirname, loader: 'ts' },
+    stdin: { contents: entryText(scenarioFiles), resolveDir: import.meta.dirname, loader: 'ts' },
     outfile,
     bundle: true,
     format: 'esm',

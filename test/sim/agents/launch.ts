@@ -25,10 +25,10 @@ export class Simulator {
   readonly #idle: ChildProcess[] = [];
   readonly #jobCounts = new WeakMap<ChildProcess, number>();
 
-  /** `changes` break the product, to show that a check can fail. */
-  static async build(changes: readonly SourceChange[] = []): Promise<Simulator> {
+  /** `changes` break the product, to show that a check can fail. `scenarioFiles` replace those in `scenarios/`. */
+  static async build(changes: readonly SourceChange[] = [], scenarioFiles?: readonly string[]): Promise<Simulator> {
     const simulator = new Simulator();
-    await bundleSimulator(simulator.#program, changes);
+    await bundleSimulator(simulator.#program, changes, scenarioFiles);
     return simulator;
   }
 
