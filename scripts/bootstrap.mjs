@@ -39,7 +39,7 @@ function prepare() {
   if (!Object.hasOwn(needs.verbs, verb))
     return {
       exit: exitUsage,
-      text: `there is no verb "${verb}"; use npm start, npm test, npm run check, npm run build, npm run fuzz, npm run sim or npm run bench`,
+      text: `there is no verb "${verb}"; use npm start, npm test, npm run check, npm run build, npm run fuzz, npm run mutate, npm run sim or npm run bench`,
     };
   const unfit = unfitMachine({
     verb,

@@ -1,0 +1,40 @@
+/** The result of `npm run mutate`, as JSON and as text. */
+import type { Verdict } from './judge.ts';
+import type { Guard } from './population.ts';
+
+export type GuardReport = Pick<Guard, 'id' | 'area' | 'kind' | 'file' | 'line'> & {
+  readonly condition: string;
+} & Verdict;
+
+export interface Report {
+  /** Null if the guards were named instead of drawn. */
+  readonly seed: number | null;
+  readonly commit: string;
+  readonly population: number;
+  readonly noticed: number;
+  readonly guards: readonly GuardReport[];
+}
+
+const REASONS = {
+  'never-fires': 'no test makes it fire',
+  'tests-pass': 'the tests that make it fire pass without it',
+  'crash-or-timeout': 'tests fail only by a TypeError or a timeout, or also with it',
+};
+
+export function guardReport({ id, area, kind, file, line, text }: Guard, verdict: Verdict): GuardReport {
+  return { id, area, kind, file, line, condition: text, ...verdict };
+}
+
+export function describeGuard(guard: GuardReport): string {
+  const result = guard.outcome === 'noticed' ? `noticed by ${guard.testFile} > ${guard.test}` : REASONS[guard.outcome];
+  return `${guard.id}  ${guard.file}:${guard.line}\n  if (${guard.condition})\n  ${result}\n`;
+}
+
+/** A draw lists only its survivors. */
+export function describeReport({ seed, commit, population, noticed, guards }: Report): string {
+  const listed = guards.filter(({ outcome }) => seed === null || outcome !== 'noticed');
+  const percent = Math.floor((100 * noticed) / guards.length);
+  const origin = seed === null ? '' : `, drawn from ${population} with seed ${seed}`;
+  const total = `The tests noticed ${noticed} of ${guards.length} guards (${percent} %)${origin}, at ${commit}.\n`;
+  return [...listed.map(describeGuard), total].join('\n');
+}
