@@ -50,6 +50,11 @@ export function uniqueNodeName(wanted: string, aid: Aid, isTaken: (name: string)
   return withSuffix(plain, suffix);
 }
 
+/** Whether the node has the name that `uniqueNodeName` gives it while `taken` belongs to another. */
+export function isSuffixedName(node: { readonly name: string; readonly fingerprint: string }, taken: string): boolean {
+  return nameKey(node.name) === nameKey(withSuffix(taken, node.fingerprint.slice(0, 4)));
+}
+
 /** The key by which names are compared. */
 export function nameKey(name: string): string {
   return name.toLowerCase();

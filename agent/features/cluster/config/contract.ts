@@ -87,6 +87,12 @@ export const contract = {
       input: z.object({ version: z.int() }),
       output: z.array(z.string()),
     },
+    'config.former-identity': {
+      summary: "The identity that the caller's board had before, as far as this node knows.",
+      access: 'member',
+      input: z.object({}),
+      output: z.string().nullable(),
+    },
     'config.dial-back': {
       summary: 'Whether the caller accepts a new connection on a port.',
       access: 'member',

@@ -85,6 +85,8 @@ export function start(platform: Platform): Service<'config'> {
           .resolutions()
           .flatMap((each) => (each.blocked?.version === version ? (conflictText(each, members.list()) ?? []) : []));
       },
+      'config.former-identity': (_, { from }) =>
+        findReflashed(platform).find(({ member }) => member.aid === from)?.former.aid ?? null,
       'config.dial-back': ({ port }, { from }) => node.canDial(from, port),
     },
     ready: () => {

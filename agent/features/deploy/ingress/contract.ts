@@ -15,6 +15,10 @@ const dryRun = z.boolean().default(false);
 export const nameView = z.strictObject({
   name: z.string(),
   service: z.string().nullable().describe('null for a name from `name add`'),
+  target: z
+    .object({ port, on: z.array(z.string()).readonly().describe('identities'), allow: publishSpec.shape.allow })
+    .optional()
+    .describe('where a name from `name add` leads'),
   hosts: z.array(z.string()),
   links: z.array(z.string()),
   node: z.string().nullable().describe('the node that answers for it; null if none can'),

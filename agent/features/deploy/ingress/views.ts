@@ -17,9 +17,11 @@ const removal = (name: string): Remedy =>
 export function listNames(directory: Directory, gateway: Gateway): NameView[] {
   return directory.publications().map((publication) => {
     const node = chooseNode(publication, directory.candidates(publication));
+    const added = publication.service === null ? directory.added.local.get(publication.name)?.value : undefined;
     return {
       name: publication.name,
       service: publication.service,
+      ...(added && { target: { port: added.port, on: added.on, allow: added.allow } }),
       hosts: [...hostsOf(publication)],
       links: gateway.certificates.linksOf(publication),
       node: node === undefined ? null : gateway.networks.nameOf(node),

@@ -8,6 +8,7 @@ export const services: Feature = {
   name: 'services',
   requires: [
     'approvals',
+    'config',
     'secrets',
     'images',
     'ingress',

@@ -7,6 +7,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { deliverFiles } from './deliver-files.ts';
+import { FormerVolumes } from './former-volumes.ts';
 import type { Assignment, Records } from './records.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts';
@@ -18,12 +19,14 @@ export const hasVolumes = ({ volumes = {} }: ServiceSpec): boolean => Object.key
 export class VolumeLink {
   readonly #platform: Platform;
   readonly #records: Records;
+  readonly #former: FormerVolumes;
   #volumes: Volumes | undefined;
   #onChange: (() => void) | undefined;
 
   constructor(platform: Platform, records: Records) {
     this.#platform = platform;
     this.#records = records;
+    this.#former = new FormerVolumes(platform);
   }
 
   /** Also calls back once the volumes feature has started. */
@@ -90,7 +93,10 @@ export class VolumeLink {
     const { name, spec } = assignment;
     const current = this.#withCurrentVolumes(name, spec);
     if (!hasVolumes(current)) return undefined;
-    const attached = await (await this.#use()).attach(this.setOf(name, spec), current.volumes ?? {});
+    const volumes = await this.#use();
+    const wait = isGlobal(spec) ? await this.#former.waitOf(name, volumes.states()) : undefined;
+    if (wait !== undefined) return wait;
+    const attached = await volumes.attach(this.setOf(name, spec), current.volumes ?? {});
     if (!(attached instanceof Wait)) await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
     return attached;
   }

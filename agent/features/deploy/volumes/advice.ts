@@ -6,7 +6,7 @@ import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { hasVotersForFailover } from './placement.ts';
 import type { VolumeSet } from './records.ts';
-import { nodeSetName, serviceOfSet } from './public/node-sets.ts';
+import { namesakeOf, substituteOf } from './node-set-holders.ts';
 
 export const show = (service: string): Remedy =>
   remedy('reads', `volume show ${service}`, ['volumes.list', { volume: service }]);
@@ -85,15 +85,17 @@ export function rescue(
 }
 
 /** Only a node of the same name continues the volumes that a global service had on a removed one. */
-export function adviceForLostNodeSet({ platform }: Parts, set: string): Advice {
+export function adviceForLostNodeSet(parts: Parts, set: string): Advice {
   const removal = remedy('discards', `volume remove ${set}`, ['volumes.remove', { volume: set }], {
     role: 'admin-key',
   });
-  const isReplaced = platform.members.online().some(({ name }) => nodeSetName(serviceOfSet(set), name) === set);
-  const restore = isReplaced ? platform.restoreAdvice(set, 'lost') : undefined;
-  return restore === undefined
-    ? advise`A new node of that name can continue from a backup. To do without that data, run ${removal}.`
-    : advise`To go on, ${restore}. If this report stays, or to do without that data, run ${removal}.`;
+  if (namesakeOf(parts, set) === undefined)
+    return advise`A new node of that name can continue from a backup. To do without that data, run ${removal}.`;
+  const restore = parts.platform.restoreAdvice(set, 'lost');
+  if (restore === undefined) return advise`No backup has them. To go on without that data, run ${removal}.`;
+  return substituteOf(parts, set) === undefined
+    ? advise`To go on, ${restore}. To do without that data, run ${removal}.`
+    : advise`If that data is still missing, ${restore}. Then run ${removal}.`;
 }
 
 /** A node with a new system may still have, on its data disk, the changes that a failover lost. */

@@ -203,6 +203,7 @@ const inventory = z.object({
       kind: volumeKind,
       isInUse: z.boolean(),
       lastImport: z.int().optional().describe('changes with each import'),
+      holder: z.string().optional().describe('the identity of the node that holds it'),
       isOffline: z.boolean().optional().describe('its holder is not online'),
       isOrphaned: z.boolean().optional().describe('its holder has left the mesh'),
     }),

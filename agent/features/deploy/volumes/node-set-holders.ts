@@ -1,4 +1,5 @@
 /** Which node holds which volumes of a global service. A node holds at most one set of it, and none has a standby. */
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { isNodeSet, nodeSetName, serviceOfSet } from './public/node-sets.ts';
@@ -26,10 +27,27 @@ export function requireOnlySet(parts: Parts, set: string, node: string): void {
     );
 }
 
+/** The online node that has the name in the set's, or the last name of its holder. */
+export function namesakeOf(parts: Parts, set: string): NodeView | undefined {
+  const online = parts.platform.members.online();
+  const holder = parts.sets.local.get(set)?.value.holder;
+  return (
+    online.find(({ name }) => holder !== undefined && name === nameOf(parts, holder)) ??
+    online.find(({ name }) => nodeSetName(serviceOfSet(set), name) === set)
+  );
+}
+
+/** The set that the replacement of a removed holder has begun, and uses in place of `set`. */
+export function substituteOf(parts: Parts, set: string): string | undefined {
+  const node = namesakeOf(parts, set)?.aid;
+  const { entries } = parts.sets.local.list(`${serviceOfSet(set)}@`);
+  return entries.find(({ key, value }) => key !== set && value.holder === node)?.key;
+}
+
 /** The node on which an import creates a set, or replaces a lost one. */
 export function newHolderOf(parts: Parts, set: string, chosen: string | undefined): string {
   const { members } = parts.platform;
-  const namesake = members.online().find(({ name }) => nodeSetName(serviceOfSet(set), name) === set);
+  const namesake = namesakeOf(parts, set);
   const node = chosen ?? (isNodeSet(set) ? namesake : members.self())?.aid;
   if (node === undefined)
     throw refused(`the node of ${set} is no online member`, 'Add it, or choose another with --on.');

@@ -11,6 +11,7 @@ import { describeDamage, describeLoss, lossesOf } from './describe.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
+import { substituteOf } from './node-set-holders.ts';
 import { canReplicate, isDiskHung, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
@@ -191,7 +192,14 @@ export class Problems {
   }
 
   #orphaned(service: string, record: VolumeSet): Problem {
-    const summary = `volumes are on ${nameOf(this.#parts, record.holder)}, which is no longer a member`;
+    const holder = nameOf(this.#parts, record.holder);
+    const substitute = isNodeSet(service) ? substituteOf(this.#parts, service) : undefined;
+    if (substitute !== undefined) {
+      const text = `the volumes ${service} of the former ${holder} are unused: its replacement has ${substitute}`;
+      const advice = adviceForLostNodeSet(this.#parts, service);
+      return { code: 'VOLUME_WAITING', severity: 'warning', subject: service, text, ...advice };
+    }
+    const summary = `volumes are on ${holder}, which is no longer a member`;
     return {
       ...waitingFor(service, record.holder),
       text: `service ${service} does not run: its ${summary}`,

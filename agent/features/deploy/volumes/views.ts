@@ -144,6 +144,7 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
         kind,
         isInUse: parts.plans.get(service)?.use === 'running',
         lastImport: record.lastImport,
+        holder: record.holder,
         isOffline: !isOnline(parts, record.holder),
         isOrphaned: memberOf(parts, record.holder) === undefined,
       })),

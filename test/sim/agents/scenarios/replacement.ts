@@ -14,6 +14,7 @@ import { restoreAction } from '#agent/features/interfaces/ui/panels/node-actions
 import { pasteAction } from '#agent/features/interfaces/ui/apps/changes.ts';
 import { stageFacts } from '#test/kit/stage-facts.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
+import { GlobalApp } from '../global-app.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { now, sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
@@ -74,6 +75,31 @@ async function assertServes(world, app, machine) {
     problems.filter(({ code }) => ['BOARD_REFLASHED', 'VOLUME_FOUND'].includes(code)),
     [],
   );
+}
+
+async function withGlobalApp(world) {
+  const owner = await Owner.setUp(world, 2, 0);
+  const [, machine] = world.machines;
+  const app = new GlobalApp(world);
+  assert.equal((await app.deploy()).code, 0);
+  await sleep(2_000);
+  const saved = app.dataOn(machine);
+  assert.notEqual(saved, '');
+  await world.must(`backup run ${BACKUP} --system-disk`);
+  app.restoring.add(machine);
+  return { owner, app, machine, saved };
+}
+
+async function assertContinues(world, app, machine, data, sets) {
+  assert(await world.until(() => app.releases() === '1,1', 60_000), 'the app has not returned');
+  assert(app.dataOn(machine).startsWith(data), app.dataOn(machine));
+  const [a] = world.machines;
+  assert.deepEqual(
+    (await a.api('volumes.list', {})).map(({ service }) => service),
+    sets,
+  );
+  const isQuiet = async () => (await a.api('status.checked')).problems.every(({ code }) => !code.startsWith('VOLUME_'));
+  assert(await world.until(isQuiet, 30_000, 3_000), 'a volume is still reported');
 }
 
 /** Presses a button of an admin's page on the first node. */
@@ -254,12 +280,54 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(out, /has its place back/);
   },
 
-  async 'the plan names what does not follow'(world) {
-    await Owner.setUp(world, 2, 0);
-    await world.must('service run probe --mode global --volume data -- serve');
-    await world.must('name add printer --port 631 --on b');
-    const plan = await world.must(`${await reflash(world, world.machines[1])} --dry-run`);
-    assert.match(plan, /not restore the name printer.*not restore the volumes probe@b/s);
+  async 'a global app waits for its volumes, which return from the backup, and added names follow'(world) {
+    const { app, machine, saved } = await withGlobalApp(world);
+    await world.must('node rename b attic');
+    await world.must('name add printer --port 631 --on attic');
+    await world.must('name add both --port 80 --on a --on attic --allow-from 10.0.0.0/8');
+    await sleep(3_000);
+    const line = await reflash(world, machine);
+    assert.match(await world.must(`${line} --dry-run`), /volumes sensor@b from the backup.*printer.local/s);
+    await world.must(`node confirm ${(await machine.api('status')).self.fingerprint}`);
+    await sleep(20_000);
+    assert.equal(app.releases(), '1,-');
+    await world.must(line);
+    await assertContinues(world, app, machine, saved, ['sensor@a', 'sensor@b']);
+    const [a, attic] = await Promise.all(['a', 'attic'].map(async (name) => (await nodeNamed(world, name)).aid));
+    assert.deepEqual(
+      (await world.machines[0].api('ingress.list')).flatMap(({ target }) => target ?? []),
+      [
+        { port: 80, on: [a, attic], allow: ['10.0.0.0/8'] },
+        { port: 631, on: [attic], allow: [] },
+      ],
+    );
+  },
+
+  async "a global app's volumes return from the data disk"(world) {
+    const { owner, app, machine } = await withGlobalApp(world);
+    assert(await owner.changeDisk(machine));
+    await sleep(20_000);
+    const newer = app.dataOn(machine);
+    await sleep(6_000);
+    await world.must(await reflash(world, machine));
+    await assertContinues(world, app, machine, newer, ['sensor@a', 'sensor@b']);
+  },
+
+  async 'another board that has begun its own volumes gets the data into those'(world) {
+    const { owner, app, machine, saved } = await withGlobalApp(world);
+    world.faults.hasDestroyed = true;
+    owner.discard(machine);
+    const spare = await world.addMachine();
+    assert(await owner.join(spare));
+    assert(await world.until(() => app.releases() === '1,1', 60_000));
+    await world.must('node close b --replaced-by c --yes');
+    await world.must('node rename c b');
+    await sleep(15_000);
+    const { problems } = await spare.api('status.checked');
+    assert.equal(problems.find(({ code }) => code === 'VOLUME_WAITING').severity, 'warning');
+    app.restoring.add(spare);
+    await world.must('node restore b --yes');
+    await assertContinues(world, app, spare, saved, ['sensor@a', 'sensor@c']);
   },
 
   async 'a pinned app waits for its own disk, which is newer than the backup'(world) {

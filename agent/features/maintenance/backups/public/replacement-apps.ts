@@ -118,7 +118,7 @@ export async function returnApp(performer: Performer, board: Board, app: App): P
 }
 
 /** False if the former identity left no such volumes on a disk. Throws if they may be on one that is missing. */
-async function recover(api: Caller, { aid: on, formerAid, dataDisk }: Board, service: string): Promise<boolean> {
+export async function recover(api: Caller, { aid: on, formerAid, dataDisk }: Board, service: string): Promise<boolean> {
   const [found] = await api
     .call('volumes.recover', { service, on, dryRun: true }, PATIENT)
     .catch((error: unknown) => (isFault(error, 'RN-VOLUME-001') ? [] : Promise.reject(error)));

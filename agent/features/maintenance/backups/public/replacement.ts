@@ -7,7 +7,6 @@ import { diffLines } from '#agent/features/cluster/config/public/diff-lines.ts';
 import { errors } from '#agent/features/cluster/config/public/errors.ts';
 import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { preparationRequests } from '#agent/features/deploy/services/public/preparation-requests.ts';
-import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { isMounted, mountPointOf, refusal, usableOn } from '#agent/features/maintenance/disks/public/use-disk.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
@@ -17,7 +16,9 @@ import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type App, appsOf, describeApp, endRecovery, returnApp, useOwnDisk } from './replacement-apps.ts';
 import { type Board, type Caller, type Performer, until } from './replacement-parts.ts';
+import { describeNodeSet, type NodeSet, nodeSetsOf, returnNodeSet } from './replacement-sets.ts';
 
+type Name = InputOf<Api['ingress.add']>;
 type Schedule = InputOf<Api['backups.schedule']>;
 
 export interface Replacement {
@@ -25,6 +26,8 @@ export interface Replacement {
   /** Undefined once it is no member. */
   readonly former: NodeView | undefined;
   readonly apps: readonly App[];
+  readonly sets: readonly NodeSet[];
+  readonly names: readonly Name[];
   readonly schedules: readonly Schedule[];
   /** Only a backup may still have the private values of an app. */
   readonly needsKey: boolean;
@@ -49,9 +52,8 @@ export async function planReplacement(api: Caller, reference: string): Promise<R
     .map((secret) => secret.name);
   const adoptions = (await api.call('backups.dependants', { node: formerAid })).map(({ adoption }) => adoption?.input);
   const schedules = adoptions.filter((input) => input?.['node'] === formerAid) as Schedule[];
-  const names = await api.call('ingress.dependants', { node: formerAid });
-  const held = (await api.call('volumes.list', {})).filter(({ holder }) => holder === name);
-  const sets = [...new Set(held.map(({ service }) => service).filter(isNodeSet))];
+  const names = await namesOf(api, board);
+  const sets = await nodeSetsOf(api, board);
   const steps = [
     `give ${machine.name} (${machine.fingerprint}) the name, labels, settings${wasVoter ? ', vote' : ''} and secrets of ${name}, and trust it with the passwords of all apps, also pinned ones`,
     ...(former ? [`permanently close the former identity of ${name} (${former.fingerprint})`] : []),
@@ -59,10 +61,22 @@ export async function planReplacement(api: Caller, reference: string): Promise<R
     ...(dataDisk === undefined ? [] : ['use its data disk again, which must be connected']),
     ...apps.map((app) => describeApp(app, board, lost)),
     ...schedules.map(({ path }) => `continue the backup to ${path}`),
-    ...names.map(({ what, next }) => `not restore the ${what}; afterwards, run \`${next}\``),
-    ...sets.map((set) => `not restore the volumes ${set}; afterwards, run \`robonet backup restore ${set}\``),
+    ...sets.map((set) => describeNodeSet(set, board)),
+    ...names.map((each) => `let ${each.name}.local lead to port ${each.port} again`),
   ];
-  return { board, former, apps, schedules, steps, needsKey: lost.some((each) => appOfSecret(each) !== undefined) };
+  const needsKey = lost.some((each) => appOfSecret(each) !== undefined);
+  return { board, former, apps, sets, names, schedules, steps, needsKey };
+}
+
+/** The names from `name add` that lead to the former identity, or that it added without a key. */
+async function namesOf(api: Caller, { aid, formerAid }: Board): Promise<readonly Name[]> {
+  const ending = await api.call('ingress.dependants', { node: formerAid });
+  return (await api.call('ingress.list', {})).flatMap(({ name, target }) => {
+    if (target === undefined) return [];
+    const isAffected = target.on.includes(formerAid) || ending.some(({ what }) => what === `name ${name}`);
+    const on = [...new Set(target.on.map((node) => (node === formerAid ? aid : node)))];
+    return isAffected ? [{ ...target, name, on }] : [];
+  });
 }
 
 /** Throws unless the former machine is known and off. */
@@ -84,7 +98,7 @@ async function findBoard(
 
 /** Returns a message for each part that is not back. One that fails does not stop the others. */
 export async function replace(performer: Performer, plan: Replacement): Promise<readonly string[]> {
-  const { board, apps, schedules } = plan;
+  const { board, apps, sets, names, schedules } = plan;
   const { api, callApproved, progress, signal } = performer;
   await takeIdentity(performer, board);
   const failures: string[] = [];
@@ -116,6 +130,16 @@ export async function replace(performer: Performer, plan: Replacement): Promise<
     const app = (await appsOf(api, board, false)).find((each) => each.name === name);
     if (app !== undefined) await attempt(name, () => returnApp(performer, board, { ...app, spec }));
   }
+  for (const { name, substitute } of sets) {
+    // The restore of a whole app may have returned it.
+    const set = (await nodeSetsOf(api, board)).find((each) => each.name === name);
+    if (set === undefined) continue;
+    await attempt(`the volumes ${name}`, async () => {
+      await returnNodeSet(performer, board, set);
+      if (substitute !== undefined) await callApproved('volumes.remove', { volume: name });
+    });
+  }
+  for (const each of names) await attempt(`the name ${each.name}`, () => api.call('ingress.add', each));
   // A schedule runs at once, and should find the apps complete.
   for (const each of schedules)
     await attempt(`the backup to ${each.path}`, () => callApproved('backups.schedule', { ...each, node: board.aid }));

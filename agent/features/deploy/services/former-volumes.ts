@@ -1,0 +1,63 @@
+/**
+ * Keeps a board with a new system from beginning a second set of a global service's volumes, while the set of its former
+ * identity has been neither restored nor removed.
+ */
+import type { VolumeState } from '#agent/features/deploy/volumes/contract.ts';
+import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import { isSuffixedName } from '#mesh/admission/names.ts';
+
+const DEADLINE = { timeoutMs: 5 * SECOND };
+
+export class FormerVolumes {
+  readonly #platform: Platform;
+  /** The identities that voters have reported for this board. */
+  readonly #reported = new Set<string>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** Undefined if this node has its set of the service, or may create one. */
+  async waitOf(service: string, states: ReadonlyMap<string, VolumeState>): Promise<Wait | undefined> {
+    const { members } = this.#platform;
+    const sets = [...states].filter(([set]) => isNodeSet(set) && serviceOfSet(set) === service);
+    if (sets.some(([, { holder }]) => holder === members.self().aid)) return undefined;
+    const unattended = sets.filter(([, { holder }]) => !members.online().some(({ aid }) => aid === holder));
+    if (unattended.length === 0) return undefined;
+    const findOwn = (): string | undefined => unattended.find(([, { holder }]) => this.#isFormerSelf(holder))?.[0];
+    const isKnown = findOwn() !== undefined || (await this.#askVoters());
+    const own = findOwn();
+    if (own !== undefined) return new Wait('holder', `the volumes ${own} of the node that it replaces are not back`);
+    return isKnown ? undefined : new Wait('quorum', 'the voters have not said whether it replaces a node');
+  }
+
+  /** A machine that joins with the host name of an offline member is probably its replacement too. */
+  #isFormerSelf(holder: string): boolean {
+    const { members, node } = this.#platform;
+    const { name } = members.get(holder) ?? node.credentials.findRemoved(holder) ?? {};
+    return this.#reported.has(holder) || (name !== undefined && isSuffixedName(members.self(), name));
+  }
+
+  /** Only the nodes that knew the former system remember its hardware. False if a voter has not answered. */
+  async #askVoters(): Promise<boolean> {
+    const { members, rpc } = this.#platform;
+    const ask = async (voter: string): Promise<boolean> => {
+      try {
+        const former = await rpc.call(voter, 'config.former-identity', {}, DEADLINE);
+        if (former !== null) this.#reported.add(former);
+        return true;
+      } catch (error) {
+        if (!isFault(error)) throw error;
+        // An older agent has no answer to give.
+        return error.code === 'RN-AGENT-008';
+      }
+    };
+    const voters = members.online().filter(({ voter }) => voter);
+    const answers = await Promise.all(voters.map(({ aid }) => ask(aid)));
+    return answers.every(Boolean);
+  }
+}
