@@ -1,9 +1,6 @@
 /** Connects commands to the agent. */
-import { dirname } from 'node:path';
 import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
-import { endWords, lastEnd } from '#agent/api/last-end.ts';
 import { UNKNOWN_METHOD } from '#agent/api/protocol.ts';
-import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -26,9 +23,6 @@ export const contextOption: OptionSpec = {
 
 const clients = new WeakMap<Invocation, AgentClient>();
 const localClients = new WeakMap<Invocation, AgentClient>();
-
-const START_MS_MAX = 15_000;
-const POLL_MS = 100;
 
 export function socketPath(invocation: Invocation): string {
   return invocation.text('socket') ?? SOCKET_PATH;
@@ -89,27 +83,6 @@ function selectClient(
     return (await import('#agent/api/remote.ts')).remoteEndpoint({ ...context, members }, env);
   };
   return createClient(socket ?? SOCKET_PATH, connect, sessionSource(env));
-}
-
-/** Waits until the agent responds. Gives up early if it has exited and will not be restarted. */
-export async function answering(client: AgentClient, signal: AbortSignal): Promise<OutputOf<Api['status']>> {
-  const deadline = systemClock.mono() + START_MS_MAX;
-  for (;;) {
-    try {
-      return await client.call('status', {}, { signal });
-    } catch (error) {
-      if (!isFault(error, 'RN-AGENT-001')) throw error;
-      const end = lastEnd(dirname(client.path));
-      if (end?.retry === 'never')
-        throw new Fault('RN-AGENT-017', `the agent did not start: ${endWords(end)}`, { cause: error, next: end.next });
-      if (systemClock.mono() > deadline) {
-        const silence = `the agent did not respond on ${client.path} within ${String(START_MS_MAX / 1_000)} s`;
-        if (end === undefined) throw new Fault('RN-AGENT-017', silence, { cause: error });
-        throw new Fault('RN-AGENT-017', `${silence}: ${endWords(end)}`, { cause: error, next: end.next });
-      }
-    }
-    await systemClock.sleep(POLL_MS);
-  }
 }
 
 /** Shell completion must not keep the user waiting. */

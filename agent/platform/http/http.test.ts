@@ -16,8 +16,9 @@ import { stateIn } from '#test/kit/state.ts';
 import { endpointFile, isEndpointEnabled } from './endpoint-file.ts';
 import { HttpEndpoint } from './endpoint.ts';
 import { checkHostAndOrigin } from './guards.ts';
-import { parseListen } from './options.ts';
-import { listenSettings, securityNotes } from './settings.ts';
+import { parseListen } from '#agent/cli/listen-options.ts';
+import { securityNotes } from './settings.ts';
+import { listenSettings } from '#agent/cli/listen-settings.ts';
 
 const anyPort = { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] };
 const echo = () => ({

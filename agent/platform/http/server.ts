@@ -11,7 +11,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatHostPort, isHostName } from '#core/terminal/address.ts';
 import { checkHostAndOrigin, type Refusal } from './guards.ts';
 import { HTTP_LIMITS } from './limits.ts';
-import { LOOPBACK } from './options.ts';
+import { LOOPBACK } from './loopback.ts';
 import type { ListenerInfo, ListenSettings } from './settings.ts';
 
 /** `new Hono<HttpEnv>()`: `c.env.incoming` and `c.env.outgoing` are Node's objects, and `c.req.raw.signal` aborts on disconnect. */

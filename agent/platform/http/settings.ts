@@ -1,11 +1,6 @@
-/** Where and how a listener binds: the schema for API methods, and how a command reads and prints it. */
+/** Where and how a listener binds: the schema for API methods, and what to tell the user. */
 import * as z from 'zod';
-import { Fault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { readTextFile } from '#core/node/read-text-file.ts';
-import type { HostPort } from '#core/terminal/address.ts';
 import { HTTP_LIMITS } from './limits.ts';
-import { LOOPBACK } from './options.ts';
 
 const pem = z.string().max(HTTP_LIMITS.pemBytesMax);
 const hostName = z.string().min(1).max(253);
@@ -46,27 +41,6 @@ export type EndpointStatus = z.infer<typeof endpointStatusSchema>;
 
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d+){3}$/.test(host);
-}
-
-/** Reads `listenOptions`. Certificate files are read here, so they may be on an operator's laptop. */
-export function listenSettings(invocation: Invocation, defaultPort: number): ListenSettings {
-  const { host = LOOPBACK, port = defaultPort } = (invocation.value('listen') ?? {}) as Partial<HostPort>;
-  const cert = invocation.text('tlsCert');
-  const key = invocation.text('tlsKey');
-  const wantsTls = invocation.value('tls');
-  const place = { host, port, allowedHosts: invocation.texts('allowHost') };
-  if (cert === undefined && key === undefined)
-    return { ...place, tls: (wantsTls ?? !isLoopback(host)) ? 'self-signed' : 'off' };
-  if (cert === undefined || key === undefined)
-    throw new Fault('RN-CLI-001', '--tls-cert and --tls-key must be given together');
-  if (wantsTls === false) throw new Fault('RN-CLI-001', '--no-tls cannot be used with --tls-cert');
-  return { ...place, tls: { cert: readPem(cert), key: readPem(key) } };
-}
-
-function readPem(path: string): string {
-  const file = readTextFile(path, HTTP_LIMITS.pemBytesMax);
-  if (file.kind === 'problem') throw new Fault('RN-HTTP-002', `cannot read ${path}: ${file.why}`);
-  return file.text;
 }
 
 /** What to tell the user besides the address: the fingerprint to compare, or that traffic is not encrypted. */

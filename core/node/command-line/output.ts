@@ -106,6 +106,11 @@ export class Output {
     if (!this.json && !this.quiet) this.#stderr.write(text);
   }
 
+  /** Rewrites the last line of a terminal on stderr. An empty text clears it. */
+  progress(text: string): void {
+    if (this.noteInteractive) this.#stderr.write(`\r\u001B[K${text}`);
+  }
+
   /** Details on stderr, only with `-v`. */
   detail(...lines: readonly string[]): void {
     if (!this.json && this.verbose) for (const text of lines) this.#stderr.write(`${text}\n`);

@@ -4,7 +4,8 @@ import { findNode } from '#agent/cli/find-node.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { approved, dryRun, shortId } from './public/approval.ts';
+import { approved, shortId } from './public/approval.ts';
+import { dryRun } from './public/dry-run-output.ts';
 
 export async function drill(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);

@@ -1,5 +1,6 @@
 /** `robonet policy`: the mesh's rules for admitting nodes and approving commands. */
-import { approved, dryRun } from './public/approval.ts';
+import { approved } from './public/approval.ts';
+import { dryRun } from './public/dry-run-output.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -18,7 +18,7 @@ import { printable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/node/state/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
-import { confirmDeparture } from './public/only-copies.ts';
+import { confirmDeparture } from './public/confirm-removal.ts';
 import { closeForGood } from './public/close-node.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];

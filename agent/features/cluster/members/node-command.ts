@@ -15,7 +15,8 @@ import {
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
 import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
-import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -32,7 +33,7 @@ import type { TrustExplanation } from '#mesh/driver/mesh-commands.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
 import { closeForGood } from './public/close-node.ts';
-import { confirmDeparture } from './public/only-copies.ts';
+import { confirmDeparture } from './public/confirm-removal.ts';
 import { holdingLine, holdingsOn, wouldLeave } from './public/holdings.ts';
 import type { DiskWrites } from '#agent/features/cluster/hardware/contract.ts';
 

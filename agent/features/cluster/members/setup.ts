@@ -1,6 +1,7 @@
 /** `init` and `join` first install the agent, so that the node survives a reboot and its user needs no sudo afterwards. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
-import { answering, localClient } from '#agent/cli/connection.ts';
+import { localClient } from '#agent/cli/connection.ts';
+import { answering } from '#agent/api/answering.ts';
 import { describeStep, type ServiceStep } from '#agent/service/plan.ts';
 import { hasSystemd, NO_SYSTEMD_NOTE, perform, requireRoot, setupPlan } from '#agent/service/service.ts';
 import { shareSocket } from '#agent/service/socket-group.ts';

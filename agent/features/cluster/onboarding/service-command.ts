@@ -3,7 +3,8 @@ import { type AgentClient, createClient, SOCKET_PATH } from '#agent/api/client.t
 import { applianceFacts } from './colonize/appliance.ts';
 import { planOff } from './colonize/plan.ts';
 import { type AgentKnowledge, purgeEffects } from '#agent/service/purge.ts';
-import { confirmRemoval, onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { confirmRemoval } from '#agent/features/cluster/members/public/confirm-removal.ts';
 import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { printable } from '#core/terminal/table.ts';
 import { containerData, volumePool } from '#provisioner/target/paths.ts';
@@ -18,7 +19,7 @@ import {
   uninstallPlan,
 } from '#agent/service/service.ts';
 import { shareSocket } from '#agent/service/socket-group.ts';
-import { answering } from '#agent/cli/connection.ts';
+import { answering } from '#agent/api/answering.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

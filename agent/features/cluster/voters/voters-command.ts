@@ -1,7 +1,8 @@
 /** `voters`, `voters add` and `voters remove`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { quorumWords } from '#agent/features/cluster/status/public/quorum-text.ts';

@@ -1,5 +1,5 @@
 /** Tells whether a service runs after an undo or a move. */
-import { patienceFor } from './public/rollout-progress.ts';
+import { patienceFor } from './public/patience.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { ServiceView } from './contract.ts';

@@ -10,11 +10,16 @@ import {
 } from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
 import { publishOptions } from '#agent/features/deploy/ingress/public/publish-options.ts';
-import { fieldOptions } from './public/fields.ts';
+import { SERVICE_FIELDS, VALUE_KINDS } from './public/fields.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
+
+const fieldOptions: readonly OptionSpec[] = SERVICE_FIELDS.map(({ name, kind, help }) => {
+  const { parse } = VALUE_KINDS[kind];
+  return { flags: `--${name} <${kind}>`, text: help, ...(parse && { parse }) };
+});
 
 const parsePort = (text: string): Parsed<string> =>
   /^\d{1,9}(?::\d{1,9})?$/.test(text) ? parsed(text) : problem(`'${text}' is not a whole number`);

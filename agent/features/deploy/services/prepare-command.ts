@@ -1,7 +1,8 @@
 /** `node confirm` and `node prepare`: give a node what the existing services need, with one approval. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved, dryRun, shortId, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved, shortId, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { Fault } from '#core/errors/fault.ts';

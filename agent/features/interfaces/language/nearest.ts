@@ -1,7 +1,6 @@
 /** The command that is nearest to a sentence without a plan. Pure. */
 import type { NameType } from '#agent/platform/contract/vocabulary.ts';
-import type { Feature } from '#agent/platform/feature.ts';
-import type { VerbSpec } from '#core/node/command-line/verb.ts';
+import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import type { Said } from './fill-frame.ts';
 import { type CompiledFrame, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
 import { changeVerbsOf } from './frames.ts';
@@ -36,7 +35,10 @@ const commandLists = new WeakMap<readonly Feature[], readonly string[]>();
 
 /** Every command that can be run, such as "service stop". */
 export function commandsOf(features: readonly Feature[]): readonly string[] {
-  const namesOf = (prefix: string, { name, run, hidden, verbs = [] }: VerbSpec): readonly string[] =>
+  const namesOf = (
+    prefix: string,
+    { name, run, hidden, verbs = [] }: CommandGroup['commands'][number],
+  ): readonly string[] =>
     hidden === true
       ? []
       : [...(run === undefined ? [] : [prefix + name]), ...verbs.flatMap((verb) => namesOf(`${prefix}${name} `, verb))];

@@ -1,6 +1,6 @@
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
 import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
-import { listenOptions } from '#agent/platform/http/options.ts';
+import { listenOptions } from '#agent/cli/listen-options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { DEVICE_ROLES } from './device-roles.ts';

@@ -1,6 +1,7 @@
 /** `robonet ui pair`, `confirm`, `reserve` and `devices`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approvingCaller, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
+import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import { checkedOperator } from '#agent/features/cluster/approvals/public/operators.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { qrLines } from '#agent/lib/qr/qr-code.ts';

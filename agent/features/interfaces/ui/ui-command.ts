@@ -6,7 +6,8 @@ import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.t
 import type { Feature } from '#agent/platform/feature.ts';
 import { hasToken, newToken } from '#agent/platform/http/guards.ts';
 import { serveHttp } from '#agent/platform/http/server.ts';
-import { isLoopback, listenSettings, securityNotes } from '#agent/platform/http/settings.ts';
+import { isLoopback, securityNotes } from '#agent/platform/http/settings.ts';
+import { listenSettings } from '#agent/cli/listen-settings.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,6 +1,6 @@
 /** Prints the plan and the result of a restore. */
 import { formatLocal } from '#agent/cli/moment.ts';
-import { finish, finishDryRun } from '#agent/features/storage/objects/public/transfer.ts';
+import { finish, finishDryRun } from '#agent/features/storage/objects/public/transfer-output.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';

@@ -1,5 +1,5 @@
 /** Records and prints how a run has ended. */
-import { finish } from '#agent/features/storage/objects/public/transfer.ts';
+import { finish } from '#agent/features/storage/objects/public/transfer-output.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

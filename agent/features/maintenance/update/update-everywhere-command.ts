@@ -1,6 +1,7 @@
 /** `update --everywhere`: installs the newest release in the mesh on every node, one at a time. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
-import { answering } from '#agent/cli/connection.ts';
+import { answering } from '#agent/api/answering.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { isServiceRunning, restartService } from '#agent/service/service.ts';

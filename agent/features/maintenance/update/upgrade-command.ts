@@ -1,7 +1,7 @@
 /** `robonet update --self`: this executable replaces the installed one. Root already runs it, so it needs no signature. */
 import { existsSync, rmSync } from 'node:fs';
 import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
-import { answering } from '#agent/cli/connection.ts';
+import { answering } from '#agent/api/answering.ts';
 import { copyThisProgram, serviceExecutable } from '#agent/service/executable.ts';
 import { installPlan, perform, requireRoot } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -2,7 +2,7 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
-import { listenOptions } from '#agent/platform/http/options.ts';
+import { listenOptions } from '#agent/cli/listen-options.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';

@@ -1,7 +1,8 @@
 /** `robonet prometheus enable`, `status` and `disable`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
-import { isLoopback, listenSettings, securityNotes } from '#agent/platform/http/settings.ts';
+import { isLoopback, securityNotes } from '#agent/platform/http/settings.ts';
+import { listenSettings } from '#agent/cli/listen-settings.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -33,16 +33,8 @@ import { readTree } from './local-tree.ts';
 import { asFolder, foldersOf, historyUnder, objectsUnder } from './public/names.ts';
 import { ReadOnlyFolders } from './read-only-folders.ts';
 import { SimilarNames } from './similar-names.ts';
-import {
-  type Advance,
-  finish,
-  finishDryRun,
-  patient,
-  requireCopy,
-  rethrowLocal,
-  transfer,
-  type TransferReport,
-} from './public/transfer.ts';
+import { type Advance, patient, requireCopy, rethrowLocal, transfer, type TransferReport } from './public/transfer.ts';
+import { finish, finishDryRun } from './public/transfer-output.ts';
 
 /** A file that is `newer`, or `unstored` because the store lacks its content, is kept under another name. */
 type LocalState = 'current' | 'replaceable' | 'newer' | 'unstored';

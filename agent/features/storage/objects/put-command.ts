@@ -35,15 +35,8 @@ import { type LocalEntry, readTree } from './local-tree.ts';
 import { countFiles, deletedLocally, refuseIfEmptied, replacedByOtherKind } from './mirror.ts';
 import { removeObjects } from './public/remove-objects.ts';
 import { asFolder, foldersOf, objectsUnder } from './public/names.ts';
-import {
-  type Advance,
-  finish,
-  finishDryRun,
-  patient,
-  rethrowLocal,
-  transfer,
-  type TransferReport,
-} from './public/transfer.ts';
+import { type Advance, patient, rethrowLocal, transfer, type TransferReport } from './public/transfer.ts';
+import { finish, finishDryRun } from './public/transfer-output.ts';
 
 const READ_BYTES = 256 * 1024;
 

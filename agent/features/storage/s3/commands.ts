@@ -1,6 +1,6 @@
 import { agentSilent } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
-import { listenOptions } from '#agent/platform/http/options.ts';
+import { listenOptions } from '#agent/cli/listen-options.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
 import { S3_PORT } from './public/limits.ts';
 

@@ -1,5 +1,6 @@
 import { clientFor } from '#agent/cli/connection.ts';
-import { isLoopback, listenSettings, securityNotes } from '#agent/platform/http/settings.ts';
+import { isLoopback, securityNotes } from '#agent/platform/http/settings.ts';
+import { listenSettings } from '#agent/cli/listen-settings.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

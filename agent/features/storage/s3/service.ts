@@ -4,7 +4,7 @@ import * as z from 'zod';
 import type { Objects } from '#agent/features/storage/objects/public/interface.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
-import { LOOPBACK } from '#agent/platform/http/options.ts';
+import { LOOPBACK } from '#agent/platform/http/loopback.ts';
 import { type Credentials, deriveCredentials, type Key, type KeyFinder, REGION } from './credentials.ts';
 import { CredentialHolders, ROTATION_ADVICE } from './holders.ts';
 import { S3_LIMITS, S3_PORT } from './public/limits.ts';

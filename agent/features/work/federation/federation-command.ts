@@ -1,7 +1,8 @@
 /** `robonet federation`: other meshes, their rights here, and requests to them. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved, dryRun } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import { SITE_LIMIT } from '#agent/features/work/tasks/public/sites.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';

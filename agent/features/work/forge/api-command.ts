@@ -1,6 +1,7 @@
 /** `robonet forge api`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { listenSettings, securityNotes } from '#agent/platform/http/settings.ts';
+import { securityNotes } from '#agent/platform/http/settings.ts';
+import { listenSettings } from '#agent/cli/listen-settings.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

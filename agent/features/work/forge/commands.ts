@@ -1,7 +1,7 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, parseCount } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
-import { listenOptions } from '#agent/platform/http/options.ts';
+import { listenOptions } from '#agent/cli/listen-options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parsePort } from '#core/terminal/address.ts';

@@ -1,6 +1,5 @@
 /** Jobs and their results as text. */
 import { EXIT } from '#core/errors/exit-codes.ts';
-import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { JobView } from './contract.ts';
 
@@ -24,17 +23,6 @@ export function describeFailure({ state, failures }: JobView): string {
   const last = failures?.at(-1);
   if (last === undefined || state === 'cancelled') return `was ${state}`;
   return printable(`${state === 'parked' ? 'crashed three times, last' : 'failed'} on ${last.worker}: ${last.reason}`);
-}
-
-/** Writes a job's output and standard error as they are. With `isLine`, the output ends with a line break. */
-export function printResult(output: Output, job: JobView, isLine: boolean): void {
-  if (output.json) return output.document('pool-job', job);
-  const { base64 } = (job.output ?? {}) as { readonly base64?: unknown };
-  const text = textOf(job.output);
-  if (!isLine && typeof base64 === 'string') output.passOn('stdout', Buffer.from(base64, 'base64'));
-  else if (text !== '') output.passOn('stdout', Buffer.from(isLine && !text.endsWith('\n') ? `${text}\n` : text));
-  if (job.stderr !== undefined) output.passOn('stderr', Buffer.from(job.stderr));
-  if (job.state !== 'succeeded') output.complain(`robonet: '${preview(job.input)}' ${describeFailure(job)}`);
 }
 
 export function exitCodeOf(failed: number, total: number): number {

@@ -1,8 +1,9 @@
 /** Streams jobs to the agent and prints their results in input order. */
 import { EventEmitter, once } from 'node:events';
+import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { JobRequest, JobView } from './contract.ts';
-import { printResult } from './job-text.ts';
+import { describeFailure, preview, textOf } from './job-text.ts';
 import { jsonLines } from './lines.ts';
 import { Progress } from './progress.ts';
 
@@ -95,4 +96,15 @@ export async function runInOrder(
   }
   if (inputError !== undefined) throw inputError;
   return progress;
+}
+
+/** Writes a job's output and standard error as they are. With `isLine`, the output ends with a line break. */
+function printResult(output: Output, job: JobView, isLine: boolean): void {
+  if (output.json) return output.document('pool-job', job);
+  const { base64 } = (job.output ?? {}) as { readonly base64?: unknown };
+  const text = textOf(job.output);
+  if (!isLine && typeof base64 === 'string') output.passOn('stdout', Buffer.from(base64, 'base64'));
+  else if (text !== '') output.passOn('stdout', Buffer.from(isLine && !text.endsWith('\n') ? `${text}\n` : text));
+  if (job.stderr !== undefined) output.passOn('stderr', Buffer.from(job.stderr));
+  if (job.state !== 'succeeded') output.complain(`robonet: '${preview(job.input)}' ${describeFailure(job)}`);
 }

@@ -2,7 +2,8 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved, dryRun, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
+import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import { holdingLine, holdingsOn, wouldLeave } from '#agent/features/cluster/members/public/holdings.ts';
 import { onlyCopiesOn, type OnlyCopy } from '#agent/features/cluster/members/public/only-copies.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';

@@ -4,7 +4,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { operationOf, takesPerson } from '#mesh/approvals/catalogue.ts';
@@ -24,10 +24,10 @@ const QUORUM_POLL_MS = 2_000;
 /** The program has two seconds to clean up after Ctrl-C. */
 const INTERRUPT_WAIT_MS = 1_000;
 
-type Previewed = InputOf<Api['approvals.preview']>;
+export type Previewed = InputOf<Api['approvals.preview']>;
 
 /** Runs the checks of the real command, and says what it would need and wait for. */
-export async function outlook(client: AgentClient, command: Previewed, context: VerbContext): Promise<string> {
+export async function outlook(client: AgentClient, command: Previewed, context: ClientContext): Promise<string> {
   // Every role may preview, but only an admin may make a high-risk request.
   await client.checkRole('approvals.request', context.signal);
   const {
@@ -45,20 +45,8 @@ export async function outlook(client: AgentClient, command: Previewed, context: 
   return waitingFor === null ? approval : `${approval} It must wait for ${waitingFor}.`;
 }
 
-/** The `--dry-run` of a high-risk command. Each of `would` completes "Would ...". */
-export async function dryRun(
-  client: AgentClient,
-  command: Previewed,
-  context: VerbContext,
-  ...would: readonly string[]
-): Promise<undefined> {
-  context.output.line(printable(`Would ${would.join(', then ')}. ${await outlook(client, command, context)}`));
-  context.output.document('dry-run', { would });
-  return undefined;
-}
-
 /** Calls a method, and has the request that it returns approved. */
-export function approvingCaller(client: AgentClient, context: VerbContext): ApiCaller['call'] {
+export function approvingCaller(client: AgentClient, context: ClientContext): ApiCaller['call'] {
   return async (method, input) => {
     const value = await client.call(method, input, { signal: context.signal, timeoutMs: 0 });
     return approved(client, { request: (value as { request?: string } | null)?.request ?? null, value }, context);
@@ -69,7 +57,7 @@ export function approvingCaller(client: AgentClient, context: VerbContext): ApiC
 export async function approved<Value>(
   client: AgentClient,
   { request, value }: Ordered<Value>,
-  context: VerbContext,
+  context: ClientContext,
   patienceMs = Infinity,
 ): Promise<Value> {
   if (request === null) return value;
@@ -124,7 +112,7 @@ export async function approved<Value>(
   }
 }
 
-function noteMissingKey({ env, output }: VerbContext): void {
+function noteMissingKey({ env, output }: ClientContext): void {
   const path = env['ROBONET_OPERATOR_KEY'];
   if (path && !existsSync(path))
     output.note(printable(`Not signing: ROBONET_OPERATOR_KEY names ${path}, which does not exist.`));
@@ -140,7 +128,7 @@ export function failureOf(view: CommandView): Fault {
 }
 
 /** Signs if the user is an admin whose key is available, and the request is the one that the command asked for. */
-export async function signIfAdmin(client: AgentClient, request: string, context: VerbContext): Promise<Admin | null> {
+export async function signIfAdmin(client: AgentClient, request: string, context: ClientContext): Promise<Admin | null> {
   const origin = client.originOf(request);
   const admin = await currentAdmin(client, context);
   if (admin === null || context.signal.aborted) return admin;
@@ -163,7 +151,7 @@ async function withdraw(
   client: AgentClient,
   request: string,
   admin: Admin | null,
-  { output }: VerbContext,
+  { output }: ClientContext,
 ): Promise<string> {
   const result = await cancel(client, request, admin, INTERRUPT_WAIT_MS).catch((error: unknown) => {
     if (!isFault(error)) throw error;

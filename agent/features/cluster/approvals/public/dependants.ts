@@ -2,7 +2,7 @@
 import type { ClientOptions } from '#agent/api/client.ts';
 import { type Dependant, dependantsMethod, type Holder } from '#agent/platform/authority/dependants.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -14,7 +14,7 @@ const LIST_MS_MAX = 60_000;
 export async function dependantsOf(
   client: ApiCaller<ClientOptions>,
   holder: Partial<Holder>,
-  { signal = new AbortController().signal }: Partial<VerbContext>,
+  { signal = new AbortController().signal }: Partial<WorkContext>,
 ): Promise<readonly Dependant[]> {
   return client.call('approvals.all-dependants', holder, { signal, timeoutMs: LIST_MS_MAX }).catch((error: unknown) => {
     if (!isFault(error) || signal.aborted) throw error;
@@ -39,7 +39,7 @@ export async function adoptAll(
   return left;
 }
 
-export function noteDependants(dependants: readonly Dependant[], { output }: VerbContext): void {
+export function noteDependants(dependants: readonly Dependant[], { output }: WorkContext): void {
   for (const [ends, heading] of [
     [true, 'This stops, until an admin takes it over:'],
     [false, 'You must still change this:'],

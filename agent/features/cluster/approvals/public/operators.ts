@@ -1,7 +1,7 @@
 /** Operators as commands name and register them. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { OPERATOR_NAME, type OperatorRole } from '#mesh/approvals/operators.ts';
 import { ensureOperatorKey, formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
@@ -17,7 +17,7 @@ export interface Operator {
 /** The first admin of a new mesh: `NAME:KEY` if given, else the invoking user, whose key is created if needed. */
 export function firstAdmin(
   given: string | undefined,
-  { env }: VerbContext,
+  { env }: ClientContext,
 ): { readonly operator: Operator; readonly path: string | null } {
   if (given !== undefined) {
     const [name = '', key = ''] = given.split(':');
@@ -27,7 +27,7 @@ export function firstAdmin(
   return { operator: { name, role: 'admin', key: formatPublicKey(key.publicKey) }, path };
 }
 
-export async function recordOperator(client: AgentClient, operator: Operator, context: VerbContext): Promise<void> {
+export async function recordOperator(client: AgentClient, operator: Operator, context: ClientContext): Promise<void> {
   await approved(client, await client.call('approvals.add-operator', operator), context);
 }
 

@@ -8,7 +8,8 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import { approved, dryRun, outlook } from './approval.ts';
+import { approved, outlook } from './approval.ts';
+import { dryRun } from './dry-run-output.ts';
 
 type Operations = Declared<'operations'>;
 

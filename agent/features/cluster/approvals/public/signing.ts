@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { encodeEndorsement, type Endorsement, endorsementMessage } from '#mesh/approvals/endorsement.ts';
 import { decodeRequestEntry, type Order } from '#mesh/approvals/request.ts';
@@ -17,7 +17,7 @@ export interface Admin {
 }
 
 /** The user, if their key is an admin's in this mesh. An unusable key file is reported, and approval at the voters still works. */
-export async function currentAdmin(client: AgentClient, { output, env }: VerbContext): Promise<Admin | null> {
+export async function currentAdmin(client: AgentClient, { output, env }: ClientContext): Promise<Admin | null> {
   try {
     const key = loadOperatorKey(env)?.key;
     if (key === undefined) return null;
@@ -33,7 +33,7 @@ export async function currentAdmin(client: AgentClient, { output, env }: VerbCon
 }
 
 /** The name that a change is recorded under. */
-export async function nameOfCaller(client: AgentClient, context: VerbContext): Promise<string> {
+export async function nameOfCaller(client: AgentClient, context: ClientContext): Promise<string> {
   return (
     (await currentAdmin(client, context))?.name ?? (context.env['SUDO_USER'] || context.env['USER'] || 'a local user')
   );

@@ -4,7 +4,7 @@ import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 
@@ -46,7 +46,7 @@ function canTakeOver({ liveness, role, access, trust, capabilities }: NodeView):
 /** Hands over this node's vote, if it has one, and runs `leave`. The mesh can promote the node at any time before it has left. */
 export async function withoutVote<Result>(
   client: AgentClient,
-  context: VerbContext,
+  context: ClientContext,
   leave: () => Promise<Result>,
 ): Promise<Result> {
   const status = await client.call('status', {}, { signal: context.signal });
@@ -63,7 +63,7 @@ export async function withoutVote<Result>(
   return leave();
 }
 
-async function handOver(client: AgentClient, status: StatusView, context: VerbContext): Promise<void> {
+async function handOver(client: AgentClient, status: StatusView, context: ClientContext): Promise<void> {
   const plan = planHandOver(status);
   if (plan === null) return;
   const { successor } = plan;
@@ -78,7 +78,7 @@ async function handOver(client: AgentClient, status: StatusView, context: VerbCo
   await removeVote(client, status.self, context);
 }
 
-export function removeVote(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+export function removeVote(client: AgentClient, node: NodeView, context: ClientContext): Promise<void> {
   return awaitVoteRemoval(client, node, context, async () => {
     const requested = await client.call('remove-voter', { node: node.aid });
     context.output.note(`Removing the vote of ${printable(node.name)}.`);
@@ -90,7 +90,7 @@ export function removeVote(client: AgentClient, node: NodeView, context: VerbCon
 export async function awaitVoteRemoval(
   client: ApiCaller,
   node: NodeView,
-  context: Pick<VerbContext, 'signal'>,
+  context: Pick<ClientContext, 'signal'>,
   remove: () => Promise<unknown>,
 ): Promise<void> {
   const name = printable(node.name);
@@ -111,7 +111,7 @@ export async function awaitVoteRemoval(
 async function until(
   client: ApiCaller,
   failure: string,
-  { signal }: Pick<VerbContext, 'signal'>,
+  { signal }: Pick<ClientContext, 'signal'>,
   isDone: (status: StatusView) => boolean,
 ): Promise<void> {
   const deadline = systemClock.mono() + STEP_MS_MAX;

@@ -2,7 +2,6 @@
  * The options of a service that each set one field of its definition. The flag, `--unset`, the keys of apply files and
  * of x-robonet, and the label in a plan all derive from this table. Every command loads it, so it imports no schema.
  */
-import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import { formatLimit, parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { formatBytes, parseBytes } from '#core/terminal/size.ts';
@@ -128,11 +127,6 @@ export const fileKeyOf = ({ name }: ServiceField): string => name.replaceAll('-'
 
 export const shellWords = (given: string | readonly string[]): readonly string[] =>
   typeof given === 'string' ? ['sh', '-c', given] : given;
-
-export const fieldOptions: readonly OptionSpec[] = SERVICE_FIELDS.map(({ name, kind, help }) => {
-  const { parse } = VALUE_KINDS[kind];
-  return { flags: `--${name} <${kind}>`, text: help, ...(parse && { parse }) };
-});
 
 /** The fields for which `read` has a value. The definition's schema checks them later. */
 export function readFields(read: (field: ServiceField) => unknown): Partial<ServiceSpec> {

@@ -8,7 +8,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { faultFromReport, Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { startPeriodOf, stopPeriodOf } from './containers.ts';
+import { patienceFor } from './patience.ts';
 import type { DeploymentView } from './deployment.ts';
 import { stateWord, isRolledOut, replicasWanted } from './state-words.ts';
 import type { ServiceView } from './view.ts';
@@ -126,14 +126,6 @@ export async function awaitReplicas(client: AgentClient, name: string, context: 
       throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`);
     await systemClock.sleep(POLL_MS, { signal: context.signal });
   }
-}
-
-/** Time for one replica to stop and for its successor to start. */
-export function patienceFor({ spec, previous }: ServiceView): number {
-  const stopMs = Math.max(stopPeriodOf(spec), stopPeriodOf(previous ?? spec));
-  return (
-    startPeriodOf(spec) + stopMs + (spec.updateMonitorMs ?? 0) + (spec.updateDelayMs ?? 0) + 3 * LIMITS.stopGraceMs
-  );
 }
 
 /** The last output of the version that failed. A line without a version is the system's, about what ran before it. */

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { TAR_OPTIONS } from './tar-options.ts';
@@ -47,7 +47,7 @@ async function* archiveWithOwners(folder: string): AsyncGenerator<Uint8Array> {
 
 export async function* withProgress(
   source: AsyncIterable<Uint8Array>,
-  { output }: VerbContext,
+  { output }: WorkContext,
   total: { bytes: number },
 ): AsyncGenerator<Uint8Array> {
   const timer = systemClock.every(PROGRESS_MS, () => output.note(`${formatBytes(total.bytes)} copied`)).unref();

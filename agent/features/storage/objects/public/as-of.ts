@@ -14,7 +14,8 @@ import { folderOf } from './version.ts';
 import { versionAt } from './history.ts';
 import { removeObjects } from './remove-objects.ts';
 import { asFolder, historyUnder } from './names.ts';
-import { finish, finishDryRun, patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
+import { patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
+import { finish, finishDryRun } from './transfer-output.ts';
 
 interface State {
   readonly isFolder: boolean;

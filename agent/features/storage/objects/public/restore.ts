@@ -5,7 +5,8 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { errors } from './errors.ts';
 import { asFolder, latestUnder } from './names.ts';
-import { finish, finishDryRun, patient, requireCopy, transfer } from './transfer.ts';
+import { patient, requireCopy, transfer } from './transfer.ts';
+import { finish, finishDryRun } from './transfer-output.ts';
 
 /** The deleted objects in a folder, and the purged ones that have not been stored again. */
 async function goneFrom(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { finish } from './transfer.ts';
+import { finish } from './transfer-output.ts';
 
 test('a report names more failures than a call can take arguments', () => {
   let lines = 0;

@@ -1,13 +1,9 @@
 /** Runs a command over many objects, with a progress bar and one report. */
-import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable } from '#core/terminal/table.ts';
 import type { ObjectInfo } from './object-info.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { errors } from './errors.ts';
@@ -15,7 +11,6 @@ import { errors } from './errors.ts';
 const FILES_AT_ONCE = 4;
 const REDRAW_MS = 200;
 const BAR_WIDTH = 24;
-const CLEAR_LINE = '\r\u001B[K';
 /** Errors that concern one object. Any other ends the command. */
 const OF_ONE_OBJECT = [
   'RN-OBJECT-001',
@@ -27,7 +22,7 @@ const OF_ONE_OBJECT = [
 ];
 
 /** For calls that wait for other nodes, which have their own deadlines. */
-export const patient = ({ signal }: VerbContext): { signal: AbortSignal; timeoutMs: number } => ({
+export const patient = ({ signal }: WorkContext): { signal: AbortSignal; timeoutMs: number } => ({
   signal,
   timeoutMs: 0,
 });
@@ -52,7 +47,7 @@ export interface TransferReport {
 
 /** `work` returns undefined for an unchanged item. With `isSingle`, a failure is thrown instead of listed. */
 export async function transfer<Item extends { readonly name: string; readonly size: number }>(
-  { output, signal }: VerbContext,
+  { output, signal }: WorkContext,
   items: readonly Item[],
   isSingle: boolean,
   work: (item: Item, advance: Advance) => Promise<ObjectInfo | undefined>,
@@ -62,8 +57,8 @@ export async function transfer<Item extends { readonly name: string; readonly si
   const total = items.reduce((sum, { size }) => sum + size, 0);
   const startedAt = systemClock.mono();
   let bytes = 0;
-  const draw = (): void => output.noteRaw(CLEAR_LINE + progressLine(bytes, total, systemClock.mono() - startedAt));
-  const timer = output.noteInteractive ? systemClock.every(REDRAW_MS, draw) : undefined;
+  const draw = (): void => output.progress(progressLine(bytes, total, systemClock.mono() - startedAt));
+  const timer = systemClock.every(REDRAW_MS, draw);
   try {
     await forEachLimited(items, atOnce, async (item) => {
       let left = item.size;
@@ -84,7 +79,7 @@ export async function transfer<Item extends { readonly name: string; readonly si
     });
   } finally {
     clearInterval(timer);
-    if (timer !== undefined) output.noteRaw(CLEAR_LINE);
+    output.progress('');
   }
   return report;
 }
@@ -94,36 +89,6 @@ export function progressLine(bytes: number, total: number, elapsedMs: number): s
   if (total === 0) return `${formatBytes(bytes)}, ${rate}`;
   const bar = '#'.repeat(Math.round(BAR_WIDTH * Math.min(1, bytes / total))).padEnd(BAR_WIDTH, '-');
   return `[${bar}] ${formatBytes(bytes)} of ${formatBytes(total)}, ${rate}`;
-}
-
-/** Prints "VERB what (size)SUFFIX" and the failures. */
-export function finish({ output }: VerbContext, report: TransferReport, verb: string, suffix = ''): ExitCode {
-  const { done, unchanged, failed, removed = [], volumes = [] } = report;
-  const count = done.length + unchanged.length + failed.length + removed.length;
-  const only = count === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
-  const size = formatBytes(done.reduce((sum, object) => sum + object.size, 0));
-  const rest = Object.entries({ unchanged, deleted: removed, failed })
-    .flatMap(([word, { length }]) => (length > 0 ? [`; ${length} ${word}`] : []))
-    .join('');
-  output.document('store-transfer', report);
-  if (only !== undefined && done.length === 0) output.line(printable(`${only} is unchanged`));
-  else if (count === 0 && volumes.length > 0)
-    output.line(printable(`${verb} ${counted(volumes.length, 'volume')}${suffix}`));
-  else output.line(printable(`${verb} ${only ?? counted(done.length, 'object')} (${size})${suffix}${rest}`));
-  if (!output.json) for (const { name, error } of failed) output.complain(printable(`failed: ${name}: ${error}`));
-  return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
-}
-
-/** Ends a dry run with the exit code that the real run would have. `verb` is an infinitive. */
-export function finishDryRun(
-  context: VerbContext,
-  would: readonly string[],
-  verb: string,
-  failed: TransferReport['failed'],
-): ExitCode {
-  const failures = failed.map(({ name, error }) => `fail to ${verb} ${name}: ${error}`);
-  sayWould(context, would, failures);
-  return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
 }
 
 /** For a dry run, which reads no content. */

@@ -1,9 +1,8 @@
 /** The options of every command that opens an HTTP listener. `listenSettings` reads them. */
+import { LOOPBACK } from '#agent/platform/http/loopback.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import { type HostPort, isHostName, parseHostPort, parsePort } from '#core/terminal/address.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
-
-export const LOOPBACK = '127.0.0.1';
 
 /** `9000` is loopback and `:9000` is every interface, as in Prometheus. */
 export function parseListen(text: string): Parsed<HostPort> {

@@ -1,0 +1,11 @@
+import { startPeriodOf, stopPeriodOf } from './containers.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import type { ServiceView } from './view.ts';
+
+/** Time for one replica to stop and for its successor to start. */
+export function patienceFor({ spec, previous }: ServiceView): number {
+  const stopMs = Math.max(stopPeriodOf(spec), stopPeriodOf(previous ?? spec));
+  return (
+    startPeriodOf(spec) + stopMs + (spec.updateMonitorMs ?? 0) + (spec.updateDelayMs ?? 0) + 3 * LIMITS.stopGraceMs
+  );
+}
