@@ -19,6 +19,7 @@ import { errors } from './storage/errors.ts';
 import { addressOf } from './storage/address.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
 import { excludesOf } from './exclusions.ts';
+import { describePolicy, type HistoryPolicy, historyPolicy } from './history.ts';
 import { partsOf } from './parts-option.ts';
 import { handOverKey, keyOfBackups, recoveryFileOfMesh } from './recovery-key.ts';
 import { isSuccessor } from './restore-record.ts';
@@ -92,7 +93,8 @@ async function backUpTo(job: Job, invocation: Invocation, context: VerbContext):
     .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
   const mountPoint = await checkTarget(job, known, invocation);
   const options = {
-    keep: invocation.number('keep'),
+    policy: policyOf(known, invocation.number('keep'), context),
+    isDue: invocation.flag('scheduled') && !invocation.flag('extra'),
     verifiesAll: invocation.flag('verify'),
     allowsShrink: invocation.flag('allowShrink'),
   };
@@ -106,7 +108,7 @@ async function backUpTo(job: Job, invocation: Invocation, context: VerbContext):
     if (known === null) await client.call('backups.record', place).catch(() => null);
     if (known?.lastGood != null && (await folder.numbers()).length + (await folder.vanished()).length === 0)
       await folder.noteRestart();
-    const result = await copyAll(folder, options, invocation, context);
+    const result = await copyAll(folder, options, known, invocation, context);
     const code = await reportRun({ ...job, ...result, known, mountPoint }, invocation, context);
     // A failed drill is reported by itself, and must not make the schedule repeat the run.
     if (invocation.flag('drill') && code === EXIT.ok)
@@ -115,6 +117,19 @@ async function backUpTo(job: Job, invocation: Invocation, context: VerbContext):
   } finally {
     unlock?.();
   }
+}
+
+/** A single run cannot shorten the history of a schedule. */
+function policyOf(
+  known: Destination | null,
+  keep: number | undefined,
+  context: VerbContext,
+): HistoryPolicy | undefined {
+  if (known?.schedule == null) return keep === undefined ? undefined : { keep };
+  const policy = historyPolicy.parse(known.schedule);
+  if (keep !== undefined && keep !== policy.keep)
+    context.output.note(`its schedule keeps ${describePolicy(policy)}; to change that, give --keep with --every`);
+  return policy;
 }
 
 /** Throws unless this store may write there. Returns the mount point of the disk. */
@@ -188,18 +203,24 @@ async function preview(
 async function copyAll(
   folder: BackupFolder,
   options: RunOptions,
+  known: Destination | null,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<Pick<WholeRun, 'result' | 'volumes' | 'state'>> {
   const client = clientFor(invocation);
   collectBuffersEarly();
   const startedAt = systemClock.wall();
-  const result = await new BackupRun(client, context, folder, options).run();
-  const { keep, time: dated } = result.generation;
+  // The objects are copied before it is known whether a retry succeeds.
+  const isDue = options.isDue && known?.lastFailure == null;
+  const result = await new BackupRun(client, context, folder, { ...options, isDue }).run();
+  const dated = result.generation.time;
   // All kinds of generation get the corrected time if this computer's clock is behind.
   const time = Math.max(startedAt, result.report.done.length > 0 ? (dated ?? 0) : 0);
-  const series = { ...options, keep, time };
+  const series = { ...options, policy: result.policy, time };
   const stateBackup = await StateBackup.open(client, context, folder, series, excludesOf(invocation));
-  const volumes = await new VolumeBackup(client, context, folder, stateBackup.excludes).run(series);
-  return { result, volumes, state: await stateBackup.run(partsOf(invocation), volumes) };
+  const volumeBackup = new VolumeBackup(client, context, folder, stateBackup.excludes);
+  const volumes = await volumeBackup.run({ ...series, referrers: () => stateBackup.heads() });
+  const state = await stateBackup.run(partsOf(invocation), volumes);
+  const pruneFailure = (await volumeBackup.expireReleased()) ?? volumes?.pruneFailure;
+  return { result, volumes: volumes && { ...volumes, pruneFailure }, state };
 }

@@ -8,7 +8,8 @@ import type { BackupFolder } from './backup-folder.ts';
 import { errors } from './storage/errors.ts';
 import type { Failure } from './contract.ts';
 import { type Entry, snapshotOf, totalBytes } from './generations.ts';
-import { Inventory } from './inventory.ts';
+import { type HistoryPolicy, keepForOlderVersions, promotionOf, stampOf } from './history.ts';
+import { type Head, Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { archiveOf } from './restic/archive.ts';
 import { type Files, type SnapshotOptions, Snapshots } from './snapshots.ts';
@@ -19,8 +20,22 @@ const CHUNKS_AT_ONCE = 4;
 const SINGLE_FILE = '.robonet-file';
 
 export interface SeriesOptions extends SnapshotOptions {
-  readonly keep: number;
+  readonly policy: HistoryPolicy;
+  /** The schedule started the run because its interval had passed. */
+  readonly isDue: boolean;
   readonly allowsShrink: boolean;
+  /** For the volumes: the generations of the folder `mesh`. Each needs the volumes of its run. */
+  readonly referrers?: () => readonly Head[];
+}
+
+export interface SeriesOutcome {
+  readonly hasFailures: boolean;
+  /** The series lacks something current. Default: `hasFailures`. */
+  readonly isPartial?: boolean;
+  /** The same holds for no earlier part of the run. Default: the opposite of `isPartial`. */
+  readonly isRunComplete?: boolean;
+  /** For the folder `mesh`: the generation of volumes that its manifest names. */
+  readonly volumes?: number | undefined;
 }
 
 export interface SeriesResult {
@@ -77,6 +92,7 @@ export class ChunkSeries {
   readonly #options: SeriesOptions;
   readonly #signal: AbortSignal;
   #present = new Set<string>();
+  #mayPrune = false;
   #copiedBytes = 0;
   #verifiedBytes = 0;
 
@@ -160,30 +176,37 @@ export class ChunkSeries {
   }
 
   /** Writes a generation if the entries have changed, and prunes. */
-  async finish(entries: Entry[], hasFailures: boolean, isPartial = hasFailures): Promise<SeriesResult> {
+  async finish(entries: Entry[], outcome: SeriesOutcome): Promise<SeriesResult> {
     const folder = this.#folder;
     const inventory = this.#inventory;
-    const { keep, time } = this.#options;
+    const { policy, time, isDue } = this.#options;
+    const { hasFailures, isPartial = hasFailures, isRunComplete = !isPartial, volumes } = outcome;
+    const { newest } = inventory;
+    const run = { time, isDue, isComplete: isRunComplete };
+    const keep = keepForOlderVersions(policy);
     const hasChanged = JSON.stringify(entries) !== JSON.stringify([...this.earlier.values()].flat());
-    const keepsFewer = keep < (inventory.newest?.keep ?? 0);
+    const promotion = hasChanged ? undefined : promotionOf(inventory.heads(), policy, run);
     if (hasChanged)
       await inventory.write({
         number: await folder.nextNumber(),
         time,
         keep,
+        run: stampOf(inventory.heads(), policy, run),
+        volumes,
         isFinished: true,
         ...(isPartial && { isPartial }),
         entries,
         fallbacks: [],
       });
+    else if (newest !== undefined && promotion !== undefined && (await folder.storage.canDelete()))
+      await inventory.write({ ...newest, run: promotion });
     await this.#expire();
     const lostSnapshots = await this.snapshots.finish(inventory.files());
-    const every = keep < LIMITS.pruneEveryGenerations || keepsFewer || !hasChanged ? 1 : LIMITS.pruneEveryGenerations;
-    const isDue = (inventory.newest?.number ?? 0) % every === 0 && (await folder.needsPrune());
+    const prunesAlways = keep < LIMITS.pruneEveryGenerations || keep < (newest?.keep ?? 0) || !hasChanged;
+    const isPruneDue = prunesAlways || (inventory.newest?.number ?? 0) % LIMITS.pruneEveryGenerations === 0;
     // A failed upload resumes from its packs, and restic refuses to prune while a snapshot lacks a part.
-    const mayPrune = isDue && !this.snapshots.hasUnfinishedUpload && lostSnapshots === 0;
-    const pruneFailure = mayPrune ? await this.#prune(LIMITS.repackBytesMax) : undefined;
-    if (mayPrune && pruneFailure === undefined) await folder.setNeedsPrune(false);
+    this.#mayPrune = isPruneDue && !this.snapshots.hasUnfinishedUpload && lostSnapshots === 0;
+    const pruneFailure = await this.#freeSpace();
     if (!hasFailures && !entries.every(isChunk)) await this.snapshots.writer.mergeIndexes();
     const lostGenerations = await folder.countSetAside();
     const listed = new Set(
@@ -210,6 +233,18 @@ export class ChunkSeries {
     };
   }
 
+  /** Oldest first. */
+  heads(): Head[] {
+    return this.#inventory.heads();
+  }
+
+  /** After `finish`, deletes the generations whose referrers have expired since. */
+  async expireReleased(): Promise<Failure | undefined> {
+    if (!(await this.#expire())) return undefined;
+    await this.snapshots.finish(this.#inventory.files());
+    return this.#freeSpace();
+  }
+
   /** They are then copied again if a stream still has them. */
   async setDamagedAside(entries: readonly Entry[]): Promise<void> {
     for (const entry of entries) {
@@ -219,14 +254,29 @@ export class ChunkSeries {
     }
   }
 
-  /** Deletes the generations beyond `keep`. Returns whether a snapshot has gone with them. */
+  /** Deletes the expired generations. Returns whether a snapshot has gone with them. */
   async #expire(): Promise<boolean> {
     const countSnapshots = (): number => this.#inventory.files().filter((entry) => !isChunk(entry)).length;
     const before = countSnapshots();
-    await this.#inventory.prune(this.#options.keep);
+    await this.#inventory.prune(this.#options.policy, this.#pinned());
     if (countSnapshots() === before) return false;
     await this.#folder.setNeedsPrune(true);
     return true;
+  }
+
+  #pinned(): Set<number> {
+    const heads = this.heads();
+    // Version 0.4 names the generation only inside the manifest.
+    const byDate = ({ run, time }: Head): number | undefined =>
+      run === undefined ? heads.findLast((head) => (head.time ?? 0) <= (time ?? 0))?.number : undefined;
+    return new Set(this.#options.referrers?.().flatMap((referrer) => referrer.volumes ?? byDate(referrer) ?? []));
+  }
+
+  async #freeSpace(): Promise<Failure | undefined> {
+    if (!this.#mayPrune || !(await this.#folder.needsPrune())) return undefined;
+    const failure = await this.#prune(LIMITS.repackBytesMax);
+    if (failure === undefined) await this.#folder.setNeedsPrune(false);
+    return failure;
   }
 
   /** A failure must not keep the rest of the mesh from being copied. */

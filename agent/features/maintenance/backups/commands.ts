@@ -48,7 +48,7 @@ const backup: VerbSpec = {
   options: [
     {
       flags: '--keep <count>',
-      text: 'generations to keep (default: as before, at first 30; for a schedule, 30 days of runs)',
+      text: 'generations to keep (default: as before, at first 30; for a schedule, 30 daily, 8 weekly and 12 monthly)',
       parse: parseCount,
     },
     {
@@ -90,6 +90,7 @@ const backup: VerbSpec = {
       conflicts: ['every', 'keep'],
     },
     { flags: '--scheduled', text: 'the agent has started this run', hidden: true },
+    { flags: '--extra', text: 'this run of the agent is not that of an interval', hidden: true },
     { flags: '--drill', text: 'the agent wants a drill after this run', hidden: true },
     dryRunOption,
   ],

@@ -6,6 +6,7 @@ import { credentialsSchema } from './storage/credentials.ts';
 import { errors } from './storage/errors.ts';
 import { setName } from '#agent/features/deploy/volumes/contract.ts';
 import { bucket } from './generations.ts';
+import { periods } from './history.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
@@ -84,6 +85,7 @@ const outcome = z.union([z.strictObject({ good }), z.strictObject({ failure })])
 export type Outcome = z.infer<typeof outcome>;
 
 export const scheduleOptions = z.object({
+  periods: periods.optional(),
   parts: optionalParts.readonly().optional(),
   excludes: excludes.optional().describe('paths inside volumes and host paths that are left out'),
   bytesPerSecond: count.optional().describe('for a remote target; 0 is no limit'),
@@ -449,6 +451,7 @@ export const contract = {
       }),
       output: z.object({
         keep: count,
+        periods: periods.optional(),
         readers: z.array(z.string()).describe('of the credentials'),
         requests: z.array(z.string()),
       }),

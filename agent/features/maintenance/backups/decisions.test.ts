@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
 import { chunksOf } from './archive-chunks.ts';
 import { whyUnmounted } from './disk.ts';
-import { dueForVerification, expired, keepOfSchedule } from './generations.ts';
+import { dueForVerification, keepOfSchedule } from './generations.ts';
 import { isRemoteAddress } from './storage/address.ts';
 import { problemOf } from './report.ts';
 
@@ -29,11 +29,6 @@ test.each([
   expect(whyUnmounted({ path, mountPoint }, { fstab: FSTAB, isNew: true, isScheduled: false, ...expected })).toEqual(
     why && expect.stringContaining(why),
   );
-});
-
-test('unfinished generations do not count, and only the newest of them stays', () => {
-  const heads = [true, true, false, false].map((isFinished, index) => ({ number: index + 1, isFinished }));
-  expect([expired(heads, 1), expired(heads, 2)]).toEqual([[1, 3], [3]]);
 });
 
 test('a new interval or a first schedule shortens no history', () => {

@@ -1,10 +1,11 @@
-/** What a generation of a backup lists, and which generations are kept. Pure. */
+/** What a generation of a backup lists. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { keptAttributes } from '#agent/features/storage/objects/contract.ts';
 import { objectInfo } from '#agent/features/storage/objects/public/object-info.ts';
 import { keptSettings } from '#agent/features/storage/s3/public/settings-schema.ts';
 import { DAY } from '#core/time/time.ts';
+import { historyPolicy, runStamp } from './history.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import type { Snapshot } from './restic/writer.ts';
 
@@ -31,11 +32,17 @@ export const bucket = z.object({ name: z.string().regex(/^[^/\p{Cc}]{1,255}$/u),
 export type Bucket = z.infer<typeof bucket>;
 
 export const generationRecord = z.object({
-  /** Orders the generations. Their times are only labels. */
+  /** Orders the generations. Their times may be from a wrong clock. */
   number: z.int().min(1),
   /** Null for the index of a format 1 backup, which recorded none. */
   time: z.number().nullable(),
+  /** All that version 0.4 knows of the policy. */
   keep: z.int().min(1),
+  /** For a later run that has neither a schedule nor `--keep`. */
+  policy: historyPolicy.optional(),
+  run: runStamp.optional(),
+  /** In the folder `mesh`: the generation of volumes that its manifest names. */
+  volumes: z.int().optional(),
   /** A generation is written before its content, and again when the run has ended. */
   isFinished: z.boolean(),
   /** Its run left something out, or kept an earlier copy of it. */
@@ -55,7 +62,6 @@ export const generationRecord = z.object({
     .optional(),
 });
 export type Generation = z.infer<typeof generationRecord>;
-export type GenerationHead = Pick<Generation, 'number' | 'isFinished'>;
 
 /** What a restore of the generation yields. An entry without content and without a fallback stays, so that it is reported. */
 export function resolve({ entries, fallbacks }: Generation, hasContent: (entry: Entry) => boolean): Entry[] {
@@ -100,12 +106,6 @@ export function hasSameVersions(one: readonly Entry[], other: readonly Entry[]):
       ({ version, attributes }) => versions.has(version) && isDeepStrictEqual(versions.get(version), attributes),
     )
   );
-}
-
-/** All but the newest `keep` finished generations, and each unfinished one that a later one has taken over. No clock has a say. */
-export function expired(oldestFirst: readonly GenerationHead[], keep: number): number[] {
-  const kept = new Set([...oldestFirst.filter(({ isFinished }) => isFinished).slice(-keep), ...oldestFirst.slice(-1)]);
-  return oldestFirst.filter((generation) => !kept.has(generation)).map(({ number }) => number);
 }
 
 /** Without `--keep`, a schedule drops no generation that the backup has kept so far, and a count that was chosen for it stays. */

@@ -1,13 +1,16 @@
 /** The generations of a backup, read one at a time so that only the newest stays in memory. */
 import type { BackupFolder } from './backup-folder.ts';
-import { type Entry, expired, type Generation, type GenerationHead } from './generations.ts';
+import type { Entry, Generation } from './generations.ts';
+import { expired, type HistoryPolicy } from './history.ts';
+
+export type Head = Pick<Generation, 'number' | 'time' | 'isFinished' | 'run' | 'volumes'>;
 
 export class Inventory {
   newest: Generation | undefined;
   /** Generations of which no copy is intact. */
   readonly damaged: number[] = [];
   readonly #folder: BackupFolder;
-  readonly #heads = new Map<number, GenerationHead>();
+  readonly #heads = new Map<number, Head>();
   /** By version, with the newest generation that lists it. */
   readonly #files = new Map<string, { readonly entry: Entry; readonly generation: number }>();
   readonly #lastFinished = new Map<string, number>();
@@ -55,16 +58,18 @@ export class Inventory {
     this.#note(generation);
   }
 
-  expired(keep: number, adding: readonly GenerationHead[] = []): number[] {
-    return expired(
-      [...new Map([...this.#heads, ...adding.map((head) => [head.number, head] as const)]).values()],
-      keep,
-    );
+  /** Oldest first. */
+  heads(): Head[] {
+    return [...this.#heads.values()];
   }
 
   /** Deletes a file only because a generation that is deleted lists it. The generation goes last, so an interrupted prune is resumed. */
-  async prune(keep: number, onRemove?: (version: string) => void): Promise<number[]> {
-    const numbers = this.expired(keep);
+  async prune(
+    policy: HistoryPolicy,
+    pinned?: ReadonlySet<number>,
+    onRemove?: (version: string) => void,
+  ): Promise<number[]> {
+    const numbers = expired(this.heads(), policy, pinned);
     if (numbers.length > 0 && !(await this.#folder.storage.canDelete())) return [];
     for (const number of numbers) this.#heads.delete(number);
     for (const [version, { entry, generation }] of this.#files) {
@@ -78,9 +83,9 @@ export class Inventory {
   }
 
   #note(generation: Generation): void {
-    const { number, isFinished, entries, fallbacks } = generation;
+    const { number, time, isFinished, run, volumes, entries, fallbacks } = generation;
     this.newest = generation;
-    this.#heads.set(number, { number, isFinished });
+    this.#heads.set(number, { number, time, isFinished, run, volumes });
     // A finished generation replaces its own unfinished form, and no longer lists what only that one did.
     for (const [version, { entry, generation: last }] of this.#files)
       if (last === number) this.#files.set(version, { entry, generation: 0 });

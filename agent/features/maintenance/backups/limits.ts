@@ -4,6 +4,14 @@ import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 export const BACKUP_LIMITS = {
   /** Generations that a backup keeps unless `--keep` was given. A schedule keeps at least this many days of runs. */
   keepDefault: 30,
+  /** Days of which a schedule without `--keep` keeps a generation. */
+  keepDaily: 30,
+  /** The same for weeks. */
+  keepWeekly: 8,
+  /** The same for months. */
+  keepMonthly: 12,
+  /** Generations of manual and repeated runs that a schedule keeps beside its own, unless `--keep` is lower. */
+  keepExtraMax: 30,
   /** The highest `--keep`. */
   keepMax: 1_000,
   /** A run reads back at least this much of the backup, and at least one part in `verifyRuns`. */

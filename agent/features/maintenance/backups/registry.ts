@@ -19,6 +19,7 @@ import {
   scheduleOptions,
   scheduleSettings,
 } from './contract.ts';
+import { describePolicy, keepForOlderVersions } from './history.ts';
 import { ANY_NODE, NODE_GONE, SCHEDULES } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
@@ -32,8 +33,17 @@ const TEXT_CHARACTERS_MAX = 500;
 /** `host` is a node's identity, `ANY_NODE`, or the name of an operator's computer. */
 const location = z.object({ host: z.string(), hostName: z.string(), path: z.string() });
 export type Location = z.infer<typeof location>;
-export const schedule = z.object({ ...location.shape, ...scheduleSettings.shape, author: authorSchema });
+export const schedule = z.object({
+  ...location.shape,
+  ...scheduleSettings.shape,
+  /** The schedule's own `keep`, if the stored one is higher so that a node of version 0.4 deletes no history. */
+  keepRuns: scheduleSettings.shape.keep.optional(),
+  author: authorSchema,
+});
 export type Schedule = z.infer<typeof schedule>;
+const fromStored = (stored: Schedule): Schedule => ({ ...stored, keep: stored.keepRuns ?? stored.keep });
+const toStored = (own: Schedule): Schedule =>
+  own.periods === undefined ? own : { ...own, keep: keepForOlderVersions(own), keepRuns: own.keep };
 const result = location.extend({
   lastGood: good.extend({ at: z.number() }).nullable(),
   lastFailure: failure.extend({ at: z.number() }).nullable(),
@@ -43,8 +53,8 @@ const restore = lastRestore.extend({ isByAdmin: z.boolean().optional() });
 /** A remote target is the same backup from every node. */
 export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =>
   hash('sha256', `${isRemoteAddress(path, true) ? ANY_NODE : host}\n${path}`, 'hex').slice(0, 24);
-const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): string =>
-  `backup ${keyOf({ host, path })} ${everyMs} ${keep}`;
+const subjectOf = (planned: Omit<Schedule, 'author'>): string =>
+  `backup ${keyOf(planned)} ${planned.everyMs} ${keepForOlderVersions(planned)}`;
 const deletionOf = (key: string): Write<unknown>[] =>
   [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }));
 
@@ -71,7 +81,7 @@ export class Registry {
   }
 
   schedules(): Schedule[] {
-    return this.#schedules.local.list('').entries.map(({ value }) => value);
+    return this.#schedules.local.list('').entries.map(({ value }) => fromStored(value));
   }
 
   restores(): RestoreOperation[] {
@@ -136,7 +146,7 @@ export class Registry {
           ? null
           : {
               everyMs: planned.everyMs,
-              keep: planned.keep,
+              keep: fromStored(planned).keep,
               ...scheduleOptions.parse(planned),
               author: describePrincipal(planned.author),
               since: planned.author.at,
@@ -223,8 +233,8 @@ export class Registry {
         next: 'End one with `robonet backup run FOLDER --on NODE --off`.',
       });
     if (isDryRun) return null;
-    const reason = `back up the mesh to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${value.keep} generations`;
-    const put = { kind: 'put', key: SCHEDULES + keyOf(value), value } as const;
+    const reason = `back up the mesh to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${describePolicy(value)}`;
+    const put = { kind: 'put', key: SCHEDULES + keyOf(value), value: toStored(value) } as const;
     return (await this.#platform.store.requestApproval({ writes: [put, ...this.#succession(value)] }, reason)).request;
   }
 

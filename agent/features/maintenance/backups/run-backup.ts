@@ -26,6 +26,7 @@ import {
   resolve,
   totalBytes,
 } from './generations.ts';
+import { expired, type HistoryPolicy, keepForOlderVersions, promotionOf, stampOf } from './history.ts';
 import { Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { retentionOf } from './retention.ts';
@@ -34,7 +35,9 @@ import { unknownVersions } from './unknown-versions.ts';
 
 export interface RunOptions {
   /** Default: as in the last run. */
-  readonly keep: number | undefined;
+  readonly policy: HistoryPolicy | undefined;
+  /** The schedule started it because its interval had passed. */
+  readonly isDue: boolean;
   readonly verifiesAll: boolean;
   readonly allowsShrink: boolean;
 }
@@ -42,6 +45,7 @@ export interface RunOptions {
 export interface RunResult {
   readonly report: TransferReport;
   readonly generation: Generation;
+  readonly policy: HistoryPolicy;
   readonly generations: number;
   readonly pruned: readonly number[];
   readonly verifiedBytes: number;
@@ -53,6 +57,8 @@ export interface RunResult {
   readonly lost: readonly string[];
   readonly damagedGenerations: readonly number[];
 }
+
+const policyOf = ({ keep, policy }: Pick<Generation, 'keep' | 'policy'>): HistoryPolicy => policy ?? { keep };
 
 export class BackupRun {
   readonly #client: AgentClient;
@@ -74,13 +80,15 @@ export class BackupRun {
     readonly carried: number;
     readonly expired: readonly number[];
   }> {
-    const { inventory, present, objects, carried, next } = await this.#plan();
+    const { inventory, present, objects, carried, next, policy } = await this.#plan();
+    const run = this.#stamp(inventory, next, policy, carried.length === 0);
+    const earlier = inventory.heads().filter(({ number }) => number !== next.number);
     const toCopy = objects.filter(({ version }) => !present.has(version)).length;
     return {
       toCopy,
       objects: objects.length,
       carried: carried.length,
-      expired: inventory.expired(next.keep, [{ ...next, isFinished: true }]),
+      expired: expired([...earlier, { ...next, run, isFinished: true }], policy),
     };
   }
 
@@ -88,9 +96,9 @@ export class BackupRun {
     const folder = this.#folder;
     await folder.prepare();
     this.#client.noteChange();
-    const { inventory, present, objects, carried, next } = await this.#plan();
+    const { inventory, present, objects, carried, next, policy } = await this.#plan();
     // Pruning comes first too, so that a lower --keep makes room on a full disk.
-    const pruned = await inventory.prune(next.keep, (version) => present.delete(version));
+    const pruned = await inventory.prune(policy, undefined, (version) => present.delete(version));
     await inventory.repair();
     const promised = inventory.files().filter(({ version }) => inventory.isPromised(version));
     // A file that no generation lists has never been read back, and its length alone proves nothing.
@@ -128,22 +136,26 @@ export class BackupRun {
     const generation = {
       ...next,
       isFinished: true,
+      run: this.#stamp(inventory, next, policy, report.failed.length === 0),
       entries,
       uncopied,
       fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)),
     };
     const hasNewSettings =
-      next.keep !== inventory.newest?.keep || !isDeepStrictEqual(next.retention, inventory.newest.retention);
+      !isDeepStrictEqual(policy, inventory.newest && policyOf(inventory.newest)) ||
+      !isDeepStrictEqual(next.retention, inventory.newest?.retention) ||
+      (mayRewrite && generation.run !== next.run);
     if (!next.isFinished || purged.size > 0 || hasNewSettings || !isDeepStrictEqual(uncopied, next.uncopied ?? [])) {
       if (!mayRewrite) generation.number = await folder.nextNumber();
       await inventory.write(generation);
     }
-    pruned.push(...(await inventory.prune(next.keep)));
+    pruned.push(...(await inventory.prune(policy)));
     const namesOf = (entries: readonly Entry[]): string[] => entries.map(({ name }) => name);
     const isLost = ({ version }: Entry): boolean => !present.has(version) && inventory.isPromised(version);
     return {
       report,
       generation,
+      policy,
       generations: inventory.count,
       pruned,
       verifiedBytes,
@@ -154,6 +166,12 @@ export class BackupRun {
     };
   }
 
+  #stamp(inventory: Inventory, next: Generation, policy: HistoryPolicy, isComplete: boolean): Generation['run'] {
+    const { isDue } = this.#options;
+    if (!next.isFinished) return stampOf(inventory.heads(), policy, { time: next.time ?? 0, isDue, isComplete });
+    return promotionOf(inventory.heads(), policy, { time: systemClock.wall(), isDue, isComplete }) ?? next.run;
+  }
+
   /** A run that finds no change continues the newest generation, so repeated runs push no history out. */
   async #plan(): Promise<{
     inventory: Inventory;
@@ -161,6 +179,7 @@ export class BackupRun {
     objects: ObjectInfo[];
     carried: Entry[];
     next: Generation;
+    policy: HistoryPolicy;
   }> {
     const objects = await Array.fromAsync(objectsUnder(this.#client, '', this.#context.signal));
     const attributes = await attributesOf(this.#client, objects, this.#context);
@@ -184,7 +203,8 @@ export class BackupRun {
     ];
     const buckets = [...new Map(allBuckets.map((bucket) => [bucket.name, bucket])).values()];
     const planned = { ...plan(earlier, listed, carried), buckets };
-    const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
+    const policy = this.#options.policy ?? policyOf(newest ?? { keep: LIMITS.keepDefault });
+    const keep = keepForOlderVersions(policy);
     const retention = await retentionOf(this.#client, this.#context);
     // This computer's clock may be behind, and `--as-of` must not choose a generation with later content.
     const now = systemClock.wall();
@@ -196,17 +216,18 @@ export class BackupRun {
       newest !== undefined &&
       hasSameVersions(newest.entries, planned.entries) &&
       isDeepStrictEqual(newest.buckets ?? [], buckets)
-        ? { ...newest, keep, retention }
+        ? { ...newest, keep, policy, retention }
         : {
             number: await this.#folder.nextNumber(),
             time,
             keep,
+            policy,
             retention,
             isFinished: false,
             expectsState: true,
             ...planned,
           };
-    return { inventory, present, objects, carried, next };
+    return { inventory, present, objects, carried, next, policy };
   }
 
   /** An entry leaves the backup only if the store has a record of that version, or of its purge. */

@@ -42,7 +42,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
   const omitted = [...(state?.omitted ?? ['apps, secrets and settings (run `robonet update`)'])];
   const offline = volumes?.offline ?? [];
   omitted.push(...offline.map((set) => `the latest data of ${set}, whose node was offline`));
-  const { report, generation, ...rest } = result;
+  const { report, generation, policy, ...rest } = result;
   const failure =
     failureOf(result, shellWord(place.path)) ??
     volumes?.failed.map(({ name: _name, ...each }) => each)[0] ??
@@ -66,7 +66,7 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
     volumes: volumes?.names.length,
     sample: generation.entries[0]?.version,
     bytes,
-    keep: generation.keep,
+    keep: policy.keep,
   };
   const vanished = await folder.vanished();
   const vanishedOfVolumes = await folder.volumes().vanished();
@@ -112,7 +112,8 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
     );
   if (state !== undefined) output.line(printable(countKinds(state.items)));
   for (const text of document.backup.omitted) output.line(printable(`not in the backup: ${text}`));
-  if ((await folder.mesh().numbers()).length > generation.keep || rest.generations > generation.keep)
+  const mostGenerations = Math.max(rest.generations, (await folder.mesh().numbers()).length);
+  if (mostGenerations > policy.keep && !(await folder.storage.canDelete()))
     output.note(printable(`${path} refuses deletes, so it keeps all generations`));
   // This run clears it, and it may not have been seen.
   const earlier = known?.schedule == null ? undefined : findingOf(known);

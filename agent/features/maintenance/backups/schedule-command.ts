@@ -18,6 +18,7 @@ import type { Destination } from './contract.ts';
 import { ANY_NODE, secretOf } from './keys.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
 import { excludesOf } from './exclusions.ts';
+import { describePolicy } from './history.ts';
 import { partsOf } from './parts-option.ts';
 import { handOverKey } from './recovery-key.ts';
 import { checkedCredentials } from './schedule-credentials.ts';
@@ -158,12 +159,12 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
       bytesPerSecond: invocation.number('bandwidth'),
       drillEveryMs: invocation.number('drillEvery'),
     };
-    const { keep } = await client.call('backups.set-up', { ...settings, dryRun: true });
+    const { keep, periods } = await client.call('backups.set-up', { ...settings, dryRun: true });
     for (const excluded of settings.excludes?.filter((each) => !each.startsWith('/')) ?? [])
       if (!(await volumesOfMesh(client, context)).volumes.some((each) => excluded.startsWith(`${referenceOf(each)}/`)))
         output.note(printable(`--exclude ${excluded} is in no volume; see \`robonet volume list\``));
     const credentials = address && (await checkedCredentials(address, invocation, context));
-    const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${counted(keep, 'generation')}`;
+    const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${describePolicy({ keep, everyMs, periods })}`;
     if (dryRun) return sayWould(context, `back up ${what}`);
     await handOverKey(client, context, credentials === undefined ? {} : { [path]: JSON.stringify(credentials) });
     const { requests, readers } = await client.call('backups.set-up', { ...settings, credentials });

@@ -67,7 +67,7 @@ test('--on waits for a long run, reports one that began after the command, and t
   try {
     const first = await put('first');
     await backup('--keep', '100');
-    expect((await backup('--on', 'a', '--every', '1d')).out).toContain('keeping 100 generations');
+    expect((await backup('--on', 'a', '--every', '1d')).out).toContain('keeping 100 generations, and 30 daily');
 
     const reading = Promise.withResolvers();
     const released = Promise.withResolvers();

@@ -16,6 +16,8 @@ import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 
 /** Enough for an error document. The report of a run can be long. */
 const OUTPUT_CHARACTERS_MAX = 20_000;
+/** A smaller change of the clock is drift. */
+const CLOCK_STEP_MS_MIN = MINUTE;
 
 type RunFailure = Pick<Fault, 'message' | 'next'> & { readonly code?: string };
 
@@ -27,6 +29,12 @@ interface Attempts {
   failures: number;
   /** Monotonic time, so a wrong date neither repeats nor skips a run. */
   nextAt: Millis;
+  /** When the interval ends, in monotonic time. An earlier run is an extra one, and does not move it. */
+  dueAt: Millis;
+  /** Wall time less monotonic time at the last check. It changes when the clock is set. */
+  clockOffset: Millis;
+  /** `dueAt` was calculated from dates, because no run has begun since the agent started. */
+  isDueByDate: boolean;
   stop: (() => void) | undefined;
   isRunning: boolean;
   /** The first retry is pending, by which the lease of a killed run on a remote target has expired. */
@@ -77,6 +85,7 @@ export class Scheduler {
     }
     for (const schedule of own) {
       const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
+      this.#followClock(schedule, attempts);
       // A run could delete the generation that is being restored.
       if (this.#registry.isRestoringFrom(schedule.path)) continue;
       if (!attempts.isRunning && attempts.nextAt <= clock.now().mono)
@@ -135,6 +144,9 @@ export class Scheduler {
       signature: schedule.author.signature,
       failures: 0,
       nextAt,
+      dueAt: nextAt,
+      clockOffset: wall - mono,
+      isDueByDate: true,
       stop: undefined,
       isRunning: false,
       hasReported: false,
@@ -145,12 +157,23 @@ export class Scheduler {
     return attempts;
   }
 
+  /** A board without a real-time clock starts at the time of its shutdown, and learns later that a run is overdue. */
+  #followClock(schedule: Schedule, attempts: Attempts): void {
+    const { mono, wall } = this.#platform.clock.now();
+    if (attempts.isRunning || Math.abs(wall - mono - attempts.clockOffset) < CLOCK_STEP_MS_MIN) return;
+    attempts.clockOffset = wall - mono;
+    const dueByDate = mono + schedule.everyMs - ageOf(this.#registry.find(schedule)?.lastGood?.at, wall);
+    attempts.nextAt = Math.min(attempts.nextAt, dueByDate);
+    if (attempts.isDueByDate) attempts.dueAt = Math.min(attempts.dueAt, dueByDate);
+  }
+
   async #run(schedule: Schedule, attempts: Attempts): Promise<void> {
     const { authority, clock, signal } = this.#platform;
     const startedAt = clock.now().mono;
-    Object.assign(attempts, { isRunning: true, hasReported: false, nextAt: Infinity });
+    const isDue = startedAt >= attempts.dueAt;
+    Object.assign(attempts, { isRunning: true, hasReported: false, isDueByDate: false, nextAt: Infinity });
     const cause = await authority
-      .withAgentToken('backups', (token) => this.#execute(schedule, attempts, token))
+      .withAgentToken('backups', (token) => this.#execute(schedule, attempts, isDue, token))
       .catch((error: unknown) => unexplained(messageOf(error)));
     // A good run that could not be recorded, as without a quorum, is repeated so that `status` learns of it.
     attempts.failures = cause === undefined && attempts.hasReported ? 0 : attempts.failures + 1;
@@ -162,7 +185,8 @@ export class Scheduler {
       wasCheap ? LIMITS.cheapRetryMsMax : LIMITS.retryMsMax,
       schedule.everyMs,
     );
-    const nextAt = attempts.failures === 0 ? startedAt + schedule.everyMs : clock.now().mono + retryMs;
+    if (isDue && attempts.failures === 0) attempts.dueAt = startedAt + schedule.everyMs;
+    const nextAt = attempts.failures === 0 ? attempts.dueAt : clock.now().mono + retryMs;
     Object.assign(attempts, { isRunning: false, stop: undefined, nextAt: Math.min(attempts.nextAt, nextAt) });
     const isCurrent = this.#registry.schedules().some(({ author }) => author.signature === attempts.signature);
     if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.code === 'RN-BACKUP-003')
@@ -184,10 +208,16 @@ export class Scheduler {
   }
 
   /** Returns why it failed. */
-  async #execute(schedule: Schedule, attempts: Attempts, token: string): Promise<RunFailure | undefined> {
-    const { path, keep, systemDisk, parts, bytesPerSecond = 0 } = schedule;
+  async #execute(
+    schedule: Schedule,
+    attempts: Attempts,
+    isDue: boolean,
+    token: string,
+  ): Promise<RunFailure | undefined> {
+    const { path, systemDisk, parts, bytesPerSecond = 0 } = schedule;
     const options = [
-      ...['--scheduled', '--json', '--keep', String(keep)],
+      ...['--scheduled', '--json'],
+      ...(isDue ? [] : ['--extra']),
       ...(systemDisk ? ['--system-disk'] : []),
       ...['--include', parts?.join() || 'none'],
       ...['none', ...(schedule.excludes ?? [])].map((excluded) => `--exclude=${excluded}`),

@@ -5,6 +5,7 @@ import { parseRecoveryFile, recoveryText } from '#agent/features/storage/objects
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import { DAY } from '#core/time/time.ts';
+import { describePolicy } from './history.ts';
 import { privateKeyOf } from './recovery-key.ts';
 import { PLAIN_RESTIC } from './restic/instructions.ts';
 import { targetFields, targetOf } from './target-form.ts';
@@ -46,10 +47,10 @@ export function scheduleAction(api: ApiCaller): Action {
     form: () => targetFields(api, false),
     async preview(values) {
       const target = targetOf(values);
-      const { keep } = await api.call('backups.set-up', { ...target, everyMs: DAY, dryRun: true });
+      const { keep, periods } = await api.call('backups.set-up', { ...target, everyMs: DAY, dryRun: true });
       const isKnown = (await api.call('backups.list', {})).some(({ path }) => path === target.path);
       return {
-        steps: [`Back up to ${target.path} now and every day.`, `Keep ${keep} backups.`],
+        steps: [`Back up to ${target.path} now and every day.`, `Keep ${describePolicy({ keep, periods })}.`],
         warnings: [
           ...(isKnown ? ['This replaces the schedule and the credentials that this target has.'] : []),
           ...(target.credentials

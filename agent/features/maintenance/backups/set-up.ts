@@ -5,6 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { scheduleOptions } from './contract.ts';
 import { keepOfSchedule } from './generations.ts';
+import { DEFAULT_PERIODS } from './history.ts';
 import { secretOf } from './keys.ts';
 import { isRemoteAddress } from './storage/address.ts';
 
@@ -19,7 +20,10 @@ export async function setUp(
     (each) => each.path === path && (isRemoteAddress(path, true) || each.host === node),
   );
   const keep = given.keep ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
-  const settings = { ...scheduleOptions.parse(known?.schedule ?? {}), ...given, keep, systemDisk };
+  const { periods: earlierPeriods, ...options } = scheduleOptions.parse(known?.schedule ?? {});
+  const defaultPeriods = known?.schedule == null ? DEFAULT_PERIODS : earlierPeriods;
+  const periods = given.periods ?? (given.keep === undefined ? defaultPeriods : undefined);
+  const settings = { ...options, ...given, keep, periods, systemDisk };
   await api.call('backups.schedule', { ...settings, dryRun: true });
   if (recoveryKey !== undefined && ![null, recoveryKey].includes((await api.call('backups.recovery-key', {})).key))
     throw new Fault('RN-CLI-001', 'the mesh has a recovery key already', { next: 'See `robonet backup key`.' });
@@ -28,7 +32,7 @@ export async function setUp(
   const able = members.online().filter(({ access }) => access?.rights.work !== false);
   const nodes = node === undefined ? able.map(({ aid }) => aid) : [node];
   const readers = credentials === undefined ? [] : await api.call('secrets.readers', { name, nodes });
-  const result = { keep, readers: readers.map((reader) => reader.name), requests: [] };
+  const result = { keep, periods, readers: readers.map((reader) => reader.name), requests: [] };
   if (dryRun) return result;
   const responses = [
     credentials &&

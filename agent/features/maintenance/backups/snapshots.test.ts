@@ -61,7 +61,7 @@ const client = {
 const run = ({ excludes, ...options } = {}) => {
   time += 1_000;
   return new VolumeBackup(client, { signal, output: { note: vi.fn() } }, open(), excludes).run({
-    keep: 5,
+    policy: { keep: 5 },
     time,
     ...options,
   });
@@ -107,7 +107,10 @@ describe.each(Object.entries({ real, fake }))('%s restic', (_, port) => {
         { name: 'note', bytes: 3 },
       ],
     });
-    expect(await run({ keep: 1, excludes: ['app/data/al*'] })).toMatchObject({ bytes: 3, pruneFailure: undefined });
+    expect(await run({ policy: { keep: 1 }, excludes: ['app/data/al*'] })).toMatchObject({
+      bytes: 3,
+      pruneFailure: undefined,
+    });
     expect(Number(sh(`cat ${PACKS} | wc -c`))).toBeLessThan(5_000);
     expect(sh(`${PLAIN} check --read-data; ${PLAIN} -q restore latest --target out; cat out/data/*`)).toMatch(/two$/);
     change('rm -r ../data');
@@ -191,7 +194,7 @@ test.each([
   [2 ** 30, true, 0],
   [1_000, false, 0],
 ])('an emptied host path of %d bytes, with --allow-shrink %s, keeps %d', async (size, allowsShrink, kept) => {
-  const series = await ChunkSeries.open(client, { signal }, open().mesh(), { keep: 1, time, allowsShrink });
+  const series = await ChunkSeries.open(client, { signal }, open().mesh(), { policy: { keep: 1 }, time, allowsShrink });
   series.earlier.set('films', [{ size, metadata: {} }]);
   change('truncate -s 0 note album/photo');
   const files = { name: 'films', path: '/films', source: { node: 'a' }, excludes: [] };
@@ -211,25 +214,25 @@ test('a copy that fills the disk is removed, and the earlier one stays', async (
   change('echo new >a; echo more >b');
   let packs = 0;
   failPut((path) => path.includes('/data/') && ++packs === 2, 'ENOSPC');
-  expect((await run({ keep: 1 })).failed).toHaveLength(1);
+  expect((await run({ policy: { keep: 1 } })).failed).toHaveLength(1);
   expect([sh(`ls ${PACKS}`), await fetched('note')]).toEqual([before, 'one']);
 });
 
 test('an archive expires only after a good snapshot, and never follows one', async () => {
   restic = undefined;
-  expect(archiveProblem({ host: 'a', path: '/b', schedule: null, lastGood: await run({ keep: 1 }) })).toMatchObject([
-    { text: expect.stringContaining('a lacks restic, so app/data is read whole') },
-  ]);
+  expect(
+    archiveProblem({ host: 'a', path: '/b', schedule: null, lastGood: await run({ policy: { keep: 1 } }) }),
+  ).toMatchObject([{ text: expect.stringContaining('a lacks restic, so app/data is read whole') }]);
   await expect(fetched('note')).rejects.toMatchObject({ next: expect.stringContaining('get app/data/archive.tar') });
   expect((await listFiles(open(), { path: 'app/data' })).entries).toMatchObject([{ name: 'archive.tar', bytes: 7 }]);
   expect(await fetched('archive.tar')).toBe('archive');
   await expect(listFiles(open(), { path: '', generationBytesMax: 9 })).rejects.toThrow('too large');
   restic = fake;
   failPut((path) => path.startsWith('restic/volumes/data'), 'EIO');
-  expect((await run({ keep: 1 })).failed).toHaveLength(1);
+  expect((await run({ policy: { keep: 1 } })).failed).toHaveLength(1);
   expect(String(await archive(1))).toBe('archive');
   vi.restoreAllMocks();
-  await run({ keep: 1 });
+  await run({ policy: { keep: 1 } });
   expect(sh('ls backup/volumes/data')).toBe('');
   restic = undefined;
   change('true');

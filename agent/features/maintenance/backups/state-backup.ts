@@ -11,6 +11,7 @@ import { ChunkSeries, type SeriesOptions, type SeriesResult } from './chunk-seri
 import { patternsWithin } from './exclusions.ts';
 import { isTargetFault } from './storage/errors.ts';
 import { type Entry, totalBytes } from './generations.ts';
+import type { Head } from './inventory.ts';
 import {
   blobName,
   hostPathOf,
@@ -117,6 +118,11 @@ export class StateBackup {
     return new StateBackup(client, context, series, earlier, excludes);
   }
 
+  /** The generations of the state that the backup has now. */
+  heads(): Head[] {
+    return this.#series.heads();
+  }
+
   /** Without `given`, it includes the same parts as the last run. Undefined for an older agent. */
   async run(
     given: readonly OptionalPart[] | undefined,
@@ -169,8 +175,13 @@ export class StateBackup {
     const hasSecrets = items.some(({ blobs }) => blobs.some(({ access }) => access === 'private'));
     const lacksSecrets = key === null && hasSecrets;
     const secrets = lacksSecrets ? ["secrets and apps' sources (run `robonet backup key`)"] : [];
+    const outcome = {
+      hasFailures: failed.length > 0,
+      isRunComplete: outdated.length === 0,
+      volumes: volumes?.generation,
+    };
     return {
-      ...(await this.#series.finish(entries, failed.length > 0)),
+      ...(await this.#series.finish(entries, outcome)),
       items,
       bytes: totalBytes(entries),
       omitted: [...secrets, ...omissionsOf(manifest)],

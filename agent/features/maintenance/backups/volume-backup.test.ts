@@ -36,7 +36,7 @@ const client = {
   },
 };
 const quiet = { signal: new AbortController().signal, output: { note: () => undefined } };
-const run = (options = {}) => new VolumeBackup(client, quiet, folder).run({ keep: 2, time: 0, ...options });
+const run = (options = {}) => new VolumeBackup(client, quiet, folder).run({ policy: { keep: 2 }, time: 0, ...options });
 const files = () => readdirSync(join(folder.volumes().path, 'data'));
 
 async function newest() {
@@ -116,7 +116,7 @@ test.each([
     },
   };
   const { failed, inconsistent } = await new VolumeBackup(busy, quiet, folder).run({
-    keep: 2,
+    policy: { keep: 2 },
     time: 0,
   });
   expect([await newest(), failed, inconsistent]).toEqual([held, [], expected]);

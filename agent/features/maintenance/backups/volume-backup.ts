@@ -53,6 +53,7 @@ export class VolumeBackup {
   readonly #context: VerbContext;
   readonly #folder: BackupFolder;
   readonly #excludes: readonly string[];
+  #series: ChunkSeries | undefined;
 
   constructor(client: AgentClient, context: VerbContext, backup: BackupFolder, excludes: readonly string[] = []) {
     this.#excludes = excludes;
@@ -67,6 +68,7 @@ export class VolumeBackup {
     const { volumes, removed } = await volumesOfMesh(this.#client, this.#context);
     if (volumes.length === 0 && (await folder.numbers()).length === 0) return undefined;
     const series = await ChunkSeries.open(this.#client, this.#context, folder, options);
+    this.#series = series;
     // It may take longer than a holder keeps a snapshot.
     await series.snapshots.verify();
     const { earlier } = series;
@@ -115,8 +117,16 @@ export class VolumeBackup {
     }
 
     const entries = [...next.values()].flat();
-    const result = await series.finish(entries, failed.length > 0, failed.length + offline.length > 0);
+    const result = await series.finish(entries, {
+      hasFailures: failed.length > 0,
+      isPartial: failed.length + offline.length > 0,
+    });
     return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed, inconsistent, changed, offline };
+  }
+
+  /** Call it when the state has been copied, which may have ended the need for a generation of volumes. */
+  async expireReleased(): Promise<Failure | undefined> {
+    return this.#series?.expireReleased();
   }
 
   /** Repeats an inconsistent copy only once, because a busy service never stops writing. */
